@@ -5,75 +5,50 @@
 ///
 /// Source: Kounavis and Berry, "Novel Table Lookup-Based Algorithms for High-Performance CRC Generation" (2008).
 enum CRC16 {
-    /// The checksum of `bytes`, and whether `marker` is among them, which costs little on the way.
+    /// The checksum of `bytes`, and whether there is a `{` among them, which costs nothing on the way.
     ///
     /// - Complexity: O(n).
     @inline(__always)
-    static func checksum(
-        of bytes: Span<UInt8>, lookingFor marker: UInt8
-    ) -> (checksum: UInt16, isMarkerFound: Bool) {
-        let table = table.span
-        return unsafe bytes.withUnsafeBytes { bytes in
-            var checksum: UInt16 = 0
-            var found: UInt64 = 0
-            var index = 0
-            while index &+ 8 <= bytes.count {
-                // Eight bytes are left at `index`.
-                let word = UInt64(
-                    littleEndian: unsafe bytes.loadUnaligned(fromByteOffset: index, as: UInt64.self))
-                found |= zeroBytes(in: word ^ ones &* UInt64(marker))
-                checksum = Self.checksum(ofWord: word ^ UInt64(checksum.byteSwapped), table)
-                index &+= 8
-            }
-            while index < bytes.count {
-                let byte = unsafe bytes[index]
-                if byte == marker { found = 1 }
-                checksum = checksum << 8 ^ table[1_792 | Int(UInt8(truncatingIfNeeded: checksum >> 8) ^ byte)]
-                index &+= 1
-            }
-            return (checksum, found != 0)
+    static func checksum(of bytes: Span<UInt8>) -> (checksum: UInt16, hasBrace: Bool) {
+        // Zeros in front change nothing, so it is the first group that may be short.
+        let shortCount = bytes.count & 7
+        var sum: UInt32 = 0
+        var index = 0
+        while index != shortCount {
+            // Here and below `index` is within the bytes: what follows the short group is whole ones.
+            sum ^= added(by: unsafe bytes[unchecked: index], at: index &- shortCount)
+            index &+= 1
         }
+        var marks = sum
+        while index != bytes.count {
+            // The checksum so far is added to the first two bytes; the marks of these sums mean nothing.
+            let carried =
+                added(by: UInt8(truncatingIfNeeded: sum >> 8), at: 0)
+                ^ added(by: UInt8(truncatingIfNeeded: sum), at: 1)
+            sum = 0
+            for position in 0..<8 {
+                sum ^= added(by: unsafe bytes[unchecked: index &+ position], at: position)
+            }
+            marks |= sum
+            sum ^= carried
+            index &+= 8
+        }
+        return (UInt16(truncatingIfNeeded: sum), marks >> 16 != 0)
     }
 
-    private static var ones: UInt64 { 0x0101_0101_0101_0101 }
-
-    /// Not zero when a byte of `word` is.
-    ///
-    /// Source: Warren, "Hacker's Delight", section 6-1.
+    /// What a byte adds at a position of its group, which counts modulo eight.
     @inline(__always)
-    private static func zeroBytes(in word: UInt64) -> UInt64 { (word &- ones) & ~word & ones &<< 7 }
-
-    @inline(__always)
-    private static func checksum(ofWord word: UInt64, _ table: Span<UInt16>) -> UInt16 {
-        added(by: word, 0, table) ^ added(by: word &>> 8, 1, table)
-            ^ added(by: word &>> 16, 2, table) ^ added(by: word &>> 24, 3, table)
-            ^ added(by: word &>> 32, 4, table) ^ added(by: word &>> 40, 5, table)
-            ^ added(by: word &>> 48, 6, table) ^ added(by: word &>> 56, 7, table)
-    }
-
-    /// What the lowest byte of `word` adds when it is the one with that number of eight.
-    @inline(__always)
-    private static func added(by word: UInt64, _ number: Int, _ table: Span<UInt16>) -> UInt16 {
-        // The table has eight rows of 256 numbers.
-        unsafe table[unchecked: number &<< 8 | Int(truncatingIfNeeded: word & 255)]
+    private static func added(by byte: UInt8, at position: Int) -> UInt32 {
+        table[(position & 7) &<< 8 &+ Int(byte)]
     }
 
     /// What each possible byte adds: first when seven more bytes follow it, last when none does.
-    private static let table: [UInt16] = {
-        var table = [UInt16](repeating: 0, count: 8 * 256)
-        for byte in 0..<256 {
-            var remainder = UInt16(byte) << 8
-            for _ in 0..<8 {
-                let isCarried = remainder & 0x8000 != 0
-                remainder <<= 1
-                if isCarried { remainder ^= 0x1021 }
-            }
-            table[1_792 + byte] = remainder
-        }
-        for index in (0..<1_792).reversed() {
-            let next = table[index + 256]
-            table[index] = next << 8 ^ table[1_792 + Int(next >> 8)]
-        }
-        return table
-    }()
+    ///
+    /// A brace has a mark above these sixteen bits, another one at each position, so that two do not cancel out.
+    private static let table = InlineArray<2_048, UInt32> { index in
+        let (position, byte) = (index >> 8, UInt8(index & 255))
+        var remainder = UInt16(byte) << 8
+        for _ in 0..<(8 - position) * 8 { remainder = remainder << 1 ^ (remainder >> 15) * 0x1021 }
+        return UInt32(remainder) | (byte == UInt8(ascii: "{") ? 1 << (16 + position) : 0)
+    }
 }

@@ -26,7 +26,7 @@ package struct KeySlot: Hashable, Comparable, Sendable {
 
     /// The slot that `key` belongs to.
     package init(of key: Span<UInt8>) {
-        let (checksum, mayHaveTag) = CRC16.checksum(of: key, lookingFor: UInt8(ascii: "{"))
+        let (checksum, mayHaveTag) = CRC16.checksum(of: key)
         index = (mayHaveTag ? Self.taggedChecksum(of: key) : checksum) & UInt16(Self.count - 1)
     }
 
@@ -41,7 +41,6 @@ package struct KeySlot: Hashable, Comparable, Sendable {
         var closing = opening + 1
         while closing < key.count, key[closing] != UInt8(ascii: "}") { closing += 1 }
         let hasTag = closing < key.count && closing > opening + 1
-        return CRC16.checksum(of: hasTag ? key.extracting(opening + 1..<closing) : key, lookingFor: 0)
-            .checksum
+        return CRC16.checksum(of: hasTag ? key.extracting(opening + 1..<closing) : key).checksum
     }
 }

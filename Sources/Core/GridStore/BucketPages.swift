@@ -29,10 +29,10 @@ import Synchronization
     @inline(__always)
     func bucket(_ number: Int) -> HashBucket {
         // Masking shifts: the compiler need not know that the shift is below 64.
-        let pageNumber = UInt64(number) &>> UInt64(pageShift)
-        let offset = (UInt64(number) &- pageNumber &<< UInt64(pageShift)) &* UInt64(HashBucket.byteCount)
+        let pageNumber = number &>> Int(pageShift)
+        let offset = (number & Int(pageCapacity &- 1)) &* HashBucket.byteCount
         // Whoever knows the number of a bucket learned it after its page had been added; the offset is within the page.
-        return unsafe HashBucket(at: pages[Int(pageNumber)].unsafelyUnwrapped + Int(offset))
+        return unsafe HashBucket(at: pages[pageNumber].unsafelyUnwrapped + offset)
     }
 
     /// Adds a page of buckets, whose content is undefined; returns whether the budget had room.

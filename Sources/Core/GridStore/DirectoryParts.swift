@@ -4,20 +4,24 @@ import Synchronization
 ///
 /// The parts that every look-up needs come first, in a cache line that changes only when the shard grows.
 struct DirectoryParts: ~Copyable, Sendable {
-    /// How many home buckets are in use.
-    let homeCount = Atomic<Int>(0)
+    /// How many home buckets are in use, and in the upper half the bits of a hash that choose among them.
+    let homeRange = Atomic<UInt64>(0)
     let homes: BucketPages
     let entryPages: PageDirectory
     let granuleBitCount: UInt32
+    let granuleMask: UInt32
     let overflows: BucketPages
-    /// Odd while references move from bucket to bucket, and greater afterwards.
+    /// How often a reference was about to leave a lane that readers may count on.
     let moveCount = Atomic<UInt64>(0)
-    private let padding = InlineArray<3, UInt64>(repeating: 0)
+    /// The hash, made odd, of the key whose entry is out of the index while it is replaced; zero when there is none.
+    let hiddenHash = Atomic<UInt64>(0)
+    private let padding = InlineArray<2, UInt64>(repeating: 0)
 
     init(pageByteCount: Int, memory: MemoryPool) {
         homes = BucketPages(pageByteCount: pageByteCount, memory: memory)
         entryPages = PageDirectory(memory: memory)
         overflows = BucketPages(pageByteCount: pageByteCount, memory: memory)
         granuleBitCount = UInt32((pageByteCount / SizeClasses.granuleByteCount).trailingZeroBitCount)
+        granuleMask = 1 << granuleBitCount - 1
     }
 }

@@ -30,7 +30,7 @@ import Synchronization
         static let held = Marks(rawValue: 1)
         /// The entry was used since the eviction came by.
         static let used = Marks(rawValue: 2)
-        /// The entry is on probation, see ``ProbationQueue``.
+        /// The entry is on probation, see ``Probation``.
         static let newcomer = Marks(rawValue: 4)
     }
 
@@ -47,6 +47,10 @@ import Synchronization
     init(at base: UnsafeMutableRawPointer) {
         unsafe self.base = unsafe base
     }
+
+    /// What lies so many bytes further on, which must be a place of the same page.
+    @inline(__always)
+    func advanced(by byteCount: Int) -> Entry { unsafe Entry(at: base + byteCount) }
 
     /// The bytes that an entry takes before rounding.
     static func byteCount(keyByteCount: Int, storedByteCount: Int, encoding: EntryMetadata.Encoding) -> Int {
@@ -87,6 +91,13 @@ import Synchronization
         // Only asked for, not read: it does not matter where the place ends.
         unsafe grid_prefetch(base + 64)
         unsafe grid_prefetch(base + 128)
+    }
+
+    /// Asks for all of a small entry.
+    @inline(__always)
+    func prefetchAll() {
+        prefetch()
+        prefetchRest()
     }
 
     /// Sets marks, whatever readers do meanwhile.
@@ -138,8 +149,13 @@ import Synchronization
 
     /// Whether the entry may be served.
     @inline(__always)
-    func isLive(at now: WallTime) -> Bool {
-        !isTombstone && (!isExpired(at: now) || PlantedDefect.servedAfterExpiry.isPlanted)
+    func isLive(at now: WallTime) -> Bool { !isTombstone && !hasExpired { $0 <= now } }
+
+    /// Whether the entry is not to be served any more; `hasPassed` is asked only about one that expires.
+    @inline(__always)
+    func hasExpired(_ hasPassed: (WallTime) -> Bool) -> Bool {
+        expires && hasPassed(WallTime(milliseconds: expiryMilliseconds))
+            && !PlantedDefect.servedAfterExpiry.isPlanted
     }
 
     /// The key; valid while the shard is locked and the entry in place.
@@ -162,39 +178,14 @@ import Synchronization
     @inline(__always)
     func hasKey(_ key: Span<UInt8>) -> Bool {
         guard key.count == keyByteCount else { return false }
-        // Both hold `key.count` bytes, and every word that is read lies within them.
+        // Both hold `key.count` bytes.
         return unsafe key.withUnsafeBytes { bytes in
-            let own = unsafe base + Self.headerByteCount
-            let count = bytes.count
-            guard count >= 8, let other = bytes.baseAddress else {
-                return unsafe Self.isEqual(own, bytes)
-            }
-            var difference =
-                unsafe own.loadUnaligned(fromByteOffset: count &- 8, as: UInt64.self)
-                ^ other.loadUnaligned(fromByteOffset: count &- 8, as: UInt64.self)
-            var offset = 0
-            while offset &+ 8 < count {
-                difference |=
-                    unsafe own.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
-                    ^ other.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
-                offset &+= 8
-            }
-            return difference == 0
+            unsafe grid_same_bytes(base + Self.headerByteCount, bytes.baseAddress, bytes.count)
         }
-    }
-
-    @inline(never)
-    @unsafe private static func isEqual(
-        _ own: UnsafeMutableRawPointer, _ bytes: UnsafeRawBufferPointer
-    ) -> Bool {
-        for offset in bytes.indices
-        where unsafe own.load(fromByteOffset: offset, as: UInt8.self) != bytes[offset] {
-            return false
-        }
-        return true
     }
 
     /// Fills a place that is large enough.
+    @inline(__always)
     func write(
         key: Span<UInt8>, slotIndex: UInt16, metadata: EntryMetadata, stored: Span<UInt8>, marks: Marks
     ) {
@@ -245,6 +236,9 @@ import Synchronization
         // Four bytes of length precede a compressed value, which is what the flag is worth.
         @inline(__always) get { Self.headerByteCount &+ keyByteCount &+ Int(flags & Self.compressedFlag) }
     }
+
+    /// Whether the entry is a value that is stored as it was written.
+    var isRawValue: Bool { @inline(__always) get { flags == 0 } }
 
     /// Whether the entry is a plain value, with nothing that a shard counts apart.
     var isOrdinary: Bool {

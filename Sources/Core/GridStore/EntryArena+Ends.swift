@@ -8,12 +8,19 @@ struct PageEnds: BitwiseCopyable {
     /// No tombstone of the page has an earlier stamp, packed; the page has none when this is the greatest number.
     var deletion = UInt64.max
 
+    @inline(__always)
     mutating func note(_ entry: Entry) {
         if entry.isTombstone {
             deletion = min(deletion, entry.timestamp)
         } else if entry.expires {
             expiry = min(expiry, entry.expiryMilliseconds)
         }
+    }
+
+    /// Whether the entry has ended when everything has that ends by these bounds.
+    @inline(__always)
+    func covers(_ entry: Entry) -> Bool {
+        entry.isTombstone ? entry.timestamp <= deletion : entry.expires && entry.expiryMilliseconds <= expiry
     }
 
     /// Whether something has ended when everything has that ends by `bounds`.
@@ -26,8 +33,7 @@ struct PageEnds: BitwiseCopyable {
 extension EntryArena {
     /// Notes when an entry ends.
     @inline(__always)
-    mutating func noteEnd(of reference: EntryReference) {
-        let entry = entry(at: reference)
+    mutating func noteEnd(of entry: Entry, at reference: EntryReference) {
         guard entry.isTombstone || entry.expires else { return }
         pages[pageNumber(of: reference)].ends.note(entry)
     }

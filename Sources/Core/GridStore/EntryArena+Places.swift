@@ -92,11 +92,13 @@ extension EntryArena {
         return nil
     }
 
-    /// Asks for the beginning of each place of a page, because a walk would wait for one after the other.
-    func prefetchPlaces(ofPage number: Int) {
-        for placeIndex in 0..<Int(pages[number].usedCount) {
-            entry(at: reference(page: number, placeIndex: placeIndex)).prefetch()
-        }
+    /// The places of a page that have ever been used; `nil` when the page is not there.
+    func places(ofPage number: Int) -> PagePlaces? {
+        guard number < pages.count, pages[number].usedCount > 0 else { return nil }
+        return PagePlaces(
+            first: entry(at: reference(page: number, placeIndex: 0)),
+            stride: Int(pages[number].placeByteCount),
+            count: Int(pages[number].usedCount))
     }
 
     /// Whether an entry can lie at `reference`: pages come and go, and so do their places.
@@ -179,5 +181,24 @@ extension EntryArena {
         pages[number].sizeClass = UInt8(sizeClass)
         pages[number].placeCount = UInt16(size / placeByteCount)
         return number
+    }
+}
+
+/// The places of one page, as a view for a walk through all of them; valid until a place is freed.
+struct PagePlaces {
+    fileprivate let first: Entry
+    fileprivate let stride: Int
+    let count: Int
+
+    /// The entry at a place below ``count``, if the index refers to it.
+    @inline(__always)
+    subscript(placeIndex: Int) -> Entry? {
+        let entry = first.advanced(by: placeIndex &* stride)
+        return entry.marks.contains(.held) ? entry : nil
+    }
+
+    /// Asks for the beginning of each place, because a walk would wait for one after the other.
+    func prefetch() {
+        for placeIndex in 0..<count { first.advanced(by: placeIndex &* stride).prefetch() }
     }
 }

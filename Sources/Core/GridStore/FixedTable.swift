@@ -30,10 +30,17 @@
         @inline(__always) get { unsafe UnsafeMutablePointer(bitPattern: address).unsafelyUnwrapped }
     }
 
-    /// Where an element lies, for as long as the table lives.
+    subscript(number: Int) -> Element {
+        _read {
+            precondition(number >= 0 && number < count, "element \(number) of \(count)")
+            yield unsafe base[number]
+        }
+    }
+
+    /// Where an element lies, for as long as the table lives; nobody checks that there is one with this number.
     @inline(__always)
     @unsafe func pointer(to number: Int) -> UnsafePointer<Element> {
-        precondition(number >= 0 && number < count, "element \(number) of \(count)")
+        assert(number >= 0 && number < count, "element \(number) of \(count)")
         return unsafe UnsafePointer(base + number)
     }
 }

@@ -110,16 +110,6 @@ import Synchronization
         first -= 1
     }
 
-    /// Copies the whole bucket.
-    func copy(to other: HashBucket) {
-        for lane in 0..<count {
-            unsafe other.referenceWord(lane).pointee
-                .store(reference(at: lane).rawValue, ordering: .releasing)
-        }
-        other.second = second
-        other.first = first
-    }
-
     private func setTag(_ tag: UInt8, at lane: Int) {
         let shift = UInt64(lane < 4 ? 32 + lane * 8 : lane * 8 - 32)
         let mask = ~(UInt64(0xFF) << shift)

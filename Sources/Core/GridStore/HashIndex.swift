@@ -19,9 +19,6 @@ struct HashIndex: ~Copyable {
     /// just before its turn at the end of a round, so more would mean many overflow buckets.
     static let meanLaneCount = 7
 
-    /// A split and an insertion together use at most so many overflow buckets before they free some.
-    static let spareOverflowCount = 3
-
     let directory: ShardDirectory
     /// How many references there are.
     private(set) var count = 0
@@ -29,8 +26,6 @@ struct HashIndex: ~Copyable {
     private(set) var usedOverflowCount = 0
     private(set) var freeOverflowCount = 0
     private var firstFreeOverflow: Int?
-    /// How many steps are under way in which references move.
-    private var movingDepth = 0
 
     init(directory: ShardDirectory) {
         self.directory = directory
@@ -48,7 +43,7 @@ struct HashIndex: ~Copyable {
 
     /// Adds a reference.
     ///
-    /// - Precondition: the index has a home bucket, and ``spareOverflowCount`` overflow buckets are available.
+    /// - Precondition: the index has a home bucket, and an overflow bucket is available.
     mutating func insert(_ reference: EntryReference, _ fingerprint: KeyFingerprint) {
         append(reference, tag: fingerprint.tag, toHome: homeNumber(of: fingerprint.hash))
         count += 1
@@ -56,35 +51,27 @@ struct HashIndex: ~Copyable {
 
     /// Takes a reference out, and puts the last one of its chain into the gap.
     mutating func remove(at location: Location) {
-        beginMoving()
-        defer { endMoving() }
+        vacate(location.lane, of: location.bucket, home: location.homeNumber)
+        count -= 1
+        // Only here: the place that is given up next makes their pages wait for readers.
+        if freeOverflowCount == usedOverflowCount { forgetOverflows() }
+    }
+
+    private mutating func vacate(_ lane: Int, of bucket: HashBucket, home homeNumber: Int) {
         var beforeLast: HashBucket?
-        var last = directory.homes.bucket(location.homeNumber)
+        var last = directory.homes.bucket(homeNumber)
         while let next = directory.overflow(of: last) {
             beforeLast = last
             last = next
         }
         let lastLane = last.count - 1
-        location.bucket.replace(
-            at: location.lane, with: last.reference(at: lastLane), tag: last.tag(at: lastLane))
+        bucket.replace(at: lane, with: last.reference(at: lastLane), tag: last.tag(at: lastLane))
+        directory.countMove()
         last.removeLast()
-        count -= 1
         if last.count == 0, let beforeLast, let number = beforeLast.overflowNumber {
             beforeLast.overflowNumber = nil
             freeOverflow(number)
         }
-        if freeOverflowCount == usedOverflowCount { forgetOverflows() }
-    }
-
-    /// Lets readers who find nothing ask under the lock, until ``endMoving()``.
-    mutating func beginMoving() {
-        if movingDepth == 0 { directory.toggleMoving() }
-        movingDepth += 1
-    }
-
-    mutating func endMoving() {
-        movingDepth -= 1
-        if movingDepth == 0 { directory.toggleMoving() }
     }
 
     /// Forgets everything; nobody may be reading.
@@ -122,11 +109,22 @@ extension HashIndex {
     var isSparse: Bool { homeCount > 1 && count * 2 < homeCount * Self.meanLaneCount }
 
     /// Whether two buckets could be merged, with enough overflow buckets left for an insertion.
-    var canMerge: Bool { availableOverflowCount > Self.spareOverflowCount }
+    var canMerge: Bool { availableOverflowCount > chainLength(ofHome: homeCount - 1) }
 
     /// Whether a bucket could be split without another page.
     var canSplit: Bool {
-        homeCount < directory.homes.capacity && availableOverflowCount >= Self.spareOverflowCount
+        homeCount < directory.homes.capacity
+            && availableOverflowCount >= chainLength(ofHome: Self.origin(of: homeCount)) - 1
+    }
+
+    /// How many overflow buckets an insertion and the split after it may use before they free some.
+    var neededOverflowCount: Int { homeCount == 0 ? 1 : 1 + chainLength(ofHome: Self.origin(of: homeCount)) }
+
+    /// How many buckets a chain has.
+    private func chainLength(ofHome number: Int) -> Int {
+        var (bucket, length) = (directory.homes.bucket(number), 1)
+        while let next = directory.overflow(of: bucket) { (bucket, length) = (next, length + 1) }
+        return length
     }
 
     func homeNumber(of hash: UInt64) -> Int { ShardDirectory.homeNumber(of: hash, among: homeCount) }
@@ -146,27 +144,29 @@ extension HashIndex {
     /// - Precondition: ``canSplit``.
     mutating func splitNext(hashOf: (EntryReference) -> UInt64) {
         precondition(canSplit, "no room for another bucket")
-        beginMoving()
-        defer { endMoving() }
-        let newNumber = homeCount
-        let source = Self.origin(of: newNumber)
-        directory.prefetchEntries(of: directory.homes.bucket(source))
-        directory.homes.bucket(newNumber).clear()
-        directory.setHomeCount(newNumber + 1)
-        // The old content is walked from a copy, while the buckets fill again.
-        var next: Int? = takeOverflow()
-        if let copyNumber = next {
-            directory.homes.bucket(source).copy(to: directory.overflows.bucket(copyNumber))
+        let target = homeCount
+        let source = Self.origin(of: target)
+        func moves(_ reference: EntryReference) -> Bool {
+            ShardDirectory.homeNumber(of: hashOf(reference), among: target + 1) == target
         }
-        directory.homes.bucket(source).clear()
-        while let number = next {
-            let bucket = directory.overflows.bucket(number)
-            for lane in 0..<bucket.count {
-                let reference = bucket.reference(at: lane)
-                append(reference, tag: bucket.tag(at: lane), toHome: homeNumber(of: hashOf(reference)))
+        directory.homes.bucket(target).clear()
+        var next: HashBucket? = directory.homes.bucket(source)
+        while let bucket = next {
+            directory.prefetchEntries(of: bucket)
+            for lane in 0..<bucket.count where moves(bucket.reference(at: lane)) {
+                append(bucket.reference(at: lane), tag: bucket.tag(at: lane), toHome: target)
             }
-            next = bucket.overflowNumber
-            freeOverflow(number)
+            next = directory.overflow(of: bucket)
+        }
+        directory.setHomeCount(target + 1)
+        directory.countMove()
+        // Only now that readers are led to the new bucket do the references leave the old one.
+        var (bucket, lane) = (directory.homes.bucket(source), 0)
+        while lane < bucket.count {
+            if moves(bucket.reference(at: lane)) { vacate(lane, of: bucket, home: source) } else { lane += 1 }
+            if lane == HashBucket.laneCount, let next = directory.overflow(of: bucket) {
+                (bucket, lane) = (next, 0)
+            }
         }
     }
 
@@ -177,19 +177,19 @@ extension HashIndex {
     /// - Precondition: there are two home buckets, and ``canMerge``.
     mutating func mergeLast() {
         precondition(homeCount > 1 && canMerge, "no room to merge one of \(homeCount) buckets")
-        beginMoving()
-        defer { endMoving() }
         let lastNumber = homeCount - 1
-        let last = directory.homes.bucket(lastNumber)
-        appendContent(of: last, toHome: Self.origin(of: lastNumber))
-        var next = last.overflowNumber
-        while let number = next {
-            let bucket = directory.overflows.bucket(number)
+        var next: HashBucket? = directory.homes.bucket(lastNumber)
+        var emptied = next?.overflowNumber
+        while let bucket = next {
             appendContent(of: bucket, toHome: Self.origin(of: lastNumber))
-            next = bucket.overflowNumber
-            freeOverflow(number)
+            next = directory.overflow(of: bucket)
         }
         directory.setHomeCount(lastNumber)
+        directory.countMove()
+        while let number = emptied {
+            emptied = directory.overflows.bucket(number).overflowNumber
+            freeOverflow(number)
+        }
     }
 
     /// The bucket from which another one is split: its number without the leading bit.

@@ -9,16 +9,14 @@ package struct HotKey: Hashable, Sendable {
 
 /// Counts the keys that are read most, in a sample of the reads.
 ///
-/// There are counters for a few keys. A key that has none takes the lowest and counts on from it, so a key that makes
-/// up more than one read in ``capacity`` always has one. Counts are halved now and then: what was hot is forgotten.
+/// A count-min sketch estimates how often each key was read, in a few steps. Only a key that it takes for frequent gets one of the
+/// few counters, the lowest if none is free, and is counted exactly from then on. Counts are halved now and then: what was hot is
+/// forgotten.
 ///
-/// Source: Metwally, Agrawal, El Abbadi, "Efficient Computation of Frequent and Top-k Elements in Data Streams" (ICDT 2005).
-struct HotKeys: Sendable {
-    private struct Counter {
+/// Source: Cormode and Muthukrishnan, "An Improved Data Stream Summary: The Count-Min Sketch and its Applications" (2005).
+struct HotKeys: ~Copyable {
+    private struct Counter: BitwiseCopyable {
         let hash: UInt64
-        let key: [UInt8]
-        /// What the count was taken over with: the key itself was read so much less.
-        var inheritedCount: Int
         var count: Int
     }
 
@@ -26,8 +24,16 @@ struct HotKeys: Sendable {
     /// Longer keys are not noted: the counters would hold too much memory.
     private static let maximumKeyByteCount = 1_024
     private static let windowLength = 8_192
+    /// How many cells each of the two rows of the sketch has.
+    private static let width = 1_024
+    /// A key is frequent when it makes up more than one of so many reads.
+    private static let rarity = 256
 
-    private var counters: [Counter] = []
+    /// No cell exceeds ``windowLength``.
+    private var sketch = RawTable<UInt16>(repeating: 0, count: 2 * width)
+    private var counters = RawTable<Counter>()
+    /// The key of each counter.
+    private var keys: [[UInt8]] = []
     private var noteCount = 0
 
     /// Whether the read with this number is noted, which is one of 64.
@@ -42,38 +48,46 @@ struct HotKeys: Sendable {
         guard key.count <= Self.maximumKeyByteCount else { return }
         noteCount += 1
         if noteCount >= Self.windowLength { halve() }
-        if let index = counters.firstIndex(where: { $0.hash == hash }) {
+        let (first, second) = (Int(hash >> 32) % Self.width, Self.width + Int(hash >> 48) % Self.width)
+        sketch[first] += 1
+        sketch[second] += 1
+        let estimate = Int(min(sketch[first], sketch[second]))
+        if estimate * Self.rarity > noteCount { count(key, hash: hash, estimate: estimate) }
+    }
+
+    private mutating func count(_ key: Span<UInt8>, hash: UInt64, estimate: Int) {
+        for index in 0..<counters.count where counters[index].hash == hash {
             counters[index].count += 1
             return
         }
+        // What the sketch is expected to have from other keys does not count.
+        let counter = Counter(hash: hash, count: estimate - noteCount / Self.width)
         guard counters.count == Self.capacity else {
-            counters.append(Counter(hash: hash, key: [UInt8](copying: key), inheritedCount: 0, count: 1))
-            return
+            counters.append(counter)
+            return keys.append([UInt8](copying: key))
         }
         var lowest = 0
-        for index in counters.indices where counters[index].count < counters[lowest].count { lowest = index }
-        let count = counters[lowest].count
-        counters[lowest] = Counter(
-            hash: hash, key: [UInt8](copying: key), inheritedCount: count, count: count + 1)
+        for index in 0..<counters.count where counters[index].count < counters[lowest].count {
+            lowest = index
+        }
+        guard counters[lowest].count < counter.count else { return }
+        counters[lowest] = counter
+        keys[lowest] = [UInt8](copying: key)
     }
 
     private mutating func halve() {
         noteCount /= 2
-        for index in counters.indices {
-            counters[index].count /= 2
-            counters[index].inheritedCount /= 2
-        }
+        for index in 0..<sketch.count { sketch[index] /= 2 }
+        for index in 0..<counters.count { counters[index].count /= 2 }
     }
 
-    /// The keys that were certainly read most, the hottest first.
+    /// The keys that were read most, the hottest first.
     func hottest(limit: Int) -> [HotKey] {
-        let certain = counters.map { counter in
-            HotKey(
-                key: counter.key,
-                sharePerThousand: (counter.count - counter.inheritedCount) * 1_000 / max(1, noteCount))
+        let counted = keys.indices.map { index in
+            HotKey(key: keys[index], sharePerThousand: counters[index].count * 1_000 / max(1, noteCount))
         }
         return Array(
-            certain.filter { $0.sharePerThousand > 0 }
+            counted.filter { $0.sharePerThousand > 0 }
                 .sorted { ($0.sharePerThousand, $1.key.count) > ($1.sharePerThousand, $0.key.count) }
                 .prefix(limit))
     }

@@ -1,34 +1,28 @@
-/// What the index needs to know of a key: its hash, a byte that rejects most others, and its slot.
-struct KeyFingerprint {
-    let hash: UInt64
-    let tag: UInt8
-    let slotIndex: UInt16
-}
+package import GridIdentity
 
-/// How the eight bits of a tag are divided between slot and hash.
+/// What the index needs to know of a key: its hash and its slot.
 ///
-/// The upper bits, four when the shards leave so many, come from the slot: the enumeration of one slot then skips
-/// most entries of the others without touching them. The rest comes from the hash, so that keys of one slot differ.
-struct TagLayout: Sendable {
-    private let slotShift: UInt16
-    private let slotBitShift: UInt16
+/// It belongs to the store that made it; see ``ShardedStore/fingerprint(of:)``.
+package struct KeyFingerprint: Sendable {
     /// Which bits of a tag come from the slot.
-    let slotMask: UInt8
+    static var slotMask: UInt8 { 0xF0 }
 
-    init(shardCount: Int) {
-        let shardBitCount = shardCount.trailingZeroBitCount
-        slotShift = UInt16(shardBitCount)
-        let slotBitCount = UInt16(min(4, 14 - shardBitCount))
-        slotBitShift = 8 - slotBitCount
-        slotMask = ~UInt8(truncatingIfNeeded: 0xFF >> slotBitCount)
-    }
+    let hash: UInt64
+    package let slot: KeySlot
 
-    /// The bits of a tag that come from the slot.
-    func slotBits(of slotIndex: UInt16) -> UInt8 {
-        UInt8(truncatingIfNeeded: (slotIndex &>> slotShift) &<< slotBitShift)
-    }
+    /// Fills a place for which there is no key yet.
+    package static var placeholder: KeyFingerprint { KeyFingerprint(hash: 0, slot: KeySlot(index: 0)) }
 
-    func tag(hash: UInt64, slotIndex: UInt16) -> UInt8 {
-        slotBits(of: slotIndex) | UInt8(truncatingIfNeeded: hash >> 56) & ~slotMask
+    var slotIndex: UInt16 { slot.index }
+
+    /// A byte that rejects most other keys.
+    ///
+    /// The upper half comes from the slot: the enumeration of one slot then skips most entries of the others without touching
+    /// them. The rest comes from the hash, so that keys of one slot differ.
+    var tag: UInt8 { Self.slotBits(of: slotIndex) | UInt8(truncatingIfNeeded: hash >> 60) }
+
+    /// The bits of a tag that come from the slot: its highest, because the lowest choose the shard.
+    static func slotBits(of slotIndex: UInt16) -> UInt8 {
+        UInt8(truncatingIfNeeded: slotIndex >> 6) & slotMask
     }
 }

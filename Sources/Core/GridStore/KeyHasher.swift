@@ -26,22 +26,24 @@ struct KeyHasher: Sendable {
         unsafe bytes.withUnsafeBytes { buffer in
             let count = buffer.count
             var state = secrets.0 ^ UInt64(truncatingIfNeeded: count)
-            var offset = 0
-            // The last sixteen bytes are left over; every word that is loaded lies within the buffer.
-            while offset &+ 16 < count {
-                state = Self.fold(
-                    unsafe Self.word(buffer, offset) ^ secrets.1,
-                    unsafe Self.word(buffer, offset &+ 8) ^ state)
-                offset &+= 16
-            }
             let left: UInt64
             let right: UInt64
-            if count >= 8 {
-                // The words overlap when fewer than sixteen bytes are left.
-                left = unsafe Self.word(buffer, count >= 16 ? count &- 16 : 0)
-                right = unsafe Self.word(buffer, count &- 8)
+            // Every word that is loaded lies within the buffer; the last ones may overlap those before.
+            if _fastPath(count >= 8) {
+                var offset = 0
+                if count > 16 {
+                    repeat {
+                        state = Self.fold(
+                            unsafe Self.word(buffer, offset) ^ secrets.1,
+                            unsafe Self.word(buffer, offset &+ 8) ^ state)
+                        offset &+= 16
+                    } while offset &+ 16 < count
+                    offset = count &- 16
+                }
+                (left, right) = unsafe (Self.word(buffer, offset), Self.word(buffer, count &- 8))
             } else {
                 var short: UInt64 = 0
+                // Every word that is read lies within the key.
                 for index in 0..<count { short = short << 8 | UInt64(unsafe buffer[index]) }
                 (left, right) = (short, 0)
             }
@@ -52,7 +54,9 @@ struct KeyHasher: Sendable {
     @inline(__always)
     private static func word(_ buffer: UnsafeRawBufferPointer, _ offset: Int) -> UInt64 {
         // Eight bytes are left at `offset`, as the caller has checked.
-        UInt64(littleEndian: unsafe buffer.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
+        UInt64(
+            littleEndian: unsafe buffer.baseAddress.unsafelyUnwrapped.loadUnaligned(
+                fromByteOffset: offset, as: UInt64.self))
     }
 
     @inline(__always)

@@ -1,5 +1,4 @@
 private import CGridMemory
-import Synchronization
 
 /// The memory of a store: what its pages and large entries are cut from.
 ///
@@ -16,7 +15,7 @@ final class MemoryPool: Sendable {
     /// How much the system gets back at a time, about: that takes it a millisecond.
     private static let returnedByteCount = 16 << 20
 
-    private let shelves = Mutex(MemoryShelves())
+    private let shelves = Locked(MemoryShelves())
 
     deinit {
         shelves.withLock { shelves in

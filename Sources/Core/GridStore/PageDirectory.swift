@@ -102,7 +102,6 @@ import Synchronization
 
     @inline(__always)
     private static func word(_ index: Int, of table: UInt) -> UnsafeMutablePointer<Atomic<UInt>> {
-        let address = table &+ UInt(bitPattern: index &* MemoryLayout<UInt>.stride)
-        return unsafe UnsafeMutablePointer(bitPattern: address).unsafelyUnwrapped
+        unsafe UnsafeMutablePointer(bitPattern: table).unsafelyUnwrapped + index
     }
 }

@@ -36,11 +36,23 @@
 
     private var nextCapacity: Int { capacity == 0 ? 8 : capacity * 2 }
 
+    @inline(__always)
     mutating func append(_ element: Element) {
         if count == capacity { grow() }
         // `grow` has made room for one more element.
         unsafe (base.unsafelyUnwrapped + count).initialize(to: element)
         count += 1
+    }
+
+    var isEmpty: Bool { count == 0 }
+
+    var last: Element? { count > 0 ? self[count - 1] : nil }
+
+    /// Removes the last element, and keeps its memory.
+    mutating func popLast() -> Element? {
+        guard let last else { return nil }
+        count -= 1
+        return last
     }
 
     subscript(index: Int) -> Element {
@@ -56,6 +68,7 @@
         }
     }
 
+    @inline(never)
     private mutating func grow() {
         let larger = UnsafeMutablePointer<Element>.allocate(capacity: nextCapacity)
         if let base = unsafe base {

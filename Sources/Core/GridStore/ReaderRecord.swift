@@ -4,9 +4,6 @@ import Synchronization
 ///
 /// Two cache lines long, because processors fetch lines in pairs.
 struct ReaderRecord: ~Copyable {
-    /// What a visit adds to ``place``.
-    static let visit: UInt64 = 1 << 16
-
     private static let shardMask: UInt64 = 0xFFFF
 
     /// The number of the shard that the thread reads, plus one, or zero when it reads none; above it how many visits there were.
@@ -15,15 +12,9 @@ struct ReaderRecord: ~Copyable {
     let absentCount = Atomic<UInt64>(0)
     let deletedCount = Atomic<UInt64>(0)
     let expiredCount = Atomic<UInt64>(0)
-    /// Whether writers can fence the thread; if not, it fences itself.
-    ///
-    /// The same in all records, and here because every read needs it and nobody else's writes are near.
-    let isFencedByOthers: Bool
+    /// Whether writers know of the thread and can fence it; if not, it fences itself.
+    let isFencedByOthers = Atomic(false)
     private let padding = InlineArray<10, UInt64>(repeating: 0)
-
-    init(isFencedByOthers: Bool) {
-        self.isFencedByOthers = isFencedByOthers
-    }
 
     /// Whether a thread whose record says this reads nothing.
     @inline(__always)
@@ -35,13 +26,9 @@ struct ReaderRecord: ~Copyable {
         return place == number + 1 || place == ReaderRegistry.everyShard + 1
     }
 
-    /// Adds one to a counter of the running thread; nobody else writes to it, so two steps are enough.
+    /// What a record says when the visit is over during which it said this.
     @inline(__always)
-    static func increment(_ counter: borrowing Atomic<UInt64>) -> UInt64 {
-        let count = counter.load(ordering: .relaxed) &+ 1
-        counter.store(count, ordering: .relaxed)
-        return count
-    }
+    static func afterVisit(_ word: UInt64) -> UInt64 { (word | shardMask) &+ 1 }
 }
 
 /// The numbers of some threads, in order.

@@ -13,32 +13,15 @@ import Synchronization
 /// Source: Desnoyers, McKenney, Stern, Dagenais, Walpole, "User-Level Implementations of Read-Copy Update" (IEEE TPDS 2012),
 /// section 5.3.
 final class ReaderRegistry: Sendable {
-    /// A reader that is registered, with what its record said before.
-    struct Registration {
-        fileprivate let thread: Int
-        fileprivate let word: UInt64
-    }
-
-    /// What a reader found.
-    enum Outcome {
-        case hit
-        /// No entry, not even a tombstone.
-        case absent
-        case deleted
-        case expired
-    }
-
     /// Stands for all shards of a store.
     static let everyShard = 0xFFFE
-
-    private static let threadCount = grid_thread_number_count
 
     /// Whether the system can fence other threads; if not, every reader fences itself.
     private static let canFenceOthers = grid_can_fence_all_threads()
 
-    private let records = InlineArray<64, ReaderRecord> { _ in
-        ReaderRecord(isFencedByOthers: ReaderRegistry.canFenceOthers)
-    }
+    // Memory safety: the records stay in place as long as the registry. The last one stands for all threads without a number,
+    // and is never written.
+    private let records = FixedTable(count: grid_thread_number_count + 1) { _ in ReaderRecord() }
     /// A bit for each thread that has ever read the store.
     private let knownThreads = Atomic<UInt64>(0)
     /// How many fences in all threads have begun, and the greatest number of one that has ended.
@@ -50,49 +33,25 @@ final class ReaderRegistry: Sendable {
     ///
     /// - Returns: `nil` when too many threads are about; read within the lock then.
     /// - Precondition: the thread is not registered.
-    @inline(__always)
     func enter(shard number: Int) -> Registration? {
+        if let registration = enterAgain(shard: number) { return registration }
         let thread = Int(grid_thread_number())
-        guard thread < Self.threadCount else { return nil }
-        let word = records[thread].place.load(ordering: .relaxed)
-        precondition(ReaderRecord.isAway(word), "the store is used by what it calls")
-        // A thread that has never been here is not looked for.
-        if word == 0 { introduce(thread) }
-        // Who sees this word instead of the one of the last departure must know what was read before that, too.
-        records[thread].place.store(word | UInt64(number + 1), ordering: .releasing)
-        if records[thread].isFencedByOthers {
-            grid_fence_compiler()
-        } else {
-            atomicMemoryFence(ordering: .sequentiallyConsistent)
+        guard thread < grid_thread_number_count else { return nil }
+        if records[thread].place.load(ordering: .relaxed) == 0 {
+            // Whoever does not see the bit yet has made its changes before this thread reads.
+            knownThreads.bitwiseOr(1 << UInt64(thread), ordering: .relaxed)
+            records[thread].isFencedByOthers.store(Self.canFenceOthers, ordering: .relaxed)
         }
-        return Registration(thread: thread, word: word)
+        defer { atomicMemoryFence(ordering: .sequentiallyConsistent) }
+        return unsafe Registration(records.pointer(to: thread), shard: number)
     }
 
-    /// Ends a registration.
+    /// The same for a thread that has been here before and needs no fence; `nil` for any other.
     @inline(__always)
-    func leave(_ registration: Registration) {
-        records[registration.thread].place.store(
-            registration.word &+ ReaderRecord.visit, ordering: .releasing)
-    }
-
-    /// Counts what came of a read; returns how many reads of the thread had the same outcome.
-    @inline(__always)
-    @discardableResult
-    func count(_ outcome: Outcome, of registration: Registration) -> UInt64 {
-        let thread = registration.thread
-        return switch outcome {
-        case .hit: ReaderRecord.increment(records[thread].hitCount)
-        case .absent: ReaderRecord.increment(records[thread].absentCount)
-        case .deleted: ReaderRecord.increment(records[thread].deletedCount)
-        case .expired: ReaderRecord.increment(records[thread].expiredCount)
-        }
-    }
-
-    @inline(never)
-    private func introduce(_ thread: Int) {
-        // Whoever does not see the bit yet has made its changes before this thread reads.
-        knownThreads.bitwiseOr(1 << UInt64(thread), ordering: .relaxed)
-        atomicMemoryFence(ordering: .sequentiallyConsistent)
+    func enterAgain(shard number: Int) -> Registration? {
+        let record = unsafe records.pointer(to: Int(grid_known_thread_number()))
+        guard unsafe record.pointee.isFencedByOthers.load(ordering: .relaxed) else { return nil }
+        return unsafe Registration(record, shard: number)
     }
 
     /// Adds what readers have counted to `total`.
@@ -125,6 +84,8 @@ struct GracePeriod {
 extension ReaderRegistry {
     /// Begins a grace period for what was taken out of the index of a shard before this call.
     func beginGracePeriod(inShard number: Int) -> GracePeriod {
+        let ownPlace = records[Int(grid_known_thread_number())].place.load(ordering: .relaxed)
+        precondition(ReaderRecord.isAway(ownPlace), "the store is changed by what it calls")
         // The changes are there for all to see before the fences are counted.
         atomicMemoryFence(ordering: .sequentiallyConsistent)
         return GracePeriod(
@@ -138,7 +99,8 @@ extension ReaderRegistry {
     func hasPassed(_ period: inout GracePeriod, patience: Int, isUrgent: Bool) -> Bool {
         if !period.isFenced {
             let others = otherThreads
-            guard others.isEmpty || hasFenced(since: period.earlierFenceCount, isUrgent: isUrgent) else {
+            if others.isEmpty { return true }
+            guard hasFenced(since: period.earlierFenceCount, isUrgent: isUrgent) else {
                 return false
             }
             period.isFenced = true
@@ -168,6 +130,9 @@ extension ReaderRegistry {
 
     /// Lets the system run other threads, perhaps the reader that is waited for.
     func letOthersRun() { grid_yield() }
+
+    /// Whether any thread but the running one has ever read the store.
+    var hasOtherThreads: Bool { !otherThreads.isEmpty }
 
     /// Who may be reading: whoever changes a shard is not.
     private var otherThreads: ThreadSet {

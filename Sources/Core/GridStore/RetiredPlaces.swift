@@ -3,28 +3,34 @@
 /// A reader may still be looking at them, so they wait until everybody has left who was reading when they were given up. Then
 /// the latest ones stay at hand: an entry that replaces another takes its turn in one of them, and the pages of the arena
 /// need not be touched.
-struct RetiredPlaces {
-    /// A place, and the size class for which it can be used again.
-    struct Place {
+struct RetiredPlaces: ~Copyable {
+    /// A place, and the size class for which it can be used again; zero for none.
+    struct Place: BitwiseCopyable {
         let reference: EntryReference
-        let sizeClass: UInt8?
+        let sizeClass: UInt32
     }
 
+    /// So few places are still in the processor's cache when they are used again.
+    private static var dueCountAlone: Int { 16 }
+    /// So many share the cost of a fence in all threads.
+    private static var dueCountAmongReaders: Int { 128 }
+
+    private var dueCount = dueCountAlone
     /// Those that came since the others were closed.
-    private var open: [Place] = []
+    private var open = RawTable<Place>()
     /// Those that wait for the readers of ``gracePeriod``.
-    private var closed: [Place] = []
+    private var closed = RawTable<Place>()
     private var gracePeriod: GracePeriod?
     /// Those that nobody can see any more.
-    private var unseen: [Place] = []
+    private var unseen = RawTable<Place>()
     /// About how many bytes wait for readers.
     private(set) var waitingByteCount = 0
     private var closedByteCount = 0
 
     var isEmpty: Bool { open.isEmpty && closed.isEmpty && unseen.isEmpty }
 
-    /// How many places were given up since the last time that readers were waited for.
-    var openCount: Int { open.count }
+    /// Whether so many places were given up that readers should be asked whether they have left.
+    var isDue: Bool { open.count >= dueCount }
 
     @inline(__always)
     mutating func append(_ place: Place, byteCount: Int) {
@@ -47,8 +53,11 @@ struct RetiredPlaces {
             gracePeriod = period
             return false
         }
-        if unseen.isEmpty { swap(&unseen, &closed) } else { unseen += closed }
-        closed.removeAll(keepingCapacity: true)
+        if unseen.isEmpty {
+            swap(&unseen, &closed)
+        } else {
+            while let place = closed.popLast() { unseen.append(place) }
+        }
         waitingByteCount -= closedByteCount
         closedByteCount = 0
         if hasWaited { close(readers, ofShard: shardNumber) }
@@ -60,6 +69,7 @@ struct RetiredPlaces {
         guard !open.isEmpty else { return }
         swap(&open, &closed)
         closedByteCount = waitingByteCount
+        dueCount = readers.hasOtherThreads ? Self.dueCountAmongReaders : Self.dueCountAlone
         gracePeriod = readers.beginGracePeriod(inShard: shardNumber)
     }
 
@@ -69,12 +79,11 @@ struct RetiredPlaces {
     /// Takes the latest place that nobody can see, if it has the right size.
     @inline(__always)
     mutating func popUnseen(ofClass sizeClass: Int) -> EntryReference? {
-        guard let last = unseen.last, last.sizeClass == UInt8(truncatingIfNeeded: sizeClass) else {
-            return nil
-        }
-        unseen.removeLast()
-        return last.reference
+        unseen.last?.sizeClass == UInt32(truncatingIfNeeded: sizeClass) ? popUnseen() : nil
     }
+
+    /// The place that the next entry is likely to get.
+    var nextUnseen: EntryReference? { unseen.last?.reference }
 
     /// Forgets all; nobody may be reading.
     mutating func removeAll() { self = RetiredPlaces() }

@@ -39,6 +39,7 @@ extension Shard {
     private static var gentleEntryCount: Int { 4_096 }
 
     /// Takes a place if there is one.
+    @inline(__always)
     mutating func freePlace(byteCount: Int) -> EntryReference? {
         if let sizeClass = arena.classes.sizeClass(forByteCount: byteCount),
             let place = retired.popUnseen(ofClass: sizeClass)
@@ -65,8 +66,8 @@ extension Shard {
 
     /// Makes sure that one reference can be inserted, and if possible that one bucket can be split.
     mutating func prepareIndex(at now: WallTime) -> Bool {
-        while index.availableOverflowCount < HashIndex.spareOverflowCount {
-            guard !directory.overflows.addPage(budget: &budget) else { break }
+        while index.availableOverflowCount < index.neededOverflowCount {
+            guard !directory.overflows.addPage(budget: &budget) else { continue }
             guard evict(for: .bytes(directory.overflows.growthByteCount), at: now) else { return false }
         }
         while index.homeCount == directory.homes.capacity {
@@ -103,8 +104,8 @@ extension Shard {
     /// A tenth is what the source of ``Probation`` found best for most workloads.
     private var probationLimitInBytes: Int { budget.reachableLimitInBytes / 10 }
 
-    /// A larger entry is not kept twice while it is replaced.
-    var hugeEntryByteCount: Int { min(settings.equalShareInBytes / 32, budget.limitInBytes / 8) }
+    /// A larger entry is not kept twice while it is replaced: a 32nd of an equal share, and an eighth of what the shard has.
+    var hugeEntryByteCount: Int { min(settings.equalShareInBytes >> 5, budget.limitInBytes >> 3) }
 
     /// What entries cannot have: index and tables as they are, and two pages by which the index may grow.
     var fixedByteCount: Int {
@@ -289,8 +290,8 @@ extension Shard {
             let marks = entry.marks
             entry.copy(to: arena.entry(at: place), marks: marks)
             location.bucket.replace(at: location.lane, with: place)
-            arena.noteEnd(of: place)
-            retire(reference, isReusable: false)
+            arena.noteEnd(of: entry, at: place)
+            retire(entry, at: reference, isReusable: false)
             if marks.contains(.newcomer) { putOnProbation(place, fingerprint) }
         }
         reclaimAll()

@@ -1,3 +1,4 @@
+private import GridCollections
 import GridDeterminism
 import GridVersioning
 
@@ -18,29 +19,46 @@ extension Shard {
     }
 
     /// Merges an entry whose compressed form, if any, has been checked.
+    @inline(__always)
     mutating func merge(
         _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let value = metadata.isTombstone ? Span() : stored
+        // The wait for the new place passes during that for the old one.
+        if let next = retired.nextUnseen { arena.entry(at: next).prefetchAll() }
         let location = find(key, fingerprint)
         if let location {
-            switch Self.order(of: metadata, value, against: arena.entry(at: location.reference)) {
+            switch Self.order(of: metadata, value, against: location.entry) {
             case .lower: return .superseded
             case .equal: return .alreadyHeld
             case .greater: break
+            }
+            let byteCount = Entry.byteCount(
+                keyByteCount: key.count, storedByteCount: value.count, encoding: metadata.encoding)
+            // Most writes put a value in place of a value.
+            if !metadata.isTombstone, !location.entry.isTombstone,
+                max(byteCount, location.entry.byteCount) <= hugeEntryByteCount,
+                let place = freePlace(byteCount: byteCount)
+            {
+                let entry = arena.entry(at: place)
+                entry.write(
+                    key: key, slotIndex: fingerprint.slotIndex, metadata: metadata, stored: value,
+                    marks: marks(ofNewEntry: metadata, over: location, fingerprint))
+                replace(location, with: entry, at: place)
+                return .applied
             }
         } else if !metadata.isLive(at: now), isPastGrace(metadata.version, at: now) {
             // Nothing is left that it could supersede. Taking it would let two replicas hand it to and fro.
             return .superseded
         }
-        try write(value, metadata, over: location, forKey: key, fingerprint, at: now)
+        try makeRoomAndWrite(value, metadata, over: location, forKey: key, fingerprint, at: now)
         return .applied
     }
 
     /// Gives up the entry of `key` if it is older than `version`, for which there is no room.
     mutating func evict(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, olderThan version: Version) {
-        guard let location = find(key, fingerprint), arena.entry(at: location.reference).version < version
+        guard let location = find(key, fingerprint), location.entry.version < version
         else {
             return
         }
@@ -87,9 +105,9 @@ extension Shard {
             return false
         }
         let copy = arena.entry(at: place)
-        arena.entry(at: location.reference).copy(to: copy, marks: [.held, .used])
+        location.entry.copy(to: copy, marks: [.held, .used])
         copy.writeVersion(version, expiry: expiry)
-        replace(location, with: place)
+        replace(location, with: copy, at: place)
         return true
     }
 
@@ -98,23 +116,24 @@ extension Shard {
         version: Version, expiry: WallTime?, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint
     ) {
         guard let location = find(key, fingerprint) else { return }
-        index.beginMoving()
-        defer { index.endMoving() }
+        directory.beginHiding(fingerprint)
+        defer { directory.endHiding() }
         index.remove(at: location)
         readers.waitForReaders(ofShard: number)
-        uncount(location.reference)
-        arena.entry(at: location.reference).writeVersion(version, expiry: expiry)
-        count(location.reference)
+        uncount(location.entry, at: location.reference)
+        location.entry.writeVersion(version, expiry: expiry)
+        count(location.entry, at: location.reference)
         index.insert(location.reference, fingerprint)
     }
 
     /// Lets the index refer to a new entry in place of the one at `location`.
-    @inline(__always)
-    private mutating func replace(_ location: HashIndex.Location, with place: EntryReference) {
+    @inline(always)
+    private mutating func replace(_ location: HashIndex.Location, with entry: Entry, at place: EntryReference)
+    {
         location.bucket.replace(at: location.lane, with: place)
-        uncount(location.reference)
-        retire(location.reference)
-        count(place)
+        uncount(location.entry, at: location.reference)
+        retire(location.entry, at: location.reference)
+        count(entry, at: place)
         reclaimIfDue()
     }
 
@@ -150,6 +169,7 @@ extension Shard {
     }
 
     private static func byteOrder(of left: Span<UInt8>, against right: Span<UInt8>) -> JoinOrder? {
+        guard !hasEqualBytes(left, right) else { return nil }
         for index in 0..<min(left.count, right.count) where left[index] != right[index] {
             return left[index] < right[index] ? .lower : .greater
         }
@@ -161,7 +181,8 @@ extension Shard {
     }
 
     /// Makes `stored` the entry of `key`, whose older entry is at `location`.
-    private mutating func write(
+    @inline(never)
+    private mutating func makeRoomAndWrite(
         _ stored: Span<UInt8>, _ metadata: EntryMetadata, over location: HashIndex.Location?,
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime
     ) throws(StoreError) {
@@ -172,14 +193,12 @@ extension Shard {
             noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
             throw .entryExceedsShard(byteCount: byteCount, maximumByteCount: largestEntryByteCount)
         }
-        let isHuge =
-            location.map { arena.entry(at: $0.reference).byteCount > hugeEntryByteCount } ?? false
+        let isHuge = location.map { $0.entry.byteCount > hugeEntryByteCount } ?? false
         if let location, !isHuge, let place = freePlace(byteCount: byteCount) {
-            write(stored, metadata, to: place, over: location, forKey: key, fingerprint)
-            return
+            return write(stored, metadata, to: place, over: location, forKey: key, fingerprint)
         }
         if let location, isHuge { hide(location, fingerprint) }
-        defer { if isHuge { index.endMoving() } }
+        defer { if isHuge { directory.endHiding() } }
         // Room is made in this order because making room may move or evict entries, but not take index buckets.
         guard prepareIndex(at: now), let place = allocate(byteCount: byteCount, at: now) else {
             noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
@@ -195,14 +214,15 @@ extension Shard {
         over location: HashIndex.Location?, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint
     ) {
         let marks = marks(ofNewEntry: metadata, over: location, fingerprint)
-        arena.entry(at: place).write(
+        let entry = arena.entry(at: place)
+        entry.write(
             key: key, slotIndex: fingerprint.slotIndex, metadata: metadata, stored: stored, marks: marks)
         if let location {
-            replace(location, with: place)
+            replace(location, with: entry, at: place)
         } else {
             index.insert(place, fingerprint)
             growIndex()
-            count(place)
+            count(entry, at: place)
         }
         if marks.contains(.newcomer) { putOnProbation(place, fingerprint) }
     }
@@ -212,7 +232,7 @@ extension Shard {
         ofNewEntry metadata: EntryMetadata, over location: HashIndex.Location?, _ fingerprint: KeyFingerprint
     ) -> Entry.Marks {
         guard !metadata.isTombstone else { return .held }
-        guard let location, !arena.entry(at: location.reference).isTombstone else {
+        guard let location, !location.entry.isTombstone else {
             return newcomerMarks(fingerprint)
         }
         // Who writes a key again is using it.
@@ -221,9 +241,9 @@ extension Shard {
 
     /// Removes an entry that is too large to be held twice.
     ///
-    /// Readers who miss it ask under the lock, until `index.endMoving()`.
+    /// Readers who miss it ask under the lock, until `directory.endHiding()`.
     private mutating func hide(_ location: HashIndex.Location, _ fingerprint: KeyFingerprint) {
-        index.beginMoving()
+        directory.beginHiding(fingerprint)
         remove(location.reference, fingerprint)
         readers.waitForReaders(ofShard: number)
     }

@@ -1,30 +1,23 @@
 /// How places are used again while others read without the lock.
 extension Shard {
-    /// Places that are given up before readers are asked whether they have left.
-    private static var retiredCount: Int { 16 }
-
     /// Puts a place aside that the index refers to no more.
     ///
     /// It may be used again as it is, unless its page is to become empty.
     @inline(__always)
-    mutating func retire(_ reference: EntryReference, isReusable: Bool = true) {
-        let entry = arena.entry(at: reference)
+    mutating func retire(_ entry: Entry, at reference: EntryReference, isReusable: Bool = true) {
         // A reader may mark it as used in between, which means nothing any more.
         entry.marks = []
         let byteCount = entry.byteCount
         let sizeClass = isReusable ? arena.classes.sizeClass(forByteCount: byteCount) : nil
         retired.append(
-            .init(reference: reference, sizeClass: sizeClass.map { UInt8(truncatingIfNeeded: $0) }),
+            .init(reference: reference, sizeClass: UInt32(truncatingIfNeeded: sizeClass ?? 0)),
             byteCount: byteCount)
     }
 
     /// When many places were given up, keeps those at hand that no reader sees any more, and frees the ones before.
     @inline(__always)
     mutating func reclaimIfDue() {
-        guard
-            retired.openCount >= Self.retiredCount || retired.waitingByteCount > settings.retiredLimitInBytes
-        else { return }
-        reclaimSome()
+        if retired.isDue || retired.waitingByteCount > settings.retiredLimitInBytes { reclaimSome() }
     }
 
     @inline(never)

@@ -68,10 +68,10 @@ extension Shard {
     private func collectEntries(
         ofSlot slotIndex: UInt16, inBucket number: Int, into references: inout [EntryReference]
     ) {
-        let slotBits = settings.tagLayout.slotBits(of: slotIndex)
+        let slotBits = KeyFingerprint.slotBits(of: slotIndex)
         var next: HashBucket? = directory.homes.bucket(number)
         while let bucket = next {
-            var lanes = bucket.lanes(matching: slotBits, mask: settings.tagLayout.slotMask)
+            var lanes = bucket.lanes(matching: slotBits, mask: KeyFingerprint.slotMask)
             while let lane = lanes.next() {
                 let reference = bucket.reference(at: lane)
                 if arena.entry(at: reference).slotIndex == slotIndex { references.append(reference) }

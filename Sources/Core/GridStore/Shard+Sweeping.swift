@@ -17,23 +17,26 @@ extension Shard {
     /// Looks at entries from `position` on, which is advanced, until the result counts `budget` of them; returns
     /// `false` when the end of the shard was reached.
     mutating func sweep(
-        from position: inout ArenaPosition, budget: Int, at now: WallTime, result: inout SweepResult
+        from position: inout ArenaPosition, budget: Int, at now: WallTime, extendingGraceBy extra: Duration,
+        result: inout SweepResult
     ) -> Bool {
         defer { reclaimAll() }
         sweptAt = now
-        let bounds = PageEnds(expiry: now.milliseconds, deletion: forgottenStamp(at: now))
+        let bounds = PageEnds(expiry: now.milliseconds, deletion: forgottenStamp(at: now - extra))
         while result.visitedCount < budget {
             if position.placeIndex == 0 {
                 guard let number = arena.firstPage(from: position.pageNumber, endingBy: bounds)
                 else { return false }
                 position = ArenaPosition(pageNumber: number)
                 arena.forgetEnds(ofPage: number)
-                prefetchBuckets(ofPage: number, at: now)
+                prefetchBuckets(ofPage: number, endedBy: bounds)
             } else if position.pageNumber >= arena.pageCount {
                 return false
             }
             let number = position.pageNumber
-            guard sweepPage(at: &position, budget: budget, at: now, result: &result) else { break }
+            guard sweepPage(at: &position, budget: budget, endedBy: bounds, at: now, result: &result) else {
+                break
+            }
             arena.note(position.ends, inPage: number)
             compact(page: number)
             position = ArenaPosition(pageNumber: number + 1)
@@ -42,26 +45,33 @@ extension Shard {
     }
 
     /// Asks for the buckets of what has ended on a page, all at once, because a removal would wait for each.
-    private func prefetchBuckets(ofPage number: Int, at now: WallTime) {
-        arena.prefetchPlaces(ofPage: number)
-        var placeIndex = 0
-        while let reference = arena.nextEntry(inPage: number, from: &placeIndex) {
-            let entry = arena.entry(at: reference)
-            guard entry.isTombstone || entry.isExpired(at: now) else { continue }
+    private func prefetchBuckets(ofPage number: Int, endedBy bounds: PageEnds) {
+        guard let places = arena.places(ofPage: number) else { return }
+        places.prefetch()
+        for placeIndex in 0..<places.count {
+            guard let entry = places[placeIndex], bounds.covers(entry) else { continue }
             directory.firstBucket(of: fingerprint(of: entry))?.prefetch()
         }
     }
 
     /// Looks at entries of one page; returns whether it reached the end of the page.
     private mutating func sweepPage(
-        at position: inout ArenaPosition, budget: Int, at now: WallTime, result: inout SweepResult
+        at position: inout ArenaPosition, budget: Int, endedBy bounds: PageEnds, at now: WallTime,
+        result: inout SweepResult
     ) -> Bool {
+        guard let places = arena.places(ofPage: position.pageNumber) else { return true }
         while result.visitedCount < budget {
-            guard let reference = arena.nextEntry(inPage: position.pageNumber, from: &position.placeIndex)
-            else { return true }
+            let placeIndex = position.placeIndex
+            guard placeIndex < places.count else { return true }
+            position.placeIndex += 1
+            guard let entry = places[placeIndex] else { continue }
             result.visitedCount += 1
-            if !sweep(reference, at: now, result: &result) {
-                position.ends.note(arena.entry(at: reference))
+            if bounds.covers(entry) {
+                end(
+                    arena.reference(page: position.pageNumber, placeIndex: placeIndex), at: now,
+                    result: &result)
+            } else {
+                position.ends.note(entry)
             }
         }
         return false
@@ -73,29 +83,22 @@ extension Shard {
         if arena.isSparse(page: number) { evacuate(page: number) }
     }
 
-    /// Removes an entry whose time is over; returns whether it was.
-    private mutating func sweep(
-        _ reference: EntryReference, at now: WallTime, result: inout SweepResult
-    ) -> Bool {
+    /// Removes an entry whose time is over.
+    private mutating func end(_ reference: EntryReference, at now: WallTime, result: inout SweepResult) {
         let entry = arena.entry(at: reference)
-        guard entry.isTombstone || entry.isExpired(at: now) else { return false }
-        let isPastGrace = isPastGrace(entry.version, at: now)
         if entry.isTombstone {
-            guard isPastGrace else { return false }
             result.collectedTombstoneCount += 1
-            remove(reference)
-            return true
+            return remove(reference)
         }
         result.expiredCount += 1
         counters.expirationCount += 1
-        if isPastGrace {
+        if isPastGrace(entry.version, at: now) {
             remove(reference)
         } else if !turnIntoTombstone(reference) {
             counters.evictedTombstoneCount += 1
             noteEviction(of: entry, at: now)
             remove(reference)
         }
-        return true
     }
 
     /// Drops the value of an expired entry, and keeps its version until no older one can come; returns `false` when
@@ -113,9 +116,9 @@ extension Shard {
             key: unsafe entry.keyBytes.span, slotIndex: entry.slotIndex,
             metadata: .tombstone(version: entry.version), stored: Span(), marks: .held)
         location.bucket.replace(at: location.lane, with: place)
-        uncount(reference)
-        retire(reference)
-        count(place)
+        uncount(entry, at: reference)
+        retire(entry, at: reference)
+        count(arena.entry(at: place), at: place)
         return true
     }
 }

@@ -6,7 +6,6 @@ import Synchronization
 /// What every shard of one store has in common.
 struct ShardSettings: Sendable {
     let hasher: KeyHasher
-    let tagLayout: TagLayout
     /// What each shard would have if the memory were divided evenly.
     var equalShareInBytes: Int
     let pageByteCount: Int
@@ -17,7 +16,6 @@ struct ShardSettings: Sendable {
     init(_ configuration: StoreConfiguration) {
         let shardCount = configuration.effectiveShardCount
         hasher = KeyHasher(seed: configuration.hashSeed)
-        tagLayout = TagLayout(shardCount: shardCount)
         equalShareInBytes = configuration.memoryLimitInBytes / shardCount
         pageByteCount = Self.pageByteCount(limitInBytes: equalShareInBytes)
         maximumValueByteCount = configuration.maximumValueByteCount
@@ -37,10 +35,8 @@ struct ShardSettings: Sendable {
     var retiredLimitInBytes: Int { equalShareInBytes / 256 }
 
     @inline(__always)
-    func fingerprint(of key: Span<UInt8>, slotIndex: UInt16) -> KeyFingerprint {
-        let hash = hasher.hash(key)
-        return KeyFingerprint(
-            hash: hash, tag: tagLayout.tag(hash: hash, slotIndex: slotIndex), slotIndex: slotIndex)
+    func fingerprint(of key: Span<UInt8>, in slot: KeySlot) -> KeyFingerprint {
+        KeyFingerprint(hash: hasher.hash(key), slot: slot)
     }
 
     /// The number of the shard that holds a slot.
@@ -58,6 +54,7 @@ struct ShardSettings: Sendable {
 /// What a shard counts, beside what its parts count themselves.
 struct ShardCounters {
     var tombstoneCount = 0
+    var hasHeldTombstone = false
     /// The places of tombstones.
     var tombstoneByteCount = 0
     /// The places of newcomers.
@@ -122,39 +119,19 @@ struct Shard: ~Copyable {
     /// Where the entry of `key` is.
     @inline(__always)
     func find(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> HashIndex.Location? {
-        directory.find(fingerprint) { reference in arena.entry(at: reference).hasKey(key) }
+        directory.find(key, fingerprint)
     }
 
     /// The entry of `key`, tombstones and expired entries included.
     func entry(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> Entry? {
-        find(key, fingerprint).map { location in arena.entry(at: location.reference) }
+        find(key, fingerprint)?.entry
     }
 
-    /// Where the live entry of `key` is; counts the read and marks the entry as used.
-    @inline(__always)
-    mutating func read(
-        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime
-    ) -> EntryReference? {
-        let reference = find(key, fingerprint)?.reference
-        return noteRead(of: reference, at: now) ? reference : nil
-    }
-
-    /// Counts a read that found this entry, or none, and marks a live one as used; returns whether it is live.
-    @inline(__always)
-    mutating func noteRead(of reference: EntryReference?, at now: WallTime) -> Bool {
-        guard let reference else {
-            counters.missCount += 1
-            return false
-        }
-        let entry = arena.entry(at: reference)
-        guard entry.isLive(at: now) else {
-            counters.missCount += 1
-            if entry.isTombstone { counters.deletedMissCount += 1 } else { counters.expiredMissCount += 1 }
-            return false
-        }
-        counters.hitCount += 1
-        entry.noteUse()
-        return true
+    /// Counts a read that was made within the lock.
+    mutating func count(_ outcome: ReadOutcome) {
+        if outcome == .hit { counters.hitCount += 1 } else { counters.missCount += 1 }
+        if outcome == .deleted { counters.deletedMissCount += 1 }
+        if outcome == .expired { counters.expiredMissCount += 1 }
     }
 
     /// The latest stamp, packed, whose deletion is old enough at `now` to be forgotten.
@@ -172,7 +149,7 @@ struct Shard: ~Copyable {
 
     /// Where the index refers to `reference`, an entry with this fingerprint.
     func location(of reference: EntryReference, _ fingerprint: KeyFingerprint) -> HashIndex.Location {
-        let location = directory.find(fingerprint) { candidate in candidate == reference }
+        let location = directory.find(fingerprint) { candidate, _ in candidate == reference }
         guard let location else {
             preconditionFailure("the entry \(reference.rawValue) is not in the index")
         }
@@ -181,7 +158,7 @@ struct Shard: ~Copyable {
 
     func fingerprint(of entry: Entry) -> KeyFingerprint {
         // The key is read before anything moves.
-        settings.fingerprint(of: unsafe entry.keyBytes.span, slotIndex: entry.slotIndex)
+        settings.fingerprint(of: unsafe entry.keyBytes.span, in: KeySlot(index: entry.slotIndex))
     }
 
     /// Forgets an entry altogether.
@@ -190,23 +167,22 @@ struct Shard: ~Copyable {
     }
 
     mutating func remove(_ reference: EntryReference, _ fingerprint: KeyFingerprint) {
-        index.remove(at: location(of: reference, fingerprint))
+        let location = location(of: reference, fingerprint)
+        index.remove(at: location)
         // Before the place is given up: when it can be used again, nobody looks at merged buckets any more either.
         shrinkIndex()
-        uncount(reference)
-        retire(reference)
+        uncount(location.entry, at: reference)
+        retire(location.entry, at: reference)
     }
 
     /// Forgets everything and gives the memory back; what has been counted stays.
     mutating func removeAll() {
-        index.beginMoving()
         directory.setHomeCount(0)
         readers.waitForReaders(ofShard: number)
         retired.removeAll()
         budget.giveBack(budget.usedByteCount)
         arena.removeAll(budget: &budget)
         index.removeAll()
-        index.endMoving()
         counters.tombstoneCount = 0
         counters.tombstoneByteCount = 0
         counters.probationByteCount = 0
@@ -220,23 +196,22 @@ struct Shard: ~Copyable {
 
     /// Adds the entry's share to the counters.
     @inline(__always)
-    mutating func count(_ reference: EntryReference) {
-        let entry = arena.entry(at: reference)
-        if digests.isKept || !entry.isOrdinary { adjustCounters(for: reference, by: 1) }
-        arena.noteEnd(of: reference)
+    mutating func count(_ entry: Entry, at reference: EntryReference) {
+        if digests.isKept || !entry.isOrdinary { adjustCounters(for: entry, at: reference, by: 1) }
+        arena.noteEnd(of: entry, at: reference)
     }
 
     /// Takes the entry's share from the counters, before it changes or goes.
     @inline(__always)
-    mutating func uncount(_ reference: EntryReference) {
-        if digests.isKept || !arena.entry(at: reference).isOrdinary { adjustCounters(for: reference, by: -1) }
+    mutating func uncount(_ entry: Entry, at reference: EntryReference) {
+        if digests.isKept || !entry.isOrdinary { adjustCounters(for: entry, at: reference, by: -1) }
     }
 
     @inline(never)
-    private mutating func adjustCounters(for reference: EntryReference, by sign: Int) {
-        let entry = arena.entry(at: reference)
+    private mutating func adjustCounters(for entry: Entry, at reference: EntryReference, by sign: Int) {
         if digests.isKept { adjustDigest(of: entry, by: sign) }
         if entry.isTombstone {
+            counters.hasHeldTombstone = true
             counters.tombstoneCount += sign
             counters.tombstoneByteCount += sign * arena.placeByteCount(of: reference)
         } else if entry.isCompressed {

@@ -15,13 +15,14 @@ import Synchronization
         let bucket: HashBucket
         let lane: Int
         let reference: EntryReference
+        let entry: Entry
     }
 
     /// What a reader learns of a key that it did not find at once.
     enum SecondLook {
-        case entry(Entry)
-        case nothing
-        /// Entries are on the move; whoever holds the lock knows.
+        /// Its entry, or that there is none.
+        case settled(Entry?)
+        /// Its entry is huge and being replaced, or a writer has been faster many times; whoever holds the lock knows.
         case unsettled
     }
 
@@ -29,6 +30,8 @@ import Synchronization
     ///
     /// The bound is for readers, whose chain may change while they follow it.
     private static let maximumChainLength = 1 << 20
+    /// How often a reader looks for a key while references move.
+    private static let maximumLookCount = 64
 
     // Memory safety: the address of parts that the store keeps in place until nobody uses it any more.
     private let address: UInt
@@ -62,58 +65,65 @@ import Synchronization
 
     /// How many home buckets are in use.
     var homeCount: Int {
-        @inline(__always) get { unsafe parts.pointee.homeCount.load(ordering: .acquiring) }
+        @inline(__always) get { Int(unsafe parts.pointee.homeRange.load(ordering: .acquiring) & 0xFFFF_FFFF) }
     }
 
-    func setHomeCount(_ count: Int) { unsafe parts.pointee.homeCount.store(count, ordering: .releasing) }
+    func setHomeCount(_ count: Int) {
+        let range = count == 0 ? 0 : Self.mask(among: count) << 32 | UInt64(UInt32(count))
+        unsafe parts.pointee.homeRange.store(range, ordering: .releasing)
+    }
 
     @inline(__always)
     func entry(at reference: EntryReference) -> Entry {
         let number = reference.rawValue &>> granuleBitCount
-        let granule = reference.rawValue &- number &<< granuleBitCount
+        let granule = unsafe reference.rawValue & parts.pointee.granuleMask
         // References name places of pages in use; a page is released only when nobody can see an entry in it.
         return unsafe Entry(
             at: entryPages[Int(number)].unsafelyUnwrapped + Int(granule) &* SizeClasses.granuleByteCount)
     }
 
-    /// The entry of `key`, for a registered reader who does not hold the lock.
-    ///
-    /// One that goes from one bucket to another can be overlooked; ``lookAgain(for:_:)`` knows.
+    /// The entry that a key most likely has, by its tag alone.
     @inline(__always)
-    func entry(of key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> Entry? {
-        var found: Entry?
-        _ = find(fingerprint) { reference in
-            let entry = entry(at: reference)
-            entry.prefetchRest()
-            guard entry.hasKey(key) else { return false }
-            found = entry
-            return true
-        }
-        return found
+    func likelyEntry(of fingerprint: KeyFingerprint, in bucket: HashBucket) -> Entry? {
+        var lanes = bucket.lanes(matching: fingerprint.tag)
+        guard let lane = lanes.next() else { return nil }
+        return entry(at: bucket.reference(at: lane))
     }
 
-    /// Looks a second time for a key, and makes sure that nothing moves meanwhile.
-    @inline(never)
+    /// Looks for a key everywhere, for a registered reader who does not hold the lock.
+    ///
+    /// A reference that moves is in its new lane before it leaves the old one, and the move is counted in between. So it can be
+    /// overlooked only if the count changes meanwhile, and a writer that stands still keeps nobody waiting.
+    @inline(__always)
     func lookAgain(for key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> SecondLook {
-        let before = unsafe parts.pointee.moveCount.load(ordering: .acquiring)
-        guard before & 1 == 0 else { return .unsettled }
-        if let entry = entry(of: key, fingerprint) { return .entry(entry) }
-        return unsafe parts.pointee.moveCount.load(ordering: .acquiring) == before ? .nothing : .unsettled
+        for _ in 0..<Self.maximumLookCount {
+            let before = unsafe parts.pointee.moveCount.load(ordering: .acquiring)
+            if let location = find(key, fingerprint) { return .settled(location.entry) }
+            if unsafe parts.pointee.hiddenHash.load(ordering: .acquiring) == fingerprint.hash | 1 { break }
+            if unsafe parts.pointee.moveCount.load(ordering: .acquiring) == before { return .settled(nil) }
+        }
+        return .unsettled
+    }
+
+    /// Where the entry of `key` is.
+    @inline(__always)
+    func find(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> Location? {
+        find(fingerprint) { _, entry in entry.hasKey(key) }
     }
 
     /// The first reference under `fingerprint` that satisfies `isMatch`.
     @inline(__always)
-    func find(_ fingerprint: KeyFingerprint, where isMatch: (EntryReference) -> Bool) -> Location? {
-        let homeCount = homeCount
-        guard homeCount > 0 else { return nil }
-        let homeNumber = Self.homeNumber(of: fingerprint.hash, among: homeCount)
+    func find(_ fingerprint: KeyFingerprint, where isMatch: (EntryReference, Entry) -> Bool) -> Location? {
+        guard let homeNumber = homeNumber(of: fingerprint) else { return nil }
         var bucket = homes.bucket(homeNumber)
         for _ in 0..<Self.maximumChainLength {
             var lanes = bucket.lanes(matching: fingerprint.tag)
             while let lane = lanes.next() {
                 let reference = bucket.reference(at: lane)
-                guard isMatch(reference) else { continue }
-                return Location(homeNumber: homeNumber, bucket: bucket, lane: lane, reference: reference)
+                let entry = entry(at: reference)
+                guard isMatch(reference, entry) else { continue }
+                return Location(
+                    homeNumber: homeNumber, bucket: bucket, lane: lane, reference: reference, entry: entry)
             }
             guard let next = overflow(of: bucket) else { return nil }
             bucket = next
@@ -124,9 +134,15 @@ import Synchronization
     /// The bucket where the search for a key begins.
     @inline(__always)
     func firstBucket(of fingerprint: KeyFingerprint) -> HashBucket? {
-        let homeCount = homeCount
-        guard homeCount > 0 else { return nil }
-        return homes.bucket(Self.homeNumber(of: fingerprint.hash, among: homeCount))
+        guard let number = homeNumber(of: fingerprint) else { return nil }
+        return homes.bucket(number)
+    }
+
+    @inline(__always)
+    private func homeNumber(of fingerprint: KeyFingerprint) -> Int? {
+        let range = unsafe parts.pointee.homeRange.load(ordering: .acquiring)
+        guard range != 0 else { return nil }
+        return Self.homeNumber(of: fingerprint.hash, among: range & 0xFFFF_FFFF, mask: range >> 32)
     }
 
     /// Asks for all entries of a bucket, before they are needed.
@@ -143,14 +159,32 @@ import Synchronization
     /// The number of the home bucket of a hash.
     @inline(__always)
     static func homeNumber(of hash: UInt64, among homeCount: Int) -> Int {
-        let mask = UInt64.max &>> UInt64(truncatingIfNeeded: (homeCount &- 1 | 1).leadingZeroBitCount)
-        let number = Int(truncatingIfNeeded: hash & mask)
-        return number < homeCount ? number : Int(truncatingIfNeeded: hash & (mask &>> 1))
+        homeNumber(of: hash, among: UInt64(homeCount), mask: mask(among: homeCount))
     }
 
-    /// Tells readers that from now on they may overlook entries, or that they may not any more.
-    func toggleMoving() {
+    @inline(__always)
+    private static func homeNumber(of hash: UInt64, among homeCount: UInt64, mask: UInt64) -> Int {
+        // One bit less counts for a bucket that is not split yet; without a branch, because no processor can guess it.
+        Int(truncatingIfNeeded: hash & mask &>> (hash & mask < homeCount ? 0 : 1))
+    }
+
+    private static func mask(among homeCount: Int) -> UInt64 {
+        UInt64.max &>> UInt64(truncatingIfNeeded: (homeCount &- 1 | 1).leadingZeroBitCount)
+    }
+
+    /// Tells readers that references are in new lanes, and about to leave the old ones.
+    func countMove() {
         unsafe parts.pointee.moveCount.store(
             parts.pointee.moveCount.load(ordering: .relaxed) + 1, ordering: .releasing)
+    }
+
+    /// Lets readers who miss this key ask under the lock, until ``endHiding()``.
+    func beginHiding(_ fingerprint: KeyFingerprint) {
+        unsafe parts.pointee.hiddenHash.store(fingerprint.hash | 1, ordering: .releasing)
+    }
+
+    func endHiding() {
+        countMove()
+        unsafe parts.pointee.hiddenHash.store(0, ordering: .releasing)
     }
 }

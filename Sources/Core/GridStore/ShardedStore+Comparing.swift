@@ -1,6 +1,5 @@
 package import GridDeterminism
 package import GridIdentity
-private import Synchronization
 
 /// What owners need to find out how their copies differ.
 ///

@@ -1,7 +1,6 @@
 private import GridCollections
 package import GridDeterminism
 package import GridIdentity
-private import Synchronization
 
 /// Going through all keys.
 ///

@@ -3,7 +3,7 @@ private import Synchronization
 
 // How the memory limit changes while the store is used, and how it is shared.
 extension ShardedStore {
-    /// What index, pages and large entries may take together.
+    /// What index, pages, large entries and what is set aside may take together.
     package var memoryLimitInBytes: Int { memoryLimit.load(ordering: .relaxed) }
 
     /// The limits that ``setMemoryLimit(_:at:)`` takes at the moment.
@@ -32,6 +32,23 @@ extension ShardedStore {
         if reserve.byteCount < 0 { refillReserve(at: now) }
         while memory.giveBack() {}
         return true
+    }
+
+    /// Has the limit cover so many bytes that the node holds elsewhere, and the digests, until the next call; evicts if need be.
+    ///
+    /// Together they get a quarter of the limit at most, and nothing of what a shard keeps in any case.
+    ///
+    /// - Complexity: O(shards + what is evicted).
+    package func setAside(byteCount: Int, at now: WallTime) {
+        let digestByteCount = shards.reduce(0) { sum, shard in sum + shard.withLock { $0.digests.byteCount } }
+        let wanted = min(byteCount + digestByteCount, memoryLimitInBytes / 4)
+        asideByteCount.withLock { aside in
+            reserve.add(aside - wanted)
+            if reserve.byteCount < 0 { refillReserve(at: now) }
+            let missing = min(wanted, max(0, -reserve.byteCount))
+            reserve.add(missing)
+            aside = wanted - missing
+        }
     }
 
     /// Lets every shard give up the same part of what it can spare, so that the reserve is not below zero any more.

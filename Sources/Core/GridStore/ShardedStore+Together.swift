@@ -40,7 +40,7 @@ extension ShardedStore {
     ) -> [StoreError?] {
         // Others do not wait for the compression.
         let prepared = updates.map { update in
-            let fingerprint = settings.fingerprint(of: update.key.span, slotIndex: update.slot.index)
+            let fingerprint = settings.fingerprint(of: update.key.span, in: update.slot)
             return compressor.withStoredForm(of: update.newValue.span) { stored, encoding in
                 (fingerprint, encoding == .raw ? update.newValue : [UInt8](copying: stored), encoding)
             }

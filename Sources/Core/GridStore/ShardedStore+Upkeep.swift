@@ -8,16 +8,19 @@ extension ShardedStore {
     ///
     /// It looks at up to `budget` entries, and gives up to 16 MiB back to the system, so it is brief. An expired value leaves a
     /// tombstone until the grace period of its version has passed, or ``forgetDeletions(upTo:)`` says that it is needed no more.
+    /// This sweep leaves tombstones for `extra` longer than the grace period.
     ///
     /// - Precondition: `budget` is positive.
-    package func sweep(budget: Int, at now: WallTime) -> SweepResult {
+    package func sweep(budget: Int, at now: WallTime, extendingGraceBy extra: Duration = .zero) -> SweepResult
+    {
         precondition(budget > 0, "a sweep of \(budget) entries")
         var result = sweepPosition.withLock { position in
             var result = SweepResult()
             while result.visitedCount < budget, !result.didCompleteRound {
                 let hasMore = shards[position.shardIndex].withLock { shard in
                     let hasMore = shard.sweep(
-                        from: &position.arenaPosition, budget: budget, at: now, result: &result)
+                        from: &position.arenaPosition, budget: budget, at: now, extendingGraceBy: extra,
+                        result: &result)
                     if !hasMore { shard.releaseMemory() }
                     return hasMore
                 }
@@ -76,6 +79,13 @@ extension ShardedStore {
         shards.reduce(0) { total, shard in total + shard.withLock { $0.liveEntryCount } }
     }
 
+    /// Whether the store has ever held a tombstone, or removed a value that had expired.
+    package var hasHeldDeletions: Bool {
+        shards.contains { shard in
+            shard.withLock { $0.counters.hasHeldTombstone || $0.counters.expirationCount > 0 }
+        }
+    }
+
     /// What the store holds and has done.
     package var statistics: StoreStatistics {
         var total = StoreStatistics()
@@ -98,7 +108,7 @@ extension ShardedStore {
     ///
     /// - Complexity: O(n); for tests and the simulator.
     package func checkInvariants() {
-        var limitInBytes = reserve.byteCount
+        var limitInBytes = reserve.byteCount + asideByteCount.withLock { $0 }
         for shard in shards {
             shard.withLock { state in
                 state.checkInvariants()

@@ -2,7 +2,6 @@ private import GridCollections
 package import GridDeterminism
 package import GridIdentity
 package import GridVersioning
-private import Synchronization
 
 extension ShardedStore {
     /// Merges an entry of another replica, as it is stored there.
@@ -24,7 +23,7 @@ extension ShardedStore {
         do throws(StoreError) {
             return try mergeChecked(stored, forKey: key, in: slot, metadata: metadata, at: now)
         } catch {
-            let fingerprint = settings.fingerprint(of: key, slotIndex: slot.index)
+            let fingerprint = settings.fingerprint(of: key, in: slot)
             shard(of: slot).withLock { $0.evict(key, fingerprint, olderThan: metadata.version) }
             throw error
         }
@@ -35,14 +34,27 @@ extension ShardedStore {
         _ value: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, version: Version,
         expiry: WallTime? = nil, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
+        try store(
+            value, forKey: key, settings.fingerprint(of: key, in: slot), version: version, expiry: expiry,
+            at: now)
+    }
+
+    /// The same for a key that was hashed before.
+    package func store(
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, version: Version,
+        expiry: WallTime?, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
         try check(key: key, valueByteCount: value.count)
         guard compressor.isWorthTrying(byteCount: value.count) else {
-            let metadata = EntryMetadata(version: version, expiry: expiry)
-            return try mergeChecked(value, forKey: key, in: slot, metadata: metadata, at: now)
+            // Apart from the other merges, so that the compiler leaves out what a raw value does not need.
+            return try shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
+                try shard.merge(
+                    value, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint, at: now)
+            }
         }
         return try compressor.withStoredForm(of: value) { (stored, encoding) throws(StoreError) in
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
-            return try mergeChecked(stored, forKey: key, in: slot, metadata: metadata, at: now)
+            return try mergeChecked(stored, forKey: key, in: fingerprint.slot, metadata: metadata, at: now)
         }
     }
 
@@ -72,7 +84,7 @@ extension ShardedStore {
         readsValue: Bool = true, decide: EntryDecision
     ) throws(StoreError) -> MergeOutcome? {
         try check(key: key, valueByteCount: newValue.count)
-        let fingerprint = settings.fingerprint(of: key, slotIndex: slot.index)
+        let fingerprint = settings.fingerprint(of: key, in: slot)
         return try compressor.withStoredForm(of: newValue) { (stored, encoding) throws(StoreError) in
             try shard(of: slot).withLock { (shard) throws(StoreError) in
                 let change = Self.change(
@@ -95,12 +107,13 @@ extension ShardedStore {
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
         at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
-        let fingerprint = settings.fingerprint(of: key, slotIndex: slot.index)
+        let fingerprint = settings.fingerprint(of: key, in: slot)
         return try shard(of: slot).withLock { (shard) throws(StoreError) in
             try shard.merge(stored, metadata, forKey: key, fingerprint, at: now)
         }
     }
 
+    @inline(__always)
     func check(key: Span<UInt8>, valueByteCount: Int) throws(StoreError) {
         guard key.count <= StoreConfiguration.maximumKeyByteCount else {
             throw .keyTooLong(

@@ -10,7 +10,7 @@ import Synchronization
 /// **Memory.** Each shard has a part of ``memoryLimitInBytes``, and takes more from a common reserve while there is any (see
 /// `Shard+Sharing.swift`). A write that finds no memory evicts within its shard (see `Shard+Eviction.swift`).
 ///
-/// **Closures** passed to the store run within a shard's lock. They must be short and must not call the store.
+/// **Closures** passed to the store run within a shard's lock, or keep its memory from being used again. They must be short and must not call the store.
 package final class ShardedStore: Sendable {
     package let configuration: StoreConfiguration
     let settings: ShardSettings
@@ -22,10 +22,13 @@ package final class ShardedStore: Sendable {
     let reserve: MemoryReserve
     // What ``shards`` shows.
     private let directories: FixedTable<DirectoryParts>
-    private let states: FixedTable<Mutex<Shard>>
-    let sweepPosition = Mutex(SweepPosition())
-    let hotKeys = Mutex(HotKeys())
+    private let states: FixedTable<Locked<Shard>>
+    let sweepPosition = Locked(SweepPosition())
+    let hotKeys = Locked(HotKeys())
+    let isCountingReads = Atomic(true)
     let memoryLimit: Atomic<Int>
+    /// The part of the limit that is for other things than entries and their index.
+    let asideByteCount = Locked(0)
     /// The highest limit that there was.
     let greatestMemoryLimit: Atomic<Int>
 
@@ -49,7 +52,7 @@ package final class ShardedStore: Sendable {
         let states = FixedTable(count: settings.shardCount) { number in
             // The store keeps both tables.
             let directory = unsafe ShardDirectory(directories.pointer(to: number))
-            return Mutex(
+            return Locked(
                 Shard(
                     settings, number: number, directory: directory, readers: readers, horizon: horizon,
                     reserve: reserve))
@@ -72,12 +75,24 @@ package final class ShardedStore: Sendable {
     /// The largest entry, header, key and stored value together, that the memory limit admits.
     package var maximumEntryByteCount: Int { shards[0].withLock { $0.settings.maximumEntryByteCount } }
 
+    /// Hashes a key, once for all that is done with it.
+    ///
+    /// - Complexity: O(length of the key).
+    package func fingerprint(of key: Span<UInt8>) -> KeyFingerprint {
+        settings.fingerprint(of: key, in: KeySlot(of: key))
+    }
+
     /// The shard that holds `slot`.
     @inline(__always)
     func shard(of slot: KeySlot) -> LockedShard { shard(ofSlot: slot.index) }
 
     @inline(__always)
-    func shard(ofSlot index: UInt16) -> LockedShard { shards[settings.shardNumber(ofSlot: index)] }
+    func shard(ofSlot index: UInt16) -> LockedShard {
+        let number = settings.shardNumber(ofSlot: index)
+        // Both tables have an element for each shard.
+        return unsafe LockedShard(
+            directory: ShardDirectory(directories.pointer(to: number)), state: states.pointer(to: number))
+    }
 }
 
 /// A shard, its lock, and what can be read without it, as a view.
@@ -86,7 +101,7 @@ package final class ShardedStore: Sendable {
     // Memory safety: the address of a state that the store keeps in place until nobody uses it any more.
     private let address: UInt
 
-    init(directory: ShardDirectory, state: UnsafePointer<Mutex<Shard>>) {
+    init(directory: ShardDirectory, state: UnsafePointer<Locked<Shard>>) {
         self.directory = directory
         address = UInt(bitPattern: state)
     }
@@ -96,7 +111,7 @@ package final class ShardedStore: Sendable {
     func withLock<Result: ~Copyable, Failure: Error>(
         _ body: (inout sending Shard) throws(Failure) -> sending Result
     ) throws(Failure) -> sending Result {
-        try unsafe UnsafePointer<Mutex<Shard>>(bitPattern: address).unsafelyUnwrapped.pointee.withLock(body)
+        try unsafe UnsafePointer<Locked<Shard>>(bitPattern: address).unsafelyUnwrapped.pointee.withLock(body)
     }
 }
 

@@ -21,7 +21,7 @@ struct SizeClasses {
 
     @inline(__always)
     static func granules(forByteCount byteCount: Int) -> Int {
-        (byteCount &+ granuleByteCount &- 1) / granuleByteCount
+        (byteCount &+ granuleByteCount &- 1) >> granuleByteCount.trailingZeroBitCount
     }
 
     @inline(__always)

@@ -13,7 +13,7 @@ package struct StoreStatistics: Hashable, Sendable {
     package var accountedByteCount: Int { arenaByteCount + indexByteCount }
     /// The most that was ever used at a time, or more: what each shard has used at most, added up, as far as the memory limit allowed it.
     package var peakByteCount = 0
-    /// Memory of the sums by which owners compare slots; outside the memory limit.
+    /// Memory of the sums by which owners compare slots; see ``ShardedStore/setAside(byteCount:at:)``.
     package var digestByteCount = 0
     /// Reads that found a live entry.
     package var hitCount: UInt64 = 0

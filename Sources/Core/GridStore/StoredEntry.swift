@@ -86,13 +86,6 @@ extension Entry {
                 from: source.baseAddress.unsafelyUnwrapped, count: byteCount)
         }
     }
-
-    /// What a read counts as that has found the entry.
-    @inline(__always)
-    func outcome(at now: WallTime) -> ReaderRegistry.Outcome {
-        if isLive(at: now) { return .hit }
-        return isTombstone ? .deleted : .expired
-    }
 }
 
 extension Shard {

@@ -86,17 +86,14 @@ struct ConcurrencyTests {
             for reader in 0..<2 {
                 group.addTask {
                     var wrongCount = 0
-                    var batch = KeyBatch()
+                    var batch: [[UInt8]] = []
                     for operation in 0..<40_000 {
                         let number = (operation + reader * 100) % kept.count
                         let key = kept[number]
                         if store.get(key) != Self.uniform(UInt8(number)) { wrongCount += 1 }
-                        batch.append(key.span)
+                        batch.append(key)
                         guard batch.count == 20 else { continue }
-                        let hitCount = store.visitValues(of: batch, at: start) { _, value, _ in
-                            if value[0] != value[value.count - 1] { wrongCount += 1 }
-                        }
-                        wrongCount += batch.count - hitCount
+                        wrongCount += store.getTogether(batch).count { $0 == nil || $0?.first != $0?.last }
                         batch.removeAll()
                     }
                     return wrongCount

@@ -189,4 +189,21 @@ struct MemorySharingTests {
         }
         store.checkInvariants()
     }
+
+    @Test("What is set aside for outboxes is taken from the entries, up to a quarter, and comes back")
+    func aside() throws {
+        let store = makeStore(memoryLimitInBytes: 8 << 20, shardCount: 2, maximumValueByteCount: 8_000)
+        func usedMebibytes(beside byteCount: Int, _ name: String) throws -> Int {
+            store.setAside(byteCount: byteCount, at: start)
+            let value = [UInt8](repeating: 1, count: 4_000)
+            for number in 0..<3_000 { try store.put(value, bytes("\(name)\(number)"), version(0)) }
+            store.checkInvariants()
+            return (store.statistics.accountedByteCount - 1) >> 20 + 1
+        }
+
+        #expect(try usedMebibytes(beside: 0, "a") == 8)
+        #expect(try usedMebibytes(beside: 1 << 20, "b") == 7)
+        #expect(try usedMebibytes(beside: 100 << 20, "c") == 6)
+        #expect(try usedMebibytes(beside: 0, "d") == 8)
+    }
 }

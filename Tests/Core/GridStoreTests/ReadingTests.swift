@@ -61,6 +61,26 @@ struct ReadingTests {
         #expect(store.statistics.missCount == 1)
     }
 
+    @Test("The clock is asked only about an entry that expires")
+    func lazyClock() throws {
+        let store = makeStore()
+        try store.put(bytes("v"), bytes("lasting"), version(0))
+        try store.put(bytes("v"), bytes("passing"), version(0), expiry: start + .seconds(1))
+        var asked: [WallTime] = []
+        func hasPassed(_ time: WallTime) -> Bool {
+            asked.append(time)
+            return false
+        }
+
+        for key in ["lasting", "passing", "unknown", "lasting"].map(bytes) {
+            _ = store.visitValue(forKey: key.span, store.fingerprint(of: key.span), hasPassed: hasPassed) {
+                _ in
+            }
+        }
+
+        #expect(asked == [start + .seconds(1)])
+    }
+
     @Test("A visit reports whether there was a live entry to show")
     func visit() throws {
         let store = makeStore(compressionThresholdInBytes: 64)
@@ -68,12 +88,16 @@ struct ReadingTests {
         try store.put(value, bytes("key"), version(4))
         var seen: [[UInt8]] = []
 
-        let found = store.visitValue(forKey: bytes("key").span, in: slot(of: bytes("key")), at: start) {
+        let found = store.visitEntry(
+            forKey: bytes("key").span, store.fingerprint(of: bytes("key").span), at: start
+        ) {
             value, metadata in
             seen.append([UInt8](copying: value))
             #expect(metadata.version == version(4))
         }
-        let missed = store.visitValue(forKey: bytes("no").span, in: slot(of: bytes("no")), at: start) {
+        let missed = store.visitEntry(
+            forKey: bytes("no").span, store.fingerprint(of: bytes("no").span), at: start
+        ) {
             _, _ in
             Issue.record("there is no such entry")
         }
@@ -91,7 +115,8 @@ struct ReadingTests {
         var buffer = [UInt8](repeating: 0, count: 8)
         func copy(_ key: [UInt8]) -> Int? {
             var target = buffer.mutableSpan
-            return store.copyValue(forKey: key.span, in: slot(of: key), at: start, into: &target)
+            return store.copyValue(
+                forKey: key.span, store.fingerprint(of: key.span), at: start, into: &target)
         }
 
         #expect(copy(bytes("a")) == 5)
@@ -116,15 +141,10 @@ struct ReadingTests {
                 [UInt8](repeating: UInt8(number), count: number * 20), key, version(1),
                 expiry: number % 3 == 1 ? nil : expiry)
         }
-        var batch = KeyBatch()
-        for key in keys { batch.append(key.span) }
-        var seen: [Int: [UInt8]] = [:]
 
-        let hitCount = store.visitValues(of: batch, at: expiry) { index, value, _ in
-            seen[index] = [UInt8](copying: value)
-        }
+        let seen = store.getTogether(keys, at: expiry)
 
-        #expect(hitCount == 33)
+        #expect(seen.count { $0 != nil } == 33)
         for (number, key) in keys.enumerated() { #expect(seen[number] == store.get(key, at: expiry)) }
     }
 
@@ -139,7 +159,7 @@ struct ReadingTests {
 
         for key in ["expiring", "deleted", "deleted", "unknown"].map(bytes) {
             if isLocked {
-                _ = store.withValue(forKey: key.span, in: slot(of: key), at: expiry) { _, _ in }
+                _ = store.withStoredEntry(forKey: key.span, in: slot(of: key), readAt: expiry) { _, _ in }
             } else {
                 _ = store.get(key, at: expiry)
             }
@@ -156,8 +176,8 @@ struct ReadingTests {
         try store.put(bytes("value"), bytes("key"), version(0))
 
         #expect(throws: Refusal(byteCount: 5)) {
-            try store.withValue(forKey: bytes("key").span, in: slot(of: bytes("key")), at: start) {
-                (value, _) throws(Refusal) -> Int in
+            try store.withStoredEntry(forKey: bytes("key").span, in: slot(of: bytes("key"))) {
+                (_, value) throws(Refusal) -> Int in
                 throw Refusal(byteCount: value.count)
             }
         }

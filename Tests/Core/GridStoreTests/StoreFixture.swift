@@ -70,7 +70,20 @@ extension ShardedStore {
     }
 
     func get(_ key: [UInt8], at now: WallTime = start) -> [UInt8]? {
-        value(forKey: key.span, in: slot(of: key), at: now)
+        value(forKey: key.span, fingerprint(of: key.span), at: now)
+    }
+
+    /// The values of some keys, borrowed after all of them were prefetched.
+    func getTogether(_ keys: [[UInt8]], at now: WallTime = start) -> [[UInt8]?] {
+        let fingerprints = keys.map { fingerprint(of: $0.span) }
+        prefetch(fingerprints.span)
+        return zip(keys, fingerprints).map { key, fingerprint in
+            var value: [UInt8]?
+            _ = visitValue(forKey: key.span, fingerprint, hasPassed: { $0 <= now }) {
+                value = [UInt8](copying: $0)
+            }
+            return value
+        }
     }
 
     func metadata(_ key: [UInt8]) -> EntryMetadata? { metadata(forKey: key.span, in: slot(of: key)) }

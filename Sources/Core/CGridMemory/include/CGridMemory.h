@@ -17,10 +17,8 @@ static inline uint32_t grid_equal_bytes(uint64_t low, uint64_t high, uint8_t byt
 #if defined(__SSE2__)
     typedef char bytes __attribute__((vector_size(16)));
     typedef uint64_t words __attribute__((vector_size(16)));
-    const uint64_t ones = 0x0101010101010101;
-    const words wanted = {ones * (byte & mask), ones * (byte & mask)}, masks = {ones * mask, ones * mask};
     const words found = {low, high};
-    return (uint32_t)__builtin_ia32_pmovmskb128((bytes)((bytes)(found & masks) == (bytes)wanted));
+    return (uint32_t)__builtin_ia32_pmovmskb128((bytes)(((bytes)found & (char)mask) == (char)(byte & mask)));
 #else
     // The highest bit of every byte that is equal, exactly; then these bits are brought together. Source: Warren,
     // "Hacker's Delight", section 6-1.
@@ -35,14 +33,29 @@ static inline uint32_t grid_equal_bytes(uint64_t low, uint64_t high, uint8_t byt
 #endif
 }
 
+/// Whether two stretches of `count` bytes are equal.
+///
+/// Most keys are covered by two pieces that may overlap; the C library would take longer to be called than to compare them.
+static inline __attribute__((always_inline)) bool grid_same_bytes(const void *left, const void *right, size_t count) {
+    const char *const first = left, *const second = right;
+    if (count - 8 <= 8) return !__builtin_memcmp(first, second, 8) && !__builtin_memcmp(first + count - 8, second + count - 8, 8);
+    if (count - 16 <= 16) {
+        return !__builtin_memcmp(first, second, 16) && !__builtin_memcmp(first + count - 16, second + count - 16, 16);
+    }
+    return count == 0 || !__builtin_memcmp(first, second, count);
+}
+
 /// How many threads can have a number at a time.
 enum { grid_thread_number_count = 64 };
 
 /// The number of the running thread, or `grid_thread_number_count` while it has none.
-extern _Thread_local uint32_t grid_own_thread_number;
+extern _Thread_local uint32_t grid_own_thread_number __attribute__((tls_model("initial-exec")));
 
 /// Gives the running thread the lowest free number until it ends, if there is one.
 uint32_t grid_take_thread_number(void);
+
+/// The number of the running thread if it has one already, or else `grid_thread_number_count`.
+static inline uint32_t grid_known_thread_number(void) { return grid_own_thread_number; }
 
 /// A number that no other running thread has, or `grid_thread_number_count` when too many threads have one.
 ///

@@ -1,0 +1,21 @@
+import GridDeterminism
+
+/// What a read found.
+enum ReadOutcome {
+    case hit
+    /// No entry, not even a tombstone.
+    case absent
+    case deleted
+    case expired
+
+    /// Judges the entry that was found, if one was, and marks a live one as used.
+    @inline(__always)
+    init(reading entry: Entry?, _ hasPassed: (WallTime) -> Bool) {
+        guard let entry else {
+            self = .absent
+            return
+        }
+        self = entry.isTombstone ? .deleted : entry.hasExpired(hasPassed) ? .expired : .hit
+        if self == .hit { entry.noteUse() }
+    }
+}
