@@ -16,9 +16,9 @@ final class AtomicSlotSet: Sendable {
     /// How many slots the set holds.
     var count: Int { total.load(ordering: .relaxed) }
 
+    @inline(__always)
     func contains(_ slot: KeySlot) -> Bool {
-        let word = words[Int(slot.index) / 64].load(ordering: .acquiring)
-        return word & (1 << UInt64(slot.index % 64)) != 0
+        words[Int(slot.index / 64 % 256)].load(ordering: .acquiring) &>> UInt64(slot.index) & 1 != 0
     }
 
     /// The slots that are in both sets.

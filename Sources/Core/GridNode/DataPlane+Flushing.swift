@@ -13,6 +13,8 @@ struct OutboxFlush: Sendable {
     let outbox: Outbox
     /// How many batches are not confirmed.
     var inFlightCount = 0
+    /// How many of the next keys are hints: they waited while the owner could not be reached.
+    var hintCount = 0
     /// When the last batch was sent.
     var sentAt = Instant.zero
     /// Whether a deadline for the next attempt is set.
@@ -61,7 +63,9 @@ extension DataPlane {
         sendNews(of: outbox, at: now, into: &effects)
         compare(number, at: now, into: &effects)
         while flushes[index].inFlightCount < configuration.maximumBatchesInFlight {
-            if outbox.holdsOnlySlots, handOverBytes.pause(at: now.instant) != nil {
+            if flushes[index].hintCount > 0 || outbox.holdsOnlySlots,
+                handOverBytes.pause(at: now.instant) != nil
+            {
                 // Looked at again soon, because single changes do not wait for slots.
                 return schedule(number, after: configuration.batchWindow, at: now)
             }
@@ -71,7 +75,10 @@ extension DataPlane {
                 }
                 return
             }
-            guard isSent else { return schedule(number, after: configuration.retryDelay, at: now) }
+            guard isSent else {
+                flushes[index].hintCount = outbox.statistics.waitingKeyCount
+                return schedule(number, after: configuration.retryDelay, at: now)
+            }
             flushes[index].inFlightCount += 1
             flushes[index].sentAt = now.instant
         }
@@ -107,16 +114,18 @@ extension DataPlane {
         let request = requests.insert(
             PeerRequest(link: LinkID(rawValue: 0), purpose: .batch(outbox, isIndirect: isIndirect)))
         let replica = replica
-        let isOfSlots = outbox.holdsOnlySlots
-        let hasEntries = outbox.writeBatch(
+        let marks = replica.kinship.marks
+        let content = outbox.writeBatch(
             request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
             includesSlots: handOverBytes.pause(at: now.instant) == nil, into: &batch,
             settled: replica.settledSlots)
-        if isOfSlots { handOverBytes.spend(batch.bytes.count) }
-        guard hasEntries else {
+        guard let content else {
             requests.remove(request)
+            flushes[index].hintCount = 0
             return nil
         }
+        handOverBytes.spend(flushes[index].hintCount > 0 ? batch.bytes.count : content.slotByteCount)
+        flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
         let header = DataHeader(request: request.rawValue, clock: replica.clock.stamp(at: now.wall))
         let (source, placement) = (links.local.node, ownership.table.fingerprint)
         let link = links.send(
@@ -130,6 +139,7 @@ extension DataPlane {
                 writer.write(outbox.peer)
             }
             writer.write(placement)
+            writer.write(marks: marks)
             writer.writeBytes(batch.bytes.span)
         }
         guard let link else {
@@ -235,6 +245,7 @@ extension DataPlane {
 
     private mutating func putBack(_ rawRequest: UInt64, of outbox: Outbox, at now: Moment) {
         outbox.retry(rawRequest)
+        updateFlush(of: outbox) { $0.hintCount = outbox.statistics.waitingKeyCount }
         statistics.retriedBatchCount += 1
         landed(outbox)
         schedule(outbox.number, after: configuration.retryDelay, at: now)
@@ -263,10 +274,11 @@ extension DataPlane {
         var receipt = isClockAcceptable ? ReplicationReceipt.merged : .clockTooFarAhead
         var isOwner = true
         let replica = replica
-        let oldest = replica.quarantine.bound(for: sender, at: now.instant)
+        let oldest = now.wall - replica.kinship.oldAge
+        let marks = try reader.readMarks()
         let slots = try reader.readBatch { key, metadata, stored in
             guard isClockAcceptable else { return }
-            if let oldest, metadata.version.timestamp.wall < oldest {
+            if metadata.version.timestamp.wall < oldest, !replica.kinship.trusts(marks) {
                 receipt = .tooOld
                 return
             }

@@ -59,14 +59,11 @@ extension DataPlane {
         let owners = ownership.table.owners(of: slot)
         let isLocal = ownership.isLocal(owners)
         if isLocal, level.requiredAnswers(ownerCount: owners.count) == 1 {
-            let local = replica.withLocalValue(forKey: key.span, at: now.wall) { value, metadata in
-                FoundEntry(value: [UInt8](copying: value), version: metadata.version, expiry: metadata.expiry)
-            }
-            switch local {
-            case .hit(let entry) where floor.map { $0 <= entry.version } ?? true:
+            switch replica.localAnswer(forKey: key.span, at: now.wall) {
+            case .found(let entry) where floor.map { $0 <= entry.version } ?? true:
                 return .answered(.found(entry))
             case .missing where floor == nil: return .answered(.missing)
-            case .hit, .missing, .elsewhere: break
+            case .found, .missing, .updated, .decided, .failed, nil: break
             }
         }
         // Whoever wants more than one answer, or a certain version, wants no copy either.
@@ -152,6 +149,7 @@ extension DataPlane {
     mutating func insert(_ operation: consuming Operation, timeout: Duration, at now: Moment) -> Operation.Key
     {
         statistics.remoteOperationCount += 1
+        operation.kinshipRevision = replica.kinship.revision
         let key = operations.insert(operation)
         traces.began(key)
         deadlines.insert(PlaneDeadline(instant: now.instant + timeout, kind: .operation(key)))
@@ -223,11 +221,17 @@ extension DataPlane {
         advanceRead(of: key, at: now, into: &effects) { $0.hedge() }
     }
 
-    mutating func receivedReadAnswer(
-        _ answer: ReplicaAnswer, isOwner: Bool, for rawRequest: UInt64, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
-        guard let (operation, node, sentAt) = takeRequest(rawRequest) else { return }
+    mutating func receiveReadAnswer(
+        _ reader: inout WireReader, _ header: DataHeader, at now: Moment, into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let answer = try reader.readReplicaAnswer()
+        let isOwner = try reader.readOwnerMark() || replica.isLeaving
+        // Only an old entry comes with marks.
+        let marks = try reader.readMarks()
+        guard let (operation, node, sentAt) = takeRequest(header.request) else { return }
+        guard marks.isEmpty || replica.kinship.trusts(marks) else {
+            return requestFailed(operation, node: node, wasSent: true, at: now, into: &effects)
+        }
         if operations.read(operation, { $0.ownership === ownership }) ?? false {
             answerTimes[Int(node)].add(now.instant.elapsed(since: sentAt))
         }
@@ -240,7 +244,6 @@ extension DataPlane {
         case .held, .nothing:
             break
         }
-        let isOwner = isOwner || replica.isLeaving
         advanceRead(of: operation, at: now, into: &effects) {
             $0.receive(answer, from: node, isOwner: isOwner)
         }
@@ -314,12 +317,11 @@ extension DataPlane {
         _ stale: [UInt16], of operation: Operation, with form: StoredForm, at now: Moment,
         into effects: inout DataPlaneEffects
     ) {
-        // It may come from somebody who has not given it up yet.
-        if let oldest = replica.quarantine.bound(for: nil, at: now.instant),
-            form.metadata.version.timestamp.wall < oldest
-        {
-            return
-        }
+        // This node may have given the entry up since it looked at it.
+        guard
+            replica.kinship.isCurrent(operation.kinshipRevision)
+                || !replica.kinship.isOld(form.metadata.version, at: now.wall)
+        else { return }
         let form = PlantedDefect.restampedRepair.isPlanted ? replica.restamped(form, at: now.wall) : form
         let owners = operation.ownership.table.owners(of: operation.slot)
         let isLocal = operation.ownership.isLocal(owners)
@@ -352,11 +354,16 @@ extension DataPlane {
         let slot = KeySlot(of: key)
         // Looked up before the store: who ceases to be an owner in between may miss the newest write.
         let isOwner = replica.countsAsOwner(of: slot)
+        let marks = replica.kinship.marks
         // The answer is stamped after that: whoever writes because of what it holds must not do so with an earlier stamp.
         let answer = replica.answer(forKey: key, in: slot, readAt: now.wall)
+        let isOld =
+            answer.form.map { replica.kinship.isOld($0.metadata.version, at: now.wall) }
+            ?? false
         reply(kind: DataKind.readAnswer, to: header.request, on: link, at: now) {
             $0.write(answer)
             $0.write(ownerMark: isOwner)
+            if isOld { $0.write(marks: marks) }
         }
     }
 }

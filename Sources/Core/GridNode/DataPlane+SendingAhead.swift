@@ -26,6 +26,7 @@ extension DataPlane {
         // Nobody waits for the confirmation: the outbox sends the entry once more.
         tell(outbox.address, kind: DataKind.replicate, at: now, into: &effects) {
             $0.write(operation.ownership.table.fingerprint)
+            $0.write(marks: [])
             $0.writeBatch(ofKey: key.span, metadata: form.metadata, stored: form.bytes.span)
         }
     }

@@ -51,6 +51,7 @@ extension DataPlane {
             let purpose = PeerRequest.Purpose.operation(key, node: node)
             let request = ask(address, kind: DataKind.replicate, purpose: purpose, at: now, into: &effects) {
                 $0.write(write.ownership.table.fingerprint)
+                $0.write(marks: [])
                 $0.writeBatch(
                     ofKey: operation.key.span, metadata: form.metadata, stored: form.bytes.span)
             }

@@ -157,9 +157,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 receipt ?? .refusedEntries, isOwner: try reader.readOwnerMark(), for: header.request, at: now,
                 into: &effects)
         case DataKind.readAnswer:
-            let answer = try reader.readReplicaAnswer()
-            receivedReadAnswer(
-                answer, isOwner: try reader.readOwnerMark(), for: header.request, at: now, into: &effects)
+            try receiveReadAnswer(&reader, header, at: now, into: &effects)
         case DataKind.updateAnswer:
             let answer = try reader.readUpdateAnswer()
             receivedUpdateAnswer(answer, for: header.request, at: now, into: &effects)

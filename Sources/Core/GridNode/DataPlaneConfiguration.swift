@@ -15,7 +15,7 @@ package struct DataPlaneConfiguration: Hashable, Sendable {
     /// How many copies this plane brings up to date in a second because a read found them behind; others wait for the next
     /// comparison.
     package var readRepairsPerSecond = 1_000
-    /// How many bytes of whole slots this plane sends in a second, so that a hand-over leaves room for requests.
+    /// How many bytes of whole slots and of hints this plane sends in a second, so that a hand-over leaves room for requests.
     package var handOverBytesPerSecond = 64 << 20
     /// Whether a new owner gets the slots first whose keys are read most.
     package var handsOverHottestFirst = true

@@ -48,7 +48,10 @@ struct Disposal: Sendable {
     }
 
     /// Stops, because the slots are placed anew.
-    mutating func cancel() { continuesAt = nil }
+    mutating func cancel() {
+        continuesAt = nil
+        looksForStrays = false
+    }
 
     /// The slots outside of `owned` in which there is anything, to be offered to their owners now.
     ///

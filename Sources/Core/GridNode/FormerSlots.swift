@@ -6,23 +6,50 @@ import GridIdentity
 /// Deletions are forgotten after a while. A copy that was still waiting then may have been deleted since, and nobody knows any
 /// more: it has to go before an owner takes it for something new.
 struct FormerSlots: Sendable {
-    /// How long others own a slot at least before its old copies go; at most, it is twice as long.
-    private let limit: Duration
-    /// What this node has not owned since the last look.
-    private var slots = SlotSet()
-    private var looksAt: Instant?
+    /// Slots that were lost at the same time.
+    private struct Cohort: Sendable {
+        var slots: SlotSet
+        var dueAt: Instant
+    }
 
-    /// `limit` is half of the time for which deletions are remembered.
-    init(limit: Duration) { self.limit = limit }
+    private let oldAge: Duration
+    /// No slot is in two of them, and none is empty.
+    private var cohorts: [Cohort] = []
 
-    /// Takes note of what this node owns from now on.
-    mutating func own(_ owned: SlotSet) { slots = slots.subtracting(owned) }
+    /// `oldAge` is half of the time for which deletions are remembered; copies go a little later.
+    init(oldAge: Duration) { self.oldAge = oldAge }
 
-    /// The slots whose old copies have to go now; mostly there are none.
+    /// This node may hold something of these slots, and does not hear of their deletions; the first such call counts for each.
+    mutating func doubt(_ slots: SlotSet, at now: Instant) {
+        let added = cohorts.reduce(slots) { $0.subtracting($1.slots) }
+        if !added.isEmpty { cohorts.append(Cohort(slots: added, dueAt: now + oldAge * 9 / 8)) }
+    }
+
+    /// Of these slots the node holds nothing, or has heard what it had missed.
+    mutating func clear(_ slots: SlotSet) {
+        for index in cohorts.indices { cohorts[index].slots = cohorts[index].slots.subtracting(slots) }
+        cohorts.removeAll(where: \.slots.isEmpty)
+    }
+
+    /// The node owns these slots again and is catching up: if it loses them once more, it needs time to hand them over.
+    mutating func postpone(_ slots: SlotSet, at now: Instant) {
+        var postponed = Cohort(slots: SlotSet(), dueAt: now + oldAge / 2)
+        for cohort in cohorts where cohort.dueAt < postponed.dueAt {
+            postponed.slots.formUnion(slots.subtracting(slots.subtracting(cohort.slots)))
+        }
+        guard !postponed.slots.isEmpty else { return }
+        clear(postponed.slots)
+        cohorts.append(postponed)
+    }
+
+    /// The slots whose old copies have to go now, of those that others own; mostly there are none.
     mutating func takeOverdue(owning owned: SlotSet, at now: Instant) -> SlotSet {
-        guard looksAt.map({ $0 <= now }) ?? true else { return SlotSet() }
-        looksAt = now + limit
-        defer { slots = SlotSet.all.subtracting(owned) }
-        return slots
+        var overdue = SlotSet()
+        for cohort in cohorts where cohort.dueAt <= now { overdue.formUnion(cohort.slots.subtracting(owned)) }
+        guard !overdue.isEmpty else { return overdue }
+        clear(overdue)
+        // What stays grows old, too.
+        cohorts.append(Cohort(slots: overdue, dueAt: now + oldAge / 4))
+        return overdue
     }
 }

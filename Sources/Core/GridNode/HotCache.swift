@@ -79,6 +79,7 @@ package final class HotCache: Sendable {
     }
 
     /// The key has come to a version.
+    @inline(__always)
     func hearNews(ofKey key: Span<UInt8>, _ version: Version) {
         if isEnabled { hearNews(of: Self.hash(of: key), version) }
     }
@@ -87,6 +88,8 @@ package final class HotCache: Sendable {
     func hearNews(of hash: UInt64, _ version: Version) {
         guard isEnabled else { return }
         withPlace(of: hash) { place in
+            // News may overtake each other, too.
+            if let news = place.news, news.hash == hash, version < news.version { return }
             place.news = (hash, version)
             if let copy = place.copy, Self.hash(of: copy.key.span) == hash, copy.entry.version < version {
                 place.copy = nil

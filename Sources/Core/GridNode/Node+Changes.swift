@@ -23,18 +23,7 @@ extension Node {
         case .died(let member, _), .left(let member): noteAbsence(of: member.id, at: now)
         case .joined, .suspected, .refuted, .returned, .updated, .contested: break
         }
-        if separation.note(change, owning: replica.receivedSlots, isReady: isReady, at: now.instant) {
-            // Until it is known which of the two gives up what is old, neither takes it from the other.
-            replica.distrust([change.member.id], olderThan: separation.limit, at: now)
-        }
+        if !change.member.id.hasSameName(as: id) { missing.note(change, at: now.wall) }
         if change.affectsPlacement { placeSoon(onceMemberIs: change.member.state, at: now.instant) }
-    }
-
-    /// Gives up what others may have deleted so long ago that they have forgotten it.
-    mutating func giveUpOldEntries(in slots: SlotSet, at now: Moment) {
-        if PlantedDefect.keptAfterAbsence.isPlanted { return }
-        separationCount += 1
-        replica.removeAll(in: slots, olderThan: separation.limit, at: now.wall)
-        unsettleEverything(at: now)
     }
 }

@@ -37,6 +37,7 @@ extension Node {
         let old = replica.ownership
         let new = ownership(table, of: live, at: replica.clock.stamp(at: now.wall))
         guard new.table.fingerprint != old.table.fingerprint || new.addresses != old.addresses else { return }
+        giveUpOverdueCopies(at: now, into: &effects)
         let change = OwnershipChange(from: old, to: new)
         let gained = change.gained
         for slot in gained {
@@ -51,7 +52,6 @@ extension Node {
             }
         }
         replica.publish(new)
-        formerSlots.own(new.localSlots)
         if PlantedDefect.earlyDisposal.isPlanted {
             effects.forgottenSlots = old.localSlots.subtracting(new.localSlots)
             for slot in effects.forgottenSlots.sorted { replica.store.remove(slot: slot) }
@@ -59,6 +59,7 @@ extension Node {
         for slot in gained where !change.isHeldElsewhere(slot) { replica.settle(slot) }
         beginSettling(at: now.instant)
         disposal.cancel()
+        giveUpOverdueCopies(at: now, into: &effects)
         checks.ownershipChanged(at: now.instant)
         if horizon.nextRoundAt == nil { horizon.beginRound(among: live.count, at: now.instant) }
         effects.ownership = new
@@ -113,6 +114,7 @@ extension Node {
     private mutating func beginSettling(at now: Instant) {
         settlingBeganAt = now
         settlingEndsAt = now + configuration.settlingTime
+        replica.awaitOffers(until: now + configuration.settlingTime * 3)
         listensAgainAt = nil
     }
 
@@ -173,10 +175,21 @@ extension Node {
     var mayHoldStrays: Bool { !outboxes.isEmpty && (!disposal.looksForStrays || replica.holdsStrays) }
 
     /// Forgets old copies that could not be handed over for so long that they may have been deleted.
-    mutating func giveUpOverdueCopies(at now: Moment) {
-        let slots = formerSlots.takeOverdue(owning: replica.ownership.localSlots, at: now.instant)
-        guard !slots.isEmpty, mayHoldStrays else { return }
-        replica.removeAll(in: slots, olderThan: separation.limit, at: now.wall)
+    mutating func giveUpOverdueCopies(at now: Moment, into effects: inout NodeEffects) {
+        let (ownership, bound) = (replica.ownership, replica.followClock(at: now) - replica.kinship.oldAge)
+        let (owned, others) = (ownership.localSlots, SlotSet.all.subtracting(ownership.localSlots))
+        // Who owns a slot again only because it is cut off has heard nothing. If that lasts, the lineage tells.
+        let missingCount = missing.count(since: bound)
+        let isOutnumbered = ownership.table.members.count <= min(missingCount, lineage.recentMemberCount / 2)
+        if missingCount == 0 || settlingEndsAt == nil && !isOutnumbered {
+            formerSlots.clear(replica.settledSlots(among: owned))
+        }
+        if !isOutnumbered { formerSlots.postpone(owned, at: now.instant) }
+        if mayHoldStrays { formerSlots.doubt(others, at: now.instant) } else { formerSlots.clear(others) }
+        let overdue = formerSlots.takeOverdue(owning: owned, at: now.instant)
+        guard !overdue.isEmpty, lineage.hasDeletions else { return }
+        replica.store.removeAll(in: overdue, stampedBefore: bound)
+        effects.overdueSlots.formUnion(overdue)
     }
 
     /// Forgets what others own, once they have confirmed everything that this node had for them.

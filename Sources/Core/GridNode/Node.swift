@@ -40,7 +40,8 @@ package struct Node: ~Copyable, LinkOwner {
     var checks: CheckSchedule
     var disposal = Disposal()
     var formerSlots: FormerSlots
-    var separation: Separation
+    var lineage = Lineage()
+    var missing: MissingMembers
     var horizon: HorizonAgreement
     /// The slots that this node owned at any time since nothing was left to be handed over.
     var ownedRecently = SlotSet()
@@ -75,9 +76,8 @@ package struct Node: ~Copyable, LinkOwner {
         checks = CheckSchedule(interval: configuration.checkInterval)
         horizon = HorizonAgreement(comparingTime: configuration.comparingTime)
         let identity = configuration.identity
-        separation = Separation(
-            of: identity.node, gracePeriod: replica.store.configuration.tombstoneGracePeriod)
-        formerSlots = FormerSlots(limit: separation.limit)
+        missing = MissingMembers(gracePeriod: replica.store.configuration.tombstoneGracePeriod)
+        formerSlots = FormerSlots(oldAge: replica.kinship.oldAge)
         links = LinkTable(local: identity, lane: .control, configuration: configuration.controlLink)
         membership = Membership(
             local: Member(
@@ -102,7 +102,6 @@ package struct Node: ~Copyable, LinkOwner {
             next = min(next, checks.nextRoundAt ?? .distantFuture)
             next = min(next, disposal.continuesAt ?? .distantFuture)
             next = min(next, horizon.nextRoundAt ?? .distantFuture)
-            next = min(next, separation.tellsAt ?? .distantFuture)
             return next == .distantFuture ? nil : next
         }
     }
@@ -196,7 +195,6 @@ package struct Node: ~Copyable, LinkOwner {
         if let due = disposal.continuesAt, due <= now.instant { dispose(at: now, into: &effects) }
         if let due = departure?.nextLookAt, due <= now.instant { continueDeparture(at: now, into: &effects) }
         if let due = horizon.nextRoundAt, due <= now.instant { exchangeProgress(at: now, into: &effects) }
-        if let due = separation.tellsAt, due <= now.instant { tellSide(at: now, into: &effects) }
         for outbox in checks.takeDue(at: now.instant, from: outboxes, local: id)
         where outbox.requestCheck() == .wakesFlusher {
             effects.wokenOutboxes.append(outbox)
@@ -215,13 +213,14 @@ package struct Node: ~Copyable, LinkOwner {
             links.prefer(link)
             let clock = HybridTimestamp(packed: try reader.readUInt64())
             if !replica.observe(clock, at: now.wall) { refusedMessageCount += 1 }
+            if try reader.readUInt32() != lineage.summary { tellLineage(isAnswer: false, on: link, at: now) }
             let message = try reader.readBytes(reader.remainingByteCount)
             try membership.receive(
                 message, from: address, speakingAs: links.peer(of: link)?.name, at: now.instant,
                 into: &membershipEffects)
             perform(at: now, into: &effects)
-        case MessageKind.side:
-            receiveReport(try reader.readSeparationReport(), on: link, at: now)
+        case MessageKind.lineage:
+            try receiveLineage(&reader, on: link, at: now, into: &effects)
         case MessageKind.progress:
             receiveProgress(try reader.readProgress(), on: link)
         case MessageKind.horizon:
@@ -263,7 +262,7 @@ package struct Node: ~Copyable, LinkOwner {
 
     /// Turns the effects of the membership into messages, and notices when slots have to be placed anew.
     mutating func perform(at now: Moment, into effects: inout NodeEffects) {
-        if membership.isJoined { replica.followClock(at: now) }
+        followClock(at: now)
         var pending = MembershipEffects()
         swap(&pending, &membershipEffects)
         if membership.incarnation != spokenUpAs {
@@ -274,7 +273,7 @@ package struct Node: ~Copyable, LinkOwner {
         pending.drain { effect in
             switch effect {
             case .send(let message, let address):
-                let clock = replica.announcedTime(at: now)
+                let (clock, summary) = (replica.announcedTime(at: now), lineage.summary)
                 // A message that cannot be sent is lost, as any other may be.
                 _ = links.send(
                     kind: MessageKind.membership, to: address,
@@ -282,6 +281,7 @@ package struct Node: ~Copyable, LinkOwner {
                     into: &effects.links
                 ) { writer in
                     writer.write(clock.packed)
+                    writer.write(summary)
                     writer.writeBytes(message.span)
                 }
             case .distrust(let address):

@@ -17,6 +17,8 @@ package struct NodeEffects: LinkEffects, Sendable {
     package var ownership: Ownership?
     /// The slots whose entries were removed here, because others own them and have them: for observers.
     package var forgottenSlots = SlotSet()
+    /// The slots whose old entries were removed here, because they could not be handed over for too long: for observers.
+    package var overdueSlots = SlotSet()
     /// What the others do not get, now that this node leaves.
     package var unfinishedHandOvers: [UnfinishedHandOver] = []
     /// The outboxes that have something to send; their flushers must be told, after the ownership.
@@ -32,6 +34,7 @@ package struct NodeEffects: LinkEffects, Sendable {
         if !lookUps.isEmpty { lookUps.removeAll(keepingCapacity: true) }
         ownership = nil
         if !forgottenSlots.isEmpty { forgottenSlots = SlotSet() }
+        if !overdueSlots.isEmpty { overdueSlots = SlotSet() }
         if !unfinishedHandOvers.isEmpty { unfinishedHandOvers.removeAll() }
         if !wokenOutboxes.isEmpty { wokenOutboxes.removeAll(keepingCapacity: true) }
     }

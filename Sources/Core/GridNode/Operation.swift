@@ -83,6 +83,8 @@ struct Operation: Sendable {
     var stage: Stage
     /// Whether this node keeps a copy of what it reads, and the owner tells it when the key changes.
     var keepsCopy = false
+    /// The ``Kinship/revision`` when the operation began.
+    var kinshipRevision: UInt32 = 0
     /// What ends when every owner has confirmed a write or has it in its outbox.
     var directWrite: UInt64?
     /// The requests to peers that have not been answered.

@@ -47,13 +47,19 @@ extension Replica {
         ofKey key: Span<UInt8>, version: Version, in slot: KeySlot, carried: StoredForm?
     ) -> AcceptedWrite {
         let latest = ownership
-        hotCache.hearNews(ofKey: key, version)
-        changeWatch.noteChange(ofKey: key)
+        noteChange(ofKey: key, to: version)
         // Only who owns a key knows of copies.
         let news = carried == nil ? tellCopyHolders(ofKey: key, version: version) : []
         return AcceptedWrite(
             slot: slot, version: version, ownership: latest, owners: latest.table.owners(of: slot),
             isHeldLocally: carried == nil, carried: carried, wokenByNews: news)
+    }
+
+    /// Tells those at this node who keep copies.
+    @inline(__always)
+    func noteChange(ofKey key: Span<UInt8>, to version: Version) {
+        hotCache.hearNews(ofKey: key, version)
+        changeWatch.noteChange(ofKey: key)
     }
 
     /// How an update that depends on the current entry was decided here.

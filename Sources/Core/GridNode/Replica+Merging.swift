@@ -23,16 +23,6 @@ extension Replica {
         changeWatch.note(.everything)
     }
 
-    /// Removes what was written longer ago than `age` in these slots.
-    func removeAll(in slots: SlotSet, olderThan age: Duration, at wall: WallTime) {
-        store.removeAll(in: slots, stampedBefore: wall - age)
-    }
-
-    /// Takes nothing from these members for a while that was written longer ago than `age`.
-    func distrust(_ members: [NodeID], olderThan age: Duration, at now: Moment) {
-        quarantine.add(members, before: now.wall - age, at: now.instant)
-    }
-
     /// Merges an entry that a peer sent, as it is stored there.
     package func merge(
         key: Span<UInt8>, metadata: EntryMetadata, stored: Span<UInt8>, at wall: WallTime

@@ -3,7 +3,7 @@ package import GridDeterminism
 import GridIdentity
 import GridPlacement
 package import GridReplication
-import GridStore
+package import GridStore
 package import GridVersioning
 
 /// Writes that need no data plane, because no other copy is awaited: on the thread of whoever asks.
@@ -26,42 +26,62 @@ extension Replica {
         else { return nil }
         let version = Version(timestamp: clock.stamp(at: wall), origin: origin)
         let form = blindForm(of: update, version: version, at: wall)
-        return try write(form.bytes.span, form.metadata, forKey: update.key.span, in: slot, at: wall)
+        try check(valueByteCount: form.bytes.count)
+        try keep(form.bytes.span, form.metadata, forKey: update.key.span, in: slot, at: wall)
+        var woken: [Outbox] = []
+        try spread(version, ofKey: update.key.span, in: slot, waking: &woken)
+        return LocalWrite(version: version, wokenOutboxes: woken)
     }
 
     /// Stores a value, whatever there is, if this node owns the key.
     ///
-    /// For the hot path of servers: value and key go into the store without being copied before.
+    /// Value and key go into the store without being copied before. Outboxes whose flushers must be woken are added to `woken`.
     ///
-    /// - Returns: `nil`, having done nothing, when the data plane has to do it.
+    /// - Returns: the version of the write, or `nil`, having done nothing, when the data plane has to do it.
     package func storeLocally(
-        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?, at wall: WallTime
-    ) throws(OperationFailure) -> LocalWrite? {
-        let slot = KeySlot(of: key)
-        guard takesWrite(to: key, in: slot) else { return nil }
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
+        at wall: WallTime, waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> Version? {
+        guard takesWrite(to: key, in: fingerprint.slot) else { return nil }
         let version = Version(timestamp: clock.stamp(at: wall), origin: origin)
-        let metadata = EntryMetadata(version: version, expiry: expiry)
-        return try write(value, metadata, forKey: key, in: slot, at: wall)
+        do throws(StoreError) {
+            _ = try store.store(value, forKey: key, fingerprint, version: version, expiry: expiry, at: wall)
+        } catch {
+            throw OperationFailure(error)
+        }
+        try spread(version, ofKey: key, in: fingerprint.slot, waking: &woken)
+        return version
     }
 
     /// Whether there is no reason to leave a write to the data plane, which says what the reason is.
+    @inline(always)
     private func takesWrite(to key: Span<UInt8>, in slot: KeySlot) -> Bool {
         owns(slot) && acceptsRequests && Self.isValid(keyByteCount: key.count)
     }
 
-    private func write(
-        _ value: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>, in slot: KeySlot,
-        at wall: WallTime
-    ) throws(OperationFailure) -> LocalWrite {
-        try check(valueByteCount: value.count)
-        try keep(value, metadata, forKey: key, in: slot, at: wall)
+    /// Lets everybody know of a write that has been stored.
+    @inline(__always)
+    private func spread(
+        _ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, waking woken: inout [Outbox]
+    ) throws(OperationFailure) {
         counters.count(.accepted)
-        let write = acceptedWrite(ofKey: key, version: metadata.version, in: slot, carried: nil)
+        // Asked after the entry was stored: whoever joins later finds it there.
+        if isAlone {
+            noteChange(ofKey: key, to: version)
+        } else {
+            woken += try sendToOthers(version, ofKey: key, in: slot)
+        }
+    }
+
+    @inline(never)
+    private func sendToOthers(
+        _ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot
+    ) throws(OperationFailure) -> [Outbox] {
+        let write = acceptedWrite(ofKey: key, version: version, in: slot, carried: nil)
         // The slot may have gone to somebody else just now, who then has to be told.
-        let hasOtherOwners = write.owners.contains { $0 != write.ownership.localIndex }
-        return LocalWrite(
-            version: metadata.version,
-            wokenOutboxes: hasOtherOwners
-                ? try replicate(write, key: [UInt8](copying: key), to: write.owners) : write.wokenByNews)
+        guard write.owners.contains(where: { $0 != write.ownership.localIndex }) else {
+            return write.wokenByNews
+        }
+        return try replicate(write, key: [UInt8](copying: key), to: write.owners)
     }
 }

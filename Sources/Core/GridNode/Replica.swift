@@ -27,20 +27,20 @@ package final class Replica: Sendable {
     private let published: Mutex<Ownership>
     private let owned = AtomicSlotSet()
     private let settled = AtomicSlotSet()
-    /// The slots in which this node was settled since it became an owner.
-    private let received = AtomicSlotSet()
     private let settledOnce = Atomic(false)
     private let completedOnce = Atomic(false)
     let counters = ReplicaCounters()
     private let isServing = Atomic(true)
     private let leaving = Atomic(false)
     private let hasStrays = Atomic(false)
+    private let alone = Atomic(false)
     private let latestHandOver = Atomic<UInt64>(0)
+    private let offersEnd = Atomic<UInt64>(0)
 
     let completeness = Completeness()
     let directWrites = DirectWrites()
     let refusedCopies = RefusedCopies()
-    let quarantine = Quarantine()
+    let kinship: Kinship
     private let steadyClock = Mutex(SteadyWallClock())
     private let placementDue = Atomic(false)
     private let servingAddress = Mutex<NodeAddress?>(nil)
@@ -53,11 +53,15 @@ package final class Replica: Sendable {
         self.clock = clock
         self.hotCache = hotCache
         origin = OriginTag(of: node)
+        kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
         published = Mutex(.none)
     }
 
     /// The ownership that was published last.
     package var ownership: Ownership { published.withLock { $0 } }
+
+    /// Whether that has no other member, which costs less to ask.
+    var isAlone: Bool { alone.load(ordering: .acquiring) }
 
     /// How many slots this node owns and answers for.
     package var ownedSlotCount: Int { owned.count }
@@ -103,10 +107,22 @@ package final class Replica: Sendable {
     }
 
     /// Removes what has expired, and deletions that need not be remembered, as ``GridStore/ShardedStore/sweep(budget:at:)`` does.
+    ///
+    /// After each round the store makes room for what waits in the outboxes.
     package func sweep(budget: Int, at now: Moment) -> SweepResult {
         // Before it takes part, a node does not know what time it is for others.
-        store.sweep(budget: budget, at: ownership.localIndex == nil ? now.wall : followClock(at: now))
+        let wall = ownership.localIndex == nil ? now.wall : followClock(at: now)
+        let awaitsOffers = !isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed)
+        let result = store.sweep(
+            budget: budget, at: wall, extendingGraceBy: awaitsOffers ? kinship.oldAge : .zero)
+        if result.didCompleteRound {
+            store.setAside(byteCount: ownership.outboxes.reduce(0) { $0 + ($1?.byteCount ?? 0) }, at: wall)
+        }
+        return result
     }
+
+    /// Keeps tombstones half as long again until `end`: former owners have yet to offer what they hold, and may not know of them.
+    func awaitOffers(until end: Instant) { offersEnd.store(end.nanoseconds, ordering: .relaxed) }
 
     /// Lets stamps follow the wall clock as far as it is believed; returns what time it is.
     @discardableResult
@@ -131,10 +147,12 @@ package final class Replica: Sendable {
     func publish(_ ownership: Ownership) {
         owned.formIntersection(ownership.localSlots)
         settled.formIntersection(ownership.localSlots)
-        received.formIntersection(ownership.localSlots)
+        alone.store(ownership.table.members.count == 1, ordering: .releasing)
         published.withLock { $0 = ownership }
         // After that: whoever stores what is owned looks up the other owners, and must find those of now.
         if acceptsRequests { owned.formUnion(ownership.localSlots) }
+        // Another thread may have stopped the node in between.
+        if !acceptsRequests { owned.removeAll() }
         completeness.keep(ownership.localSlots)
         changeWatch.note(.everything)
     }
@@ -145,6 +163,7 @@ package final class Replica: Sendable {
         set { placementDue.store(newValue, ordering: .releasing) }
     }
 
+    @inline(__always)
     package func owns(_ slot: KeySlot) -> Bool { owned.contains(slot) }
 
     /// Whether peers may take this node for an owner of the slot.
@@ -159,17 +178,14 @@ package final class Replica: Sendable {
     }
 
     /// Whether a key of the slot that is not held here is held nowhere.
+    @inline(__always)
     package func isSettled(_ slot: KeySlot) -> Bool { settled.contains(slot) }
 
     func settle(_ slot: KeySlot) {
         guard owned.contains(slot) else { return }
         settled.insert(slot)
-        received.insert(slot)
         settledOnce.store(true, ordering: .relaxed)
     }
-
-    /// The slots of which this node has received everything since it became an owner; it may have missed something since.
-    var receivedSlots: SlotSet { received.intersection(ownership.localSlots) }
 
     /// Which of the slots this node is settled in.
     func settledSlots(among slots: SlotSet) -> SlotSet { settled.intersection(slots) }
@@ -179,16 +195,12 @@ package final class Replica: Sendable {
         guard acceptsRequests else { return }
         let slots = ownership.localSlots.subtracting(others)
         settled.formUnion(slots)
-        received.formUnion(slots)
         settledOnce.store(true, ordering: .relaxed)
         if isOver { completedOnce.store(true, ordering: .relaxed) }
     }
 
     /// This node has become an owner of the slot, and others hold something of it.
-    func unsettle(_ slot: KeySlot) {
-        settled.remove(slot)
-        received.remove(slot)
-    }
+    func unsettle(_ slot: KeySlot) { settled.remove(slot) }
 
     func unsettleEverything() { settled.removeAll() }
 
@@ -217,7 +229,6 @@ package final class Replica: Sendable {
         latestHandOver.max(now.nanoseconds, ordering: .relaxed)
         let whole = owned.intersection(slots)
         settled.formUnion(whole)
-        received.formUnion(whole)
         settledOnce.store(true, ordering: .relaxed)
         // Some may have gone to other owners in between.
         for slot in whole.subtracting(owned.intersection(whole)).sorted { unsettle(slot) }
@@ -230,130 +241,7 @@ package final class Replica: Sendable {
         return store.digests(asOf: WallTime(milliseconds: 0)).filled(among: .all)
     }
 
-    // MARK: Reading
-
-    /// What a read on this node's own thread gave.
-    package enum LocalRead<Result> {
-        case hit(Result)
-        /// This node owns the key and would know of an entry.
-        case missing
-        /// Other nodes have to be asked.
-        case elsewhere
-    }
-
-    /// Calls `body` with the value of a live entry that this node owns.
-    ///
-    /// The value is borrowed until `body` returns. `body` runs within a lock of the store and must not call back.
-    package func withLocalValue<Result, Failure: Error>(
-        forKey key: Span<UInt8>, at wall: WallTime,
-        _ body: (Span<UInt8>, EntryMetadata) throws(Failure) -> Result
-    ) throws(Failure) -> LocalRead<Result> {
-        let slot = KeySlot(of: key)
-        guard owned.contains(slot) else { return .elsewhere }
-        // Looked up before the store: what a hand-over brings in between must not be reported as missing.
-        let isSettled = settled.contains(slot)
-        if let result = try store.withValue(forKey: key, in: slot, at: wall, body) { return .hit(result) }
-        // An invalid key is no miss; whoever is asked next says what is wrong with it.
-        guard Self.isValid(keyByteCount: key.count) else { return .elsewhere }
-        if isSettled { return .missing }
-        guard let held = store.metadata(forKey: key, in: slot), !held.isLive(at: wall) else {
-            return .elsewhere
-        }
-        return .missing
-    }
-
-    /// What ``visitLocalValue(forKey:at:_:)`` found.
-    package enum LocalVisit: Sendable {
-        case visited
-        /// This node owns the key and would know of an entry.
-        case missing
-        /// Other nodes have to be asked.
-        case elsewhere
-    }
-
-    /// Calls `body` with the value of a live entry that this node owns.
-    ///
-    /// As ``withLocalValue(forKey:at:_:)``, for the hot path of servers: in a concrete function nothing is looked up
-    /// about generic types while it runs.
-    package func visitLocalValue(
-        forKey key: Span<UInt8>, at wall: WallTime, _ body: (Span<UInt8>, EntryMetadata) -> Void
-    ) -> LocalVisit {
-        let slot = KeySlot(of: key)
-        guard owned.contains(slot) else { return .elsewhere }
-        // Looked up before the store, for the same reason as above.
-        let isSettled = settled.contains(slot)
-        if store.visitValue(forKey: key, in: slot, at: wall, body) { return .visited }
-        // As above, an invalid key is no miss.
-        guard Self.isValid(keyByteCount: key.count) else { return .elsewhere }
-        if isSettled { return .missing }
-        // A deletion or an expiry that is known here is an answer; a value that came just now is not a miss.
-        let held = store.metadata(forKey: key, in: slot)
-        return held.map { !$0.isLive(at: wall) } ?? false ? .missing : .elsewhere
-    }
-
-    /// Calls `body` with the index and value of every key in `batch` that this node owns and has a live entry for.
-    ///
-    /// The look-ups share their waiting for memory. Of the other keys nothing is said; ask for them one by one.
-    package func visitLocalValues(
-        of batch: KeyBatch, at wall: WallTime, _ body: (Int, Span<UInt8>) -> Void
-    ) {
-        _ = store.visitValues(of: batch, where: owned.contains, at: wall) { index, value, _ in
-            body(index, value)
-        }
-    }
-
-    /// Calls `body` with the values of the first keys in `batch`, and with `nil` for one that is missing, which is the last.
-    ///
-    /// It also ends in front of a key about which others have to be asked, and when `body` returns `false`. As with
-    /// ``visitLocalValues(of:at:_:)``, the look-ups share their waiting for memory.
-    ///
-    /// - Returns: how many keys `body` was called for.
-    package func visitFirstLocalValues(
-        of batch: KeyBatch, at wall: WallTime, _ body: (Span<UInt8>?) -> Bool
-    ) -> Int {
-        var (askedCount, foundCount, isOver) = (0, 0, false)
-        _ = store.visitValues(
-            of: batch,
-            where: { slot in
-                defer { askedCount += 1 }
-                return !isOver && askedCount == foundCount && owned.contains(slot)
-            }, at: wall
-        ) { _, value, _ in
-            foundCount += 1
-            isOver = !body(value)
-        }
-        guard !isOver, foundCount < batch.count,
-            batch.withKey(at: foundCount, { isKnownToBeMissing($0, at: wall) })
-        else { return foundCount }
-        _ = body(nil)
-        return foundCount + 1
-    }
-
-    /// Whether this node owns a key and would know of a value; it does not count as a read.
-    package func isKnownToBeMissing(_ key: Span<UInt8>, at wall: WallTime) -> Bool {
-        // Whoever is asked for an invalid key says what is wrong with it.
-        guard Self.isValid(keyByteCount: key.count) else { return false }
-        let slot = KeySlot(of: key)
-        guard owned.contains(slot) else { return false }
-        // Looked up before the store, for the same reason as above.
-        let isSettled = settled.contains(slot)
-        return store.metadata(forKey: key, in: slot).map { !$0.isLive(at: wall) } ?? isSettled
-    }
-
-    /// What this node answers a peer, or itself, about a key.
-    ///
-    /// With the time `readAt` it counts as a read at that time, so that eviction and statistics know of it.
-    package func answer(
-        forKey key: Span<UInt8>, in slot: KeySlot, readAt wall: WallTime? = nil
-    ) -> ReplicaAnswer {
-        // Looked up before the store, for the same reason as above.
-        let isSettled = settled.contains(slot)
-        let form = store.withStoredEntry(forKey: key, in: slot, readAt: wall) { metadata, stored in
-            StoredForm(metadata: metadata, copying: stored)
-        }
-        if let form { return .held(form) }
-        return .nothing(isSettled: isSettled)
-    }
+    // MARK: Requests
 
     /// Whether the node takes requests of its users.
     package var acceptsRequests: Bool { isServing.load(ordering: .acquiring) }
@@ -362,8 +250,6 @@ package final class Replica: Sendable {
     package func checkIsServing() throws(OperationFailure) {
         guard acceptsRequests else { throw .shuttingDown }
     }
-
-    // MARK: Private
 
     /// Requires that the key is neither empty nor too long.
     func check(key: [UInt8]) throws(OperationFailure) {

@@ -4,6 +4,14 @@ package import GridStore
 import GridVersioning
 package import GridWire
 
+/// What a batch holds, as far as limits on the rate are concerned.
+package struct BatchContent: Hashable, Sendable {
+    /// How many keys were taken that had waited one by one.
+    package fileprivate(set) var keyCount = 0
+    /// How many bytes are entries of slots.
+    package fileprivate(set) var slotByteCount = 0
+}
+
 /// Gathers what waits in an outbox into one batch of bounded size.
 ///
 ///     ┌────────────────┬──────────┬───────┐
@@ -14,6 +22,7 @@ package import GridWire
 struct BatchComposer {
     /// What the batch holds, to be remembered until it is confirmed.
     private(set) var isEmpty = true
+    private(set) var content = BatchContent()
     /// The slot that did not fit as a whole.
     private(set) var scan: OutboxItem?
     /// The slots that were sent completely.
@@ -50,12 +59,16 @@ struct BatchComposer {
                 if !isRepetition { noteChange(metadata.version) }
             }
             if isHeld != nil { entryCount += 1 }
+            content.keyCount += 1
         case .carried(let key, _, let form, let isRepetition):
             entries.writeEntry(key: key.span, metadata: form.metadata, stored: form.bytes.span)
             if !isRepetition { noteChange(form.metadata.version) }
             entryCount += 1
+            content.keyCount += 1
         case .slot(let delivery, let cursor):
+            let start = entries.bytes.count
             add(delivery, from: cursor, store)
+            content.slotByteCount += entries.bytes.count - start
         case .complete(let slots):
             finishedSlots.formUnion(slots)
         }

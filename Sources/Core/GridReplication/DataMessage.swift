@@ -103,7 +103,7 @@ package enum ReplicationReceipt: UInt8, Hashable, Sendable, CaseIterable {
     case clockTooFarAhead = 2
     /// The member that was to pass the batch on cannot do so.
     case unreachable = 3
-    /// For a moment no entries that old are taken from the sender; the same batch may be welcome later.
+    /// No entries that old are taken from a sender of another lineage; the same batch may be welcome later.
     case tooOld = 4
 
     /// Whether the owner may take the same a little later: clocks may agree again, and trust comes back.

@@ -178,21 +178,21 @@ package final class Outbox: Sendable {
     /// With `includesSlots` what the owner lacks of slots is sent as well, after all changed keys. `settled` returns those slots of a set in which this node is settled: the owner then is too, once it has all of
     /// them.
     ///
-    /// - Returns: `false` when there was nothing to send; nothing is written then.
+    /// - Returns: what is in the batch, or `nil` when there was nothing to send; nothing is written then.
     package func writeBatch(
         _ batch: UInt64, from store: ShardedStore, byteLimit: Int, includesSlots: Bool = true,
         into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
-    ) -> Bool {
+    ) -> BatchContent? {
         var composer = BatchComposer(byteLimit: byteLimit)
         while !composer.isFull,
             let item = state.withLock({ $0.takeNext(into: batch, includingSlots: includesSlots) })
         {
             composer.add(item, from: store)
         }
-        guard !composer.isEmpty else { return false }
+        guard !composer.isEmpty else { return nil }
         composer.write(settledSlots: settled(composer.finishedSlots), into: &writer)
         state.withLock { $0.composed(batch, oldestChange: composer.oldestChange, rest: composer.scan) }
-        return true
+        return composer.content
     }
 
     /// The owner confirmed a batch.
@@ -264,6 +264,20 @@ package final class Outbox: Sendable {
     package func takeCarried() -> [(key: [UInt8], slot: KeySlot, form: StoredForm)] {
         state.withLock { $0.takeCarried() }
     }
+
+    /// Forgets the entries that are carried and were written before `bound`.
+    package func dropCarried(stampedBefore bound: WallTime) -> Admission {
+        state.withLock { state in
+            let admission = state.wake()
+            for (key, slot, form) in state.takeCarried() where form.metadata.version.timestamp.wall >= bound {
+                state.carryOn(key, in: slot, form)
+            }
+            return admission
+        }
+    }
+
+    /// About how much memory the keys and entries take that wait.
+    package var byteCount: Int { state.withLock { $0.byteCount } }
 
     /// Whether nothing waits but what the owner lacks of slots.
     package var holdsOnlySlots: Bool {

@@ -80,6 +80,9 @@ struct OutboxState: Sendable {
     /// Of how many slots entries wait to be sent, the one that was sent in part included.
     var slotCountToSend: Int { deliveries.count + (scan == nil ? 0 : 1) }
 
+    /// A key takes about a hundred bytes beside its own and its record: an allocation, and places in the map.
+    var byteCount: Int { keyByteCount + carriedByteCount + keys.count * (MemoryLayout<Waiting>.stride + 100) }
+
     var holdsOnlySlots: Bool { keys.isEmpty && (scan != nil || deliveries.count > 0) }
 
     var isAtRest: Bool { !isFlusherAwake && waitingCount == 0 && slots.isEmpty && flights.isEmpty }

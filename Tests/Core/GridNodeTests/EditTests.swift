@@ -33,11 +33,8 @@ struct EditTests {
     }
 
     private var value: String? {
-        let read = replica.withLocalValue(forKey: key.span, at: start) { value, _ in
-            (0..<value.count).map { value[$0] }
-        }
-        guard case .hit(let found) = read else { return nil }
-        return String(decoding: found, as: UTF8.self)
+        guard case .found(let entry) = replica.localAnswer(forKey: key.span, at: start) else { return nil }
+        return String(decoding: entry.value, as: UTF8.self)
     }
 
     private var held: EntryMetadata? { replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span)) }

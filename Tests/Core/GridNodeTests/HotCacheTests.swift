@@ -111,4 +111,18 @@ struct HotCacheTests {
 
         #expect(cluster.read(key, at: 2) == "new")
     }
+
+    @Test("Late news does not make an answer worth keeping that later news has outdated")
+    func lateNews() {
+        let (cache, key, wall) = (HotCache(capacity: 16), bytes("key"), WallTime(milliseconds: 1))
+        let versions = [2, 3].map {
+            Version(timestamp: HybridTimestamp(packed: $0), origin: OriginTag(rawValue: 1))
+        }
+
+        for version in versions.reversed() { cache.hearNews(ofKey: key.span, version) }
+        cache.keep(FoundEntry(value: [], version: versions[0], expiry: nil), forKey: key, at: wall)
+
+        let copy = cache.entry(forKey: key.span, at: wall)
+        #expect(copy == nil)
+    }
 }

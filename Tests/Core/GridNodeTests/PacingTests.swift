@@ -79,6 +79,42 @@ struct PacingTests {
         #expect(cluster.replicas[1].store.liveEntryCount == 65)
     }
 
+    @Test("Slots do not travel for free with a stream of single changes")
+    func handOverUnderLoad() throws {
+        let cluster = PlaneCluster(2) { $0.handOverBytesPerSecond = 1 << 20 }
+        let large = String(repeating: "x", count: 64 << 10)
+        for number in 0..<128 { cluster.plant(large, bytes("{t}\(number)"), at: 0) }
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
+        _ = outbox.enqueue(handingOver: SlotSet([KeySlot(of: bytes("{t}").span)]))
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+
+        for _ in 0..<2_000 {
+            _ = cluster.write("new", bytes("key"), .local, at: 0)
+            cluster.wire.advance(by: .milliseconds(1))
+        }
+
+        // A second that was saved up, two that have passed, and a batch.
+        #expect((48...64).contains(cluster.replicas[1].store.liveEntryCount))
+    }
+
+    @Test("Keys that an owner did not take at first are sent no faster than slots")
+    func hints() throws {
+        let cluster = PlaneCluster(2) { $0.handOverBytesPerSecond = 1 << 20 }
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
+        cluster.replicas[1].kinship.marks = [1]
+        for key in (0..<64).map({ bytes("\($0)") }) {
+            cluster.plant(String(repeating: "x", count: 64 << 10), key, at: 0, age: .seconds(50_000))
+            _ = outbox.enqueue(key, in: KeySlot(of: key.span))
+        }
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        cluster.replicas[0].kinship.marks = [1]
+
+        cluster.wire.advance(by: .seconds(3))
+        #expect((16...40).contains(cluster.replicas[1].store.liveEntryCount))
+        cluster.wire.advance(by: .seconds(3))
+        #expect(cluster.replicas[1].store.liveEntryCount == 64)
+    }
+
     @Test("A limit of zero lets nothing pass")
     func nothing() {
         var limit = RateLimit(countPerSecond: 0)

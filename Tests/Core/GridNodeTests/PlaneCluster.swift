@@ -152,7 +152,8 @@ final class PlaneCluster {
     /// What a member's store holds under a key.
     func held(_ key: [UInt8], at number: Int) -> String? {
         let value = replicas[number].store.value(
-            forKey: key.span, in: KeySlot(of: key.span), at: wire.moment(of: number).wall)
+            forKey: key.span, replicas[number].store.fingerprint(of: key.span),
+            at: wire.moment(of: number).wall)
         return value.map { String(decoding: $0, as: UTF8.self) }
     }
 

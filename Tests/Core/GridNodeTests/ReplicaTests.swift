@@ -31,13 +31,10 @@ struct ReplicaTests {
     }
 
     private func read(at wall: WallTime? = nil) -> String {
-        let read = replica.withLocalValue(forKey: key.span, at: wall ?? start) { value, _ in
-            (0..<value.count).map { value[$0] }
-        }
-        switch read {
-        case .hit(let value): return String(decoding: value, as: UTF8.self)
-        case .missing: return "missing"
-        case .elsewhere: return "elsewhere"
+        switch replica.localAnswer(forKey: key.span, at: wall ?? start) {
+        case .found(let entry): String(decoding: entry.value, as: UTF8.self)
+        case .missing: "missing"
+        default: "elsewhere"
         }
     }
 

@@ -251,12 +251,12 @@ struct OutboxTests {
         var batch = WireWriter()
         var carriedCount = 0
 
-        let isWritten = outbox.writeBatch(1, from: store, byteLimit: 1_000, into: &batch) { slots in
+        let content = outbox.writeBatch(1, from: store, byteLimit: 1_000, into: &batch) { slots in
             carriedCount = outbox.takeCarried().count
             return slots
         }
 
-        #expect(isWritten && carriedCount == 1)
+        #expect(content != nil && carriedCount == 1)
         #expect(outbox.takeCarried().isEmpty)
     }
 

@@ -73,7 +73,7 @@ extension Outbox {
         guard
             writeBatch(
                 number, from: store, byteLimit: byteLimit, into: &writer,
-                settled: { isSettled ? $0 : SlotSet() })
+                settled: { isSettled ? $0 : SlotSet() }) != nil
         else { return nil }
         let written = writer.takeBytes()
         var reader = WireReader(written.span)
