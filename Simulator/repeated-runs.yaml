@@ -2,6 +2,9 @@
 # a promise, with the cause that was mended.
 runs:
   - { scenario: broken-link, seed: 42 }
+  - scenario: changing-sides
+    seed: 1
+    cause: members took deleted keys back from a side that had not yet given them up
   - { scenario: chaos, seed: 42 }
   - scenario: clock-ahead
     seed: 42
@@ -11,6 +14,9 @@ runs:
   - { scenario: cold-join, seed: 42 }
   - { scenario: crash-loop, seed: 42 }
   - { scenario: crash-restart, seed: 42 }
+  - scenario: deploy-while-absent
+    seed: 1
+    cause: after a rolling deploy nobody remembered who had been away, and deleted keys came back
   - { scenario: flapping-switch, seed: 42 }
   - { scenario: healthy, seed: 42 }
   - { scenario: hot-key, seed: 42 }
@@ -122,3 +128,30 @@ runs:
   - scenario: random
     seed: 500010
     cause: the checker did not see that an owner had dropped the older version of a key whose newer one was on its way
+  - scenario: random
+    seed: 319
+    cause: a member that was held down kept copies until their deletion was forgotten
+  - scenario: random
+    seed: 564
+    cause: a former owner that was cut off for a moment took its old copies for current again
+  - scenario: random
+    seed: 2706
+    cause: a member that was held down counted members to its side that were long gone
+  - scenario: random
+    seed: 701103
+    cause: a deletion was forgotten just before a former owner offered the older value
+  - scenario: random
+    seed: 701271
+    cause: a write came after more than a minute on its way, when its deletion was forgotten
+  - scenario: random
+    seed: 702886
+    cause: the checker asked that a deletion be kept for a member that had started behind a partition, and that nobody knew of
+  - scenario: random
+    seed: 706584
+    cause: in a rolling deploy a slot that was regained and lost again was given up before it was handed over
+  - scenario: random
+    seed: 801273
+    cause: the smaller side prevailed because it had been slower to miss the other one
+  - scenario: random
+    seed: 803723
+    cause: a read repaired all owners with what its member had given up meanwhile

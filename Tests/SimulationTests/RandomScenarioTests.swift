@@ -45,7 +45,10 @@ struct RandomScenarioTests {
     func limits() {
         let scenarios = (0..<200).map { Scenario.random(seed: $0) }
 
-        #expect((30...70).contains(scenarios.count { $0.tombstoneGracePeriod < .seconds(100) }))
+        #expect(
+            (30...70).contains(
+                scenarios.count { (.seconds(60) ... .seconds(80)).contains($0.tombstoneGracePeriod) }))
+        #expect(scenarios.count { $0.duration > $0.tombstoneGracePeriod * 3 } == 28)
         #expect((10...60).contains(scenarios.count { $0.configuration.storage.memoryLimitInMebibytes == 2 }))
         #expect((5...60).contains(scenarios.count { $0.outboxByteCount != nil }))
         #expect((30...100).contains(scenarios.count { $0.network.maximumDatagramByteCount != nil }))

@@ -3,8 +3,8 @@
 name: rolling-deploy
 description: Every node leaves and returns, one at a time, and no entry is lost.
 nodes:
-  count: 4
-duration: 64s
+  count: 5
+duration: 78s
 settle: 20s
 workload:
   expiring_percent: 0
@@ -20,6 +20,8 @@ timeline:
   - {at: 41s, restart: c}
   - {at: 50s, leave: d}
   - {at: 55s, restart: d}
+  - {at: 64s, leave: e}
+  - {at: 69s, restart: e}
 expect:
   hit_ratio: at least 99.9%
   write_availability: at least 98%

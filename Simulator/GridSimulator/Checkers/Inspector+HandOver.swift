@@ -19,11 +19,15 @@ extension Inspector {
         let owners = holdings.filter(\.isOwner)
         guard areAll(owners, in: world) else { return }
         survival.handOver(key, to: versions(owners, in: world), isTogether: isTogether)
-        let greaterPart = owners.filter { owner in
-            let table = world.members[owner.member].life?.replica.ownership.table
-            return (table?.members.count ?? 0) * 2 > world.members.count
+        func isAmongMost(_ holding: Holding) -> Bool {
+            world.members[holding.member].life?.isAmongMost(of: world) ?? false
         }
+        let greaterPart = owners.filter(isAmongMost)
         guard areAll(greaterPart, in: world) else { return }
+        if greaterPart.contains(where: { returns.check($0, of: key) != nil }) {
+            // All who know better may have been cut off since, and their side may have to yield.
+            returns.lose(key, holdings.compactMap(\.version).max(), leaving: holdings.filter(isAmongMost))
+        }
         returns.note(key, heldByAll: greaterPart.map(\.version))
     }
 
@@ -42,21 +46,60 @@ extension Inspector {
         }
     }
 
+    /// Looks whether a way is blocked, or a member stands still or stays away.
+    func noteDivision(of world: World) {
+        let isAnybodyAway = world.members.contains {
+            $0.isPaused(at: world.now) || $0.life?.replica.ownedSlotCount == 0
+        }
+        if isAnybodyAway || !world.network.isWhole(at: world.now) { dividedSecondCount += 1 }
+    }
+
+    /// Looks whether a life goes on with most members.
+    func noteSide(of life: MemberLife, in world: World) {
+        let isOutnumbered = !life.isAmongMost(of: world) && !world.network.isWhole(at: world.now)
+        if isOutnumbered || world.members[life.member].isPaused(at: world.now) { life.hasBeenApart = true }
+    }
+
     /// A life has given up what is old, because it was apart from others, or stood still, for too long.
-    ///
-    /// Of what is that old, only what was written while the sides were apart may be lost: somebody else has to have the rest.
     func gaveUp(_ life: MemberLife, in world: World) {
         guard let index = index(of: life) else { return }
+        if !life.hasBeenApart {
+            report(.majority, "\(life.id.name) has given up its old entries", in: world)
+        }
+        carriage.giveUp(by: index, olderThan: world.separationLimit, at: horizon(world))
+        gaveUp(.all, by: life, in: world)
+        excuseForgottenDeletions(without: life.member, in: world)
+    }
+
+    /// A life has given up what is old of some slots.
+    ///
+    /// What nobody else has is lost then. That must be nothing that the whole cluster had, unless keys were removed and members were
+    /// kept from each other for long.
+    func gaveUp(_ slots: SlotSet, by life: MemberLife, in world: World) {
+        guard let index = index(of: life) else { return }
         let (age, wall) = (world.separationLimit, horizon(world))
-        carriage.giveUp(by: index, olderThan: age, at: wall)
-        for key in 0..<keyCount {
+        let hasReason =
+            .seconds(dividedSecondCount) >= age / 2
+            && (0..<keyCount).contains { world.history.mayHaveBeenRemoved($0, since: .zero) }
+        for key in 0..<keyCount where slots.contains(keys[key].slot) {
             let holdings = holdings(of: key, in: world, withContents: false)
             survival.release(key, by: index, to: versions(holdings, in: world)) { write in
-                !write.isShared && write.isOlder(than: age, at: wall) || hasAnybodyEvicted(write, in: world)
+                (hasReason || !write.isShared) && write.isOlder(than: age, at: wall)
+                    || hasAnybodyEvicted(write, in: world)
             }
             if let sighting = sightings[key, life.member], sighting.life == life.number {
                 returns.lose(key, sighting.version, leaving: holdings)
             }
+        }
+    }
+
+    /// A member ends or yields: if no part with most members is left, nobody stands for the deletions that they have forgotten.
+    func excuseForgottenDeletions(without member: Int, in world: World) {
+        guard lives.contains(where: \.hasBeenApart),
+            !world.members.contains(where: { $0.index != member && $0.life?.isAmongMost(of: world) ?? false })
+        else { return }
+        for key in 0..<keyCount {
+            returns.lose(key, returns[key], leaving: holdings(of: key, in: world, withContents: false))
         }
     }
 
@@ -110,4 +153,13 @@ extension Inspector {
 extension World {
     /// How long parts of a cluster may be apart before one of them gives up what is that old.
     var separationLimit: Duration { scenario.tombstoneGracePeriod / 2 }
+}
+
+extension MemberLife {
+    /// Whether it runs, has placed the slots on more than half of all members, and can reach as many.
+    func isAmongMost(of world: World) -> Bool {
+        let reachedCount = world.members.count { world.network.isOpen(from: member, to: $0.index) }
+        return min(replica.ownership.table.members.count, reachedCount) * 2 > world.members.count
+            && !world.members[member].isPaused(at: world.now)
+    }
 }

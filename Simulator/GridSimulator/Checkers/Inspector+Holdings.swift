@@ -55,6 +55,10 @@ extension Inspector {
         // Nor is it wrong who had to drop the entry for lack of room, or who is told of one that is being given up. The dropped
         // version may be the oldest: others may hold a newer one that has yet to arrive.
         let versions = holdings.compactMap(\.version)
+        // For a read that names a write, what is older counts as nothing.
+        if case .read(_, _, let floor?) = operation.request, versions.contains(where: { $0 < floor }) {
+            return nil
+        }
         guard let newest = versions.max(), let oldest = versions.min(), !mayBeGivenUp(newest, in: world),
             !holdings.contains(where: { holding in
                 holding.version == nil

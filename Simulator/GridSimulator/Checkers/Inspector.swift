@@ -28,6 +28,8 @@ final class Inspector {
     var recency: RecencyChecker
     var staleness: StalenessChecker
     var returns: ReturnChecker
+    /// The writes of members that nobody knew of yet: for their sake nobody kept a deletion.
+    private var writesOfStrangers: Set<Version> = []
     /// The copies that were seen last.
     var sightings: CopyTable<Sighting>
     let convergence = ConvergenceChecker()
@@ -35,6 +37,8 @@ final class Inspector {
     let deadlines: DeadlineChecker
     var repairs: RepairChecker
     var hasCheckedOutboxes = false
+    /// In how many of the inspections, which are a second apart, members were kept from each other.
+    var dividedSecondCount = 0
     let keyCount: Int
     /// The keys of the workload and their slots.
     let keys: [(bytes: [UInt8], slot: KeySlot)]
@@ -125,8 +129,12 @@ final class Inspector {
             if let version = result.version {
                 if world.members[operation.member].life?.hasMetOthers ?? true {
                     staleness.acknowledge(version, of: operation.key)
+                } else {
+                    writesOfStrangers.insert(version)
                 }
-                if operation.kind == .delete {
+                if operation.kind == .delete,
+                    world.members[operation.member].life?.isAmongMost(of: world) ?? false
+                {
                     returns.acknowledge(deletion: version, of: operation.key)
                 }
                 acknowledge(operation, in: world)
@@ -152,6 +160,11 @@ final class Inspector {
         let wall = world.members[operation.member].wall(at: world.now)
         report(.expiry, ExpiryChecker().check(entry, key: operation.key, servedAt: wall), in: world)
         checkBound(of: entry, readBy: operation, in: world)
+        if case .read(_, _, let floor?) = operation.request, entry.version < floor {
+            report(
+                .token, "key-\(operation.key) was read at \(entry.version), and \(floor) was named", in: world
+            )
+        }
         if let required = operation.context.requiredVersion,
             operation.context.epochOfViews == world.epochOfViews,
             let finding = recency.check(entry, key: operation.key, required: required),
@@ -208,6 +221,7 @@ final class Inspector {
             returns.lose(key, holdings.first { $0.member == member }?.version, leaving: others)
             staleness.loseMember(holding: key, leaving: others)
         }
+        excuseForgottenDeletions(without: member, in: world)
     }
 
     /// Looks which of the writes that somebody carried have come to somebody who holds them.
@@ -232,7 +246,11 @@ final class Inspector {
         }
     }
 
-    func began(_ life: MemberLife) { lives.append(life) }
+    func began(_ life: MemberLife) {
+        // It has the past of whomever it meets first.
+        life.hasBeenApart = lives.contains(where: \.hasBeenApart)
+        lives.append(life)
+    }
 
     func index(of life: MemberLife) -> Int? { lives.lastIndex { $0 === life } }
 
@@ -267,6 +285,7 @@ final class Inspector {
     func observe(_ world: World) {
         inspectionCount += 1
         noteStability(of: world)
+        noteDivision(of: world)
         noteArrivals(in: world)
         for member in world.members {
             guard let life = member.life else { continue }
@@ -302,6 +321,7 @@ final class Inspector {
 
     private func observe(_ life: MemberLife, of member: SimulatedMember, in world: World) {
         let wall = member.wall(at: world.now)
+        noteSide(of: life, in: world)
         let latest = life.replica.clock.latest
         let clockFinding = clocks.observe(
             member: member.index, life: life.number, latest: latest, at: wall,
@@ -347,7 +367,8 @@ final class Inspector {
             },
             isExcused: { write, index, held in
                 mayHaveEvicted(write.stamp, of: key, lives[index])
-                    || held == nil && world.history.mayBeGone(write.operation, at: horizon(world))
+                    || held.map(writesOfStrangers.contains) ?? true
+                        && world.history.mayBeGone(write.operation, at: horizon(world))
             })
         report(.monotony, finding, in: world)
     }

@@ -35,6 +35,7 @@ package struct ReturnChecker {
 
     /// Somebody who held a version has ended, has given it up or cannot be reached for good; the others may know of nothing as new.
     package mutating func lose(_ key: Int, _ held: Version?, leaving others: [Holding]) {
+        if held == deletions[key], !others.contains(where: { $0.version == held }) { deletions[key] = nil }
         guard let version = reached[key], let held, held >= version,
             !others.contains(where: { other in other.version.map { $0 >= version } ?? false })
         else { return }

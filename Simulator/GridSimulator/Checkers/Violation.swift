@@ -14,6 +14,8 @@ package struct Violation: Hashable, Sendable {
         case recency = "while nothing changes, overlapping quorums see acknowledged writes"
         case copies = "an acknowledged write has the copies that were asked for, and owners hold them"
         case staleness = "an answer of a proven age misses no write from before"
+        case token = "a read that names a write gets nothing older"
+        case majority = "who was always with most members gives nothing up"
         case miss = "an unreachable owner is never a miss"
         case deadline = "every operation ends within its deadline"
         case unknownAnswer = "every answer belongs to one operation"

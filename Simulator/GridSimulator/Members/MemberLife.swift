@@ -47,6 +47,8 @@ final class MemberLife {
     let member: Int
     /// Which of the member's lives it is, from 1.
     let number: Int
+    /// Whether it has ever stood still, or taken part with no more than half of the members.
+    var hasBeenApart = false
     let identity: LinkIdentity
     let replica: Replica
     let configuration: NodeConfiguration

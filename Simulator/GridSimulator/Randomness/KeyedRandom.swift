@@ -31,6 +31,7 @@ package struct KeyedRandom: Sendable {
         case datagram
         case staleness
         case flapping
+        case token
     }
 
     package let seed: UInt64

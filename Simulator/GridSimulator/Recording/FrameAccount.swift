@@ -8,8 +8,9 @@ import GridWire
 enum FrameAccount {
     /// The kind of the frames that carry membership messages.
     private static let membershipKind: UInt8 = 16
-    /// The sender's clock, before a membership message.
-    private static let clockByteCount = 8
+    private static let lineageKind: UInt8 = 17
+    /// The sender's clock and mark, before a membership message.
+    private static let prefixByteCount = 12
     /// How many claims are spelled out.
     private static let claimLimit = 4
 
@@ -40,7 +41,8 @@ enum FrameAccount {
         case HandshakeKind.refusal: "refusal"
         case HandshakeKind.ping: "sign of life?"
         case HandshakeKind.pong: "sign of life"
-        case membershipKind: membership(Array(payload.dropFirst(clockByteCount)))
+        case membershipKind: membership(Array(payload.dropFirst(prefixByteCount)))
+        case lineageKind: "with whom I have been"
         case DataKind.replicate: "batch"
         case DataKind.replicated: "batch confirmed"
         case DataKind.read: "read"

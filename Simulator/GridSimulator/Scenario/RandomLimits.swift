@@ -25,6 +25,26 @@ extension Scenario {
         if chance.next(below: 4) == 0 { configuration.replication.hotCacheCapacity = 64 }
     }
 
+    /// Lets faults last longer than deletions are remembered, with keys that stay deleted so long.
+    mutating func outlastTombstones(_ stream: RandomStream) {
+        var chance = stream
+        tombstoneGracePeriod = .seconds(40)
+        duration = .seconds(150)
+        comparesCopies = true
+        var faults = RandomFaults()
+        faults.interval = chance.duration(in: .seconds(25) ... .seconds(50))
+        faults.kinds =
+            [.partition]
+            + [.oneWayPartition, .crash, .pause, .leave].filter { _ in chance.next(below: 2) == 0 }
+        randomFaults = faults
+        workload.keyCount = 300
+        workload.fillTime = .seconds(10)
+        workload.operationsPerSecond = 20
+        workload.writePercentage = chance.next(below: 2) * chance.next(below: 10)
+        workload.deletePercentage = 10
+        workload.conditionalPercentage = 0
+    }
+
     /// Makes the values several times as large as the memory together.
     private mutating func overfillMemory(_ chance: inout RandomStream) {
         configuration.storage.memoryLimitInMebibytes = 2

@@ -44,6 +44,12 @@ extension Scenario {
         if scenario.comparesCopies, bounds.next(below: 2) == 0 {
             scenario.workload.boundedPercentage = 1 + bounds.next(below: 60)
         }
+        var tokens = random.stream(.scenario, 6)
+        if scenario.comparesCopies, tokens.next(below: 2) == 0 {
+            scenario.workload.tokenPercentage = 1 + tokens.next(below: 60)
+        }
+        // By the seed itself: those that are kept for what they once found leave other remainders.
+        if hasLimits, seed % 7 == 4 { scenario.outlastTombstones(random.stream(.scenario, 7)) }
         return scenario
     }
 

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridReplication
+import GridVersioning
 
 /// What a client wants, before it is known who takes the request and when.
 struct RequestIntention: Sendable {
@@ -10,6 +11,8 @@ struct RequestIntention: Sendable {
     var level: ReadLevel
     /// The proven age that a read asks for; `nil` for none.
     var maximumStaleness: Duration?
+    /// Whether a read without a bound names the latest write that was acknowledged.
+    var hasToken: Bool
     var concern: WriteConcern
     var valueByteCount: Int
     /// `nil` for an entry that does not expire.
@@ -34,11 +37,15 @@ struct RequestIntention: Sendable {
     /// Turns the intention into a request.
     ///
     /// `operation` is the position in the history, which the value will name; `wall` is what the clock of the member
-    /// says.
-    func request(operation: Int, keyBytes: [UInt8], at wall: WallTime) -> CacheRequest {
+    /// says; `token` is the version of the latest write of the key that was acknowledged.
+    func request(operation: Int, keyBytes: [UInt8], token: @autoclosure () -> Version?, at wall: WallTime)
+        -> CacheRequest
+    {
         switch kind {
         case .read:
-            guard let maximumStaleness else { return .read(key: keyBytes, level: level) }
+            guard let maximumStaleness else {
+                return .read(key: keyBytes, level: level, floor: hasToken ? token() : nil)
+            }
             return .boundedRead(key: keyBytes, maximumStaleness: maximumStaleness)
         case .delete:
             return .update(EntryUpdate(key: keyBytes, value: .delete), concern: concern)

@@ -18,7 +18,7 @@ struct ValueContent {
     func bytes(count byteCount: Int) -> [UInt8] {
         var bytes: [UInt8] = []
         let total = max(byteCount, Self.minimumByteCount)
-        bytes.reserveCapacity(total)
+        bytes.reserveCapacity(total + 8)
         for shift in stride(from: 56, through: 0, by: -8) {
             bytes.append(UInt8(truncatingIfNeeded: UInt64(operation) >> UInt64(shift)))
         }
@@ -34,10 +34,10 @@ struct ValueContent {
         }
         while bytes.count < total {
             state = StableHash.mix(state &+ 1)
-            for shift in stride(from: 0, to: 8 * min(8, total - bytes.count), by: 8) {
-                bytes.append(UInt8(truncatingIfNeeded: state >> UInt64(shift)))
-            }
+            // The word outlives the call, which copies it.
+            unsafe withUnsafeBytes(of: state.littleEndian) { unsafe bytes.append(contentsOf: $0) }
         }
+        bytes.removeLast(bytes.count - total)
         return bytes
     }
 

@@ -59,6 +59,10 @@ extension Workload {
             "bounded_percent", \.boundedPercentage, .percentage,
             "How many of a hundred reads want proof that the answer is no older than some seconds."),
         Field(
+            "token_percent", \.tokenPercentage, .percentage,
+            "How many of a hundred other reads name the latest acknowledged write of their key, and want nothing older."
+        ),
+        Field(
             "embedded_percent", \.embeddedPercentage, .percentage,
             "How many of a hundred requests are made by threads of the node's own process, as with the library."
         ),

@@ -28,6 +28,8 @@ package struct Workload: Hashable, Sendable {
     /// How many of a hundred reads want proof that the answer is no older than some time up to ``greatestBound``.
     package var boundedPercentage = 0
     package static let greatestBound = Duration.seconds(8)
+    /// How many of a hundred other reads want nothing older than the latest write of their key that was acknowledged.
+    package var tokenPercentage = 0
     /// How many of a hundred requests are made by threads of the process itself, which use the replica directly.
     package var embeddedPercentage = 30
     /// Whether the clients of a member that is down go to the next one.

@@ -17,6 +17,7 @@ final class WorkloadClient {
     @safe @exclusivity(unchecked) private var lifetimes: RandomStream
     @safe @exclusivity(unchecked) private var bursts: RandomStream
     @safe @exclusivity(unchecked) private var bounds: RandomStream
+    @safe @exclusivity(unchecked) private var tokens: RandomStream
     /// How many requests were drawn.
     private(set) var requestCount = 0
     /// How many of them were writes.
@@ -37,6 +38,7 @@ final class WorkloadClient {
         lifetimes = random.stream(.lifetime, UInt64(number))
         bursts = random.stream(.burst, UInt64(number), 0)
         bounds = random.stream(.staleness, UInt64(number))
+        tokens = random.stream(.token, UInt64(number))
         traced = scenario.workload.trace?.requests.filter { $0.client == number } ?? []
     }
 
@@ -112,6 +114,7 @@ final class WorkloadClient {
         return RequestIntention(
             number: requestCount, kind: kind, key: key, level: workload.readLevel ?? level,
             maximumStaleness: isBounded ? bound : nil,
+            hasToken: tokens.next(below: 100) < workload.tokenPercentage,
             concern: workload.writeConcern ?? concern, valueByteCount: byteCount,
             timeToLive: expires ? timeToLive : defaultTimeToLive, renewedTimeToLive: timeToLive,
             variant: requests.next(below: RequestIntention.variantCount),

@@ -102,6 +102,10 @@ extension World {
             noteOwnership(ownership, of: life)
             for number in life.planes.indices { post(.ownership(ownership), to: number, of: life) }
         }
+        if !effects.overdueSlots.isEmpty {
+            life.isStoreUsed = true
+            inspector.gaveUp(effects.overdueSlots, by: life, in: self)
+        }
         if !effects.forgottenSlots.isEmpty {
             life.isStoreUsed = true
             inspector.forgot(effects.forgottenSlots, by: life, in: self)

@@ -62,6 +62,7 @@ extension World {
         }
         let request = intention.request(
             operation: history.operations.count, keyBytes: inspector.keys[intention.key].bytes,
+            token: inspector.staleness.requiredVersion(of: intention.key, before: .maximum),
             at: member.wall(at: now))
         var record = OperationRecord(
             number: history.operations.count, client: client, member: member.index,
@@ -103,14 +104,7 @@ extension World {
         life.isStoreUsed = true
         switch request {
         case .read(let key, .one, nil):
-            let read = replica.withLocalValue(forKey: key.span, at: wall) { value, metadata in
-                FoundEntry(value: [UInt8](copying: value), version: metadata.version, expiry: metadata.expiry)
-            }
-            switch read {
-            case .hit(let entry): return .found(entry)
-            case .missing: return .missing
-            case .elsewhere: return nil
-            }
+            return replica.localAnswer(forKey: key.span, at: wall)
         case .read, .boundedRead, .transaction:
             return nil
         case .update(let update, let concern):
