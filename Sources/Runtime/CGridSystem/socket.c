@@ -5,6 +5,7 @@
 #include "CGridSystem.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <unistd.h>
@@ -64,3 +65,12 @@ int cgrid_descriptor_duplicate(int descriptor) {
 }
 
 void cgrid_descriptor_close(int descriptor) { (void)close(descriptor); }
+
+int cgrid_socket_send(int descriptor, const void *bytes, size_t count) {
+    ssize_t sent;
+    do {
+        sent = send(descriptor, bytes, count < INT_MAX ? count : INT_MAX, 0);
+    } while (sent < 0 && errno == EINTR);
+    if (sent >= 0) return (int)sent;
+    return errno == ENOBUFS ? -EAGAIN : -errno;
+}

@@ -6,7 +6,7 @@ import GridTransport
 
 /// Drives one state machine on one loop: feeds it what happens, performs what it wants, wakes it when it is due.
 ///
-/// It decides nothing about the protocol. Confined to the thread of its loop.
+/// It decides nothing about the protocol. Confined to the thread of its loop. It lives until it is closed.
 final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendable {
     // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, which
     // `run` checks.
@@ -14,6 +14,8 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
     let loop: EventLoop
     private let transport: LinkTransport
     private let timer: LoopTimer
+    /// When the timer fires.
+    private var alarm = Instant.distantFuture
     private let clock = SystemClock()
     private var machine: Machine
     /// What the machine wants and has not got yet.
@@ -36,31 +38,31 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
         self.performOthers = performOthers
         self.transport = transport
         timer = LoopTimer(on: loop)
-        timer.onFire = { [weak self] in self?.reachedDeadline() }
-        transport.onOpened = { [weak self] link in
-            guard let self else { return }
+        timer.onFire = { [self] in reachedDeadline() }
+        transport.onOpened = { [self] link in
             if let names = self.transport.provenNames(on: link) {
                 self.machine.links.peerProved(names, on: link)
             }
             offerDatagrams(on: link)
             run { $0.opened(link, at: $1, into: &$2) }
         }
-        transport.onReceived = { [weak self] link, bytes in
-            self?.run { $0.receive(bytes, on: link, at: $1, into: &$2) }
+        transport.onReceived = { [self] link, bytes in
+            run { $0.receive(bytes, on: link, at: $1, into: &$2) }
         }
-        transport.onDatagram = { [weak self] link, bytes in
-            self?.run { $0.receiveDatagram(bytes, on: link, at: $1, into: &$2) }
+        transport.onDatagram = { [self] link, bytes in
+            run { $0.receiveDatagram(bytes, on: link, at: $1, into: &$2) }
         }
-        transport.onSent = { [weak self] link, byteCount in
+        transport.onSent = { [self] link, byteCount in
             // Nothing follows from it, so the machine need not be driven.
-            self?.machine.links.outputLeft(link, byteCount: byteCount)
+            self.machine.links.outputLeft(link, byteCount: byteCount)
         }
-        transport.onClosed = { [weak self] link, reason in
-            self?.run { $0.closed(link, reason: reason, at: $1, into: &$2) }
+        transport.onClosed = { [self] link, reason in
+            run { $0.closed(link, reason: reason, at: $1, into: &$2) }
         }
     }
 
     private func reachedDeadline() {
+        alarm = .distantFuture
         guard machine.isToTakeLong(at: loop.now) else {
             return run { $0.reachedDeadline(at: $1, into: &$2) }
         }
@@ -109,7 +111,10 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
             performing.removeAll()
         }
         isPerforming = false
-        if let deadline = machine.nextDeadline { timer.arm(at: deadline) } else { timer.disarm() }
+        // Nearly every deadline of a request becomes obsolete; one alarm for nothing costs less than moving it each time.
+        guard let deadline = machine.nextDeadline, deadline < alarm else { return }
+        alarm = deadline
+        timer.arm(at: deadline)
     }
 
     /// Looks at the machine without changing it.

@@ -1,4 +1,4 @@
-import GridDeterminism
+package import GridDeterminism
 package import GridIdentity
 package import GridLink
 package import GridMembership
@@ -147,6 +147,19 @@ package final class NodeDriver: Sendable {
         guard let write else { return nil }
         control.wake(write.wokenOutboxes)
         return write.version
+    }
+
+    /// The same for a value that one copy is enough of, without copying it first.
+    package func storeLocally(
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?
+    ) throws(OperationFailure) -> Version? {
+        let wall = SystemClock().wall
+        // A time that has passed makes it a deletion.
+        guard expiry.map({ $0 > wall }) ?? true else { return nil }
+        var woken: [Outbox] = []
+        defer { control.wake(woken) }
+        return try replica.storeLocally(
+            value, forKey: key, replica.store.fingerprint(of: key), expiry: expiry, at: wall, waking: &woken)
     }
 
     /// Tells those who send the changes of these outboxes that there are some.

@@ -34,14 +34,14 @@ package final class PlaneDriver: @unchecked Sendable {
         onTraced: @escaping (TracedRequest) -> Void, onWoken: @escaping ([Outbox]) -> Void,
         onDissent: @escaping (NodeAddress) -> Void
     ) {
-        driver = MachineDriver(plane, on: loop, over: transport) { [weak self] effects in
+        driver = MachineDriver(plane, on: loop, over: transport) { [self] effects in
             if !effects.wokenOutboxes.isEmpty { onWoken(effects.wokenOutboxes) }
             if let dissenter = effects.dissenter { onDissent(dissenter) }
-            for completed in effects.completed { self?.complete(completed) }
+            for completed in effects.completed { complete(completed) }
             for request in effects.traced { onTraced(request) }
             if !effects.messages.isEmpty { channels.pass(effects.messages) }
             for completed in effects.surveyed {
-                self?.waitingForSurveys.removeValue(forKey: completed.survey)?(completed.result)
+                waitingForSurveys.removeValue(forKey: completed.survey)?(completed.result)
             }
         }
     }

@@ -22,7 +22,7 @@ extension EventLoop {
         for hook in hooks { hook() }
         swap(&dueStreams, &flushingStreams)
         for stream in flushingStreams { stream.endIteration() }
-        flushingStreams.removeAll(keepingCapacity: true)
+        if !flushingStreams.isEmpty { flushingStreams.removeAll(keepingCapacity: true) }
         // Callbacks that just ran may have written again. The loop would wait before it came back to them.
         if !dueStreams.isEmpty, !isStopping { sendWakeUp() }
         // The wait may come next, and it takes time.

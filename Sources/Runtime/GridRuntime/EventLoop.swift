@@ -49,7 +49,7 @@ internal import Synchronization
     var hooks: [() -> Void] = []
     private var cachedNow: Instant?
     /// Another one after every wait.
-    var turnNumber: UInt64 = 0
+    @safe @exclusivity(unchecked) var turnNumber: UInt64 = 0
     private let clock = SystemClock()
     var isStopping = false
     /// The streams with something to do at the end of the iteration, and those whose turn it is.

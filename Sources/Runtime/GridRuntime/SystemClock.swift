@@ -1,3 +1,4 @@
+private import CGridSystem
 private import CUV
 package import GridDeterminism
 
@@ -16,5 +17,13 @@ package struct SystemClock: Sendable {
         precondition(status == 0, "the wall clock cannot be read: \(status)")
         let milliseconds = time.tv_sec * 1_000 + Int64(time.tv_usec) / 1_000
         return WallTime(milliseconds: UInt64(clamping: milliseconds))
+    }
+
+    /// Whether the wall clock has reached `time`.
+    ///
+    /// The exact clock makes the processor finish all that it has begun. It is asked only about the next ten seconds; the coarse one is
+    /// behind by one second and a tick at most.
+    package func hasPassed(_ time: WallTime) -> Bool {
+        Int64(time.milliseconds) <= (cgrid_coarse_seconds() + 10) * 1_000 && time <= wall
     }
 }

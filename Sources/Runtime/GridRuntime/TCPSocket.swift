@@ -4,16 +4,20 @@ internal import CUV
 /// One libuv TCP handle, with the memory of the requests that libuv may have in flight on it.
 ///
 /// libuv finishes those requests before it calls the close callback, so they live as long as the handle.
+/// What each read and write uses goes without checks for overlapping access, as in ``TCPStream``.
 @safe final class TCPSocket: LoopHandle {
-    private var stream: TCPStream?
+    @safe @exclusivity(unchecked) private var stream: TCPStream?
     private let loop: EventLoop
     private let connectRequest: UnsafeMutablePointer<uv_connect_t>
     private let writeRequest: UnsafeMutablePointer<uv_write_t>
     /// The buffer whose unsent bytes libuv is sending on its own.
-    private var sending: OutputBuffer?
+    @safe @exclusivity(unchecked) private var sending: OutputBuffer?
+
+    /// That of the connection, once it stands.
+    @safe @exclusivity(unchecked) private var descriptor: uv_os_fd_t = -1
 
     /// When the socket was read last, and how often in that turn of the loop.
-    private var turn: (number: UInt64, readCount: Int) = (0, 0)
+    @safe @exclusivity(unchecked) private var turn: (number: UInt64, readCount: Int) = (0, 0)
 
     /// How often the loop's buffer is filled before the loop looks after others; libuv would go on 32 times.
     private static let readCountPerTurn = 4
@@ -44,7 +48,7 @@ internal import CUV
     // `uv_tcp_t` begins with the fields of `uv_stream_t`.
     private var uvStream: UnsafeMutablePointer<uv_stream_t> { unsafe memory(as: uv_stream_t.self) }
 
-    override func detachOwner() { stream = nil }
+    override func detachOwner() { (stream, descriptor) = (nil, -1) }
     override func loopStops() {
         // A socket without a stream is on its way between two loops.
         if let stream { stream.loopStops() } else { close() }
@@ -65,7 +69,7 @@ extension TCPSocket {
             cgrid_descriptor_close(descriptor)
             return code
         }
-        setOptions()
+        prepare()
         return nil
     }
 
@@ -80,15 +84,16 @@ extension TCPSocket {
         let status = unsafe address.withPointer { pointer, _ in
             unsafe uv_tcp_connect(connectRequest, tcp, pointer) { request, status in
                 guard let socket = unsafe TCPSocket.socket(behind: request?.pointee.data) else { return }
-                if status == 0 { socket.setOptions() }
+                if status == 0 { socket.prepare() }
                 socket.stream?.connectEnded(socket, SystemErrorCode(returned: status))
             }
         }
         return SystemErrorCode(returned: status)
     }
 
-    /// Sends small writes at once, and notices peers that vanished.
-    private func setOptions() {
+    /// The connection stands: sends small writes at once, and notices peers that vanished.
+    private func prepare() {
+        _ = unsafe uv_fileno(base, &descriptor)
         // A socket whose peer is already gone may refuse options; the next read reports that.
         _ = unsafe uv_tcp_nodelay(tcp, 1)
         _ = unsafe uv_tcp_keepalive(tcp, 1, Self.keepAliveSeconds)
@@ -118,9 +123,7 @@ extension TCPSocket {
 extension TCPSocket {
     /// Sends the end of the stream; returns whether the system did so.
     func shutDownSending() -> Bool {
-        var descriptor: uv_os_fd_t = -1
-        guard unsafe uv_fileno(base, &descriptor) == 0 else { return false }
-        return cgrid_socket_shut_down_sending(descriptor) == 0
+        cgrid_socket_shut_down_sending(descriptor) == 0
     }
 }
 
@@ -186,13 +189,12 @@ extension TCPSocket {
 
     /// Sends what the operating system takes at once.
     ///
+    /// - Precondition: the socket is connected, and libuv is not sending a buffer.
     /// - Returns: how many bytes that were, and an error if it was one that kept it from taking more.
     func sendNow(_ bytes: Span<UInt8>) -> (byteCount: Int, SystemErrorCode?) {
-        let status = unsafe bytes.withUnsafeBytes { bytes in
-            // The bytes are read before the call returns, and not changed.
-            unsafe withDescription(of: UnsafeMutableRawBufferPointer(mutating: bytes)) {
-                unsafe uv_try_write(uvStream, $0, 1)
-            }
+        // The bytes are read before the call returns.
+        let status = unsafe bytes.withUnsafeBytes {
+            unsafe cgrid_socket_send(descriptor, $0.baseAddress, $0.count)
         }
         guard let code = SystemErrorCode(returned: status) else { return (Int(status), nil) }
         return (0, code == .wouldBlock ? nil : code)

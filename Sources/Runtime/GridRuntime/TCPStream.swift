@@ -17,6 +17,7 @@ package import GridTLS
 package final class TCPStream: @unchecked Sendable {
     // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, as
     // `assertCurrent` checks.
+    // What every message uses goes without checks for overlapping access: no callback runs while one of these is being changed.
 
     /// The loop that serves the stream.
     package let loop: EventLoop
@@ -24,11 +25,11 @@ package final class TCPStream: @unchecked Sendable {
     /// Called once when a connection that was asked for stands; not for adopted ones.
     package var onConnected: (() -> Void)?
     /// Called with what arrived; the bytes are valid during the call only.
-    package var onRead: ((Span<UInt8>) -> Void)?
+    @safe @exclusivity(unchecked) package var onRead: ((Span<UInt8>) -> Void)?
     /// Called when ``queuedByteCount``, having been above ``lowWaterMark``, has come down to it.
     package var onDrained: (() -> Void)?
     /// Called at the end of an iteration that sent output or tried to, with what ``queuedByteCount`` is now.
-    package var onSent: ((_ queuedByteCount: Int) -> Void)?
+    @safe @exclusivity(unchecked) package var onSent: ((_ queuedByteCount: Int) -> Void)?
     /// Called once when the connection could not be made or has ended: `nil` when the peer closed it in good order,
     /// or when everything was sent after ``closeAfterFlush()``.
     ///
@@ -43,16 +44,16 @@ package final class TCPStream: @unchecked Sendable {
     static let sentByteCountPerTurn = 256 * 1024
 
     /// At how many queued bytes a producer that had to wait may go on.
-    package var lowWaterMark = 64 * 1024
+    @safe @exclusivity(unchecked) package var lowWaterMark = 64 * 1024
 
     /// The other end: as an IP address once the connection stands, before that as it was given.
     package internal(set) var remoteAddress: NodeAddress?
 
-    var phase: Phase
+    @safe @exclusivity(unchecked) var phase: Phase
     /// What stands between the user of the stream and the wire; `nil` when nothing does.
-    var encryption: StreamEncryption?
+    @safe @exclusivity(unchecked) var encryption: StreamEncryption?
     /// What was written and not sent.
-    var output = OutputQueue()
+    @safe @exclusivity(unchecked) var output = OutputQueue()
     private var isDueAtIterationEnd = false
     private var isAboveLowWaterMark = false
     private var isReadingPaused = false
@@ -162,6 +163,18 @@ package final class TCPStream: @unchecked Sendable {
         guard !bytes.isEmpty, phase.takesOutput else { return }
         output.append(bytes, using: &loop.outputBuffers)
         noteOutput()
+    }
+
+    /// Sends bytes from where they lie, if nothing is before them, and queues the rest; returns whether all are sent.
+    package func send(_ bytes: Span<UInt8>) -> Bool {
+        loop.assertCurrent()
+        var byteCount = 0
+        if case .open(let socket) = phase, encryption == nil, output.isEmpty, !socket.isSending {
+            // After an error the rest fails, too, and that is reported.
+            byteCount = socket.sendNow(bytes.extracting(first: Self.sentByteCountPerTurn)).byteCount
+        }
+        if byteCount < bytes.count { write(bytes.extracting(droppingFirst: byteCount)) }
+        return byteCount == bytes.count
     }
 
     private func noteOutput() {

@@ -123,8 +123,9 @@ package final class LinkTransport: @unchecked Sendable {
         }
     }
 
-    /// Closes every connection at once, reporting none.
+    /// Closes every connection at once, reporting none, and lets go of the callbacks.
     package func closeAll() {
+        (onOpened, onReceived, onDatagram, onSent, onClosed) = (nil, nil, nil, nil, nil)
         let open = connections.removeAll() + closing.values
         closing.removeAll()
         for stream in open { stream.close() }

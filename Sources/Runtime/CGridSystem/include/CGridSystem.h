@@ -116,4 +116,14 @@ int cgrid_descriptor_limit_set(uint64_t current);
 // A shim because the module that declares close has another name on each platform.
 void cgrid_descriptor_close(int descriptor);
 
+/// Sends as many bytes as the system takes at once; returns how many, or the negated error number.
+///
+/// libuv writes to a socket as to a file, which takes the kernel longer.
+int cgrid_socket_send(int descriptor, const void *bytes, size_t count);
+
+/// The whole seconds of the wall clock as of the system's last tick, which takes no look at the processor's counter.
+///
+/// libuv has no such clock.
+int64_t cgrid_coarse_seconds(void);
+
 #endif
