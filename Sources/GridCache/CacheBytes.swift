@@ -15,6 +15,7 @@ public protocol CacheBytes: Sendable {
 
 extension Array: CacheBytes where Element == UInt8 {
     /// Calls `body` with the elements.
+    @inlinable
     public func withCacheBytes<Result, Failure: Error>(
         _ body: (Span<UInt8>) throws(Failure) -> Result
     ) throws(Failure) -> Result {
@@ -24,6 +25,7 @@ extension Array: CacheBytes where Element == UInt8 {
 
 extension String: CacheBytes {
     /// Calls `body` with the UTF-8 bytes.
+    @inlinable
     public func withCacheBytes<Result, Failure: Error>(
         _ body: (Span<UInt8>) throws(Failure) -> Result
     ) throws(Failure) -> Result {
@@ -35,6 +37,7 @@ extension ArraySlice: CacheBytes where Element == UInt8 {}
 
 extension CacheBytes where Self: Collection<UInt8> {
     /// Calls `body` with the elements, or with a copy if they do not lie side by side in memory.
+    @inlinable
     public func withCacheBytes<Result, Failure: Error>(
         _ body: (Span<UInt8>) throws(Failure) -> Result
     ) throws(Failure) -> Result {

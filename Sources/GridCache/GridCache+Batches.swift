@@ -20,19 +20,7 @@ extension GridCache {
     ) async throws(GridCacheError) -> [[UInt8]?] {
         let level = level ?? options.readLevel
         var values = [[UInt8]?](repeating: nil, count: keys.count)
-        var rest = Array(keys.indices)[...]
-        if level == .one {
-            var batch = KeyBatch()
-            for key in keys { key.withCacheBytes { bytes in batch.append(bytes) } }
-            replica.visitLocalValues(of: batch, at: wall) { index, value in
-                values[index] = [UInt8](copying: value)
-            }
-            rest =
-                rest.filter { index in
-                    values[index] == nil
-                        && !keys[index].withCacheBytes { replica.isKnownToBeMissing($0, at: wall) }
-                }[...]
-        }
+        var rest = (level == .one ? readLocally(keys, into: &values) : Array(keys.indices))[...]
         while !rest.isEmpty {
             let part = rest.prefix(Self.concurrentRequestCount)
             rest = rest.dropFirst(part.count)
@@ -40,6 +28,30 @@ extension GridCache {
             for answer in answers { values[answer.index] = try answer.result.get() }
         }
         return values
+    }
+
+    /// Copies the values that this member has; returns the indices of the keys about which others have to be asked.
+    @_specialize(where Key == String)
+    @_specialize(where Key == [UInt8])
+    private func readLocally<Key: CacheBytes>(_ keys: [Key], into values: inout [[UInt8]?]) -> [Int] {
+        var rest: [Int] = []
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        for start in stride(from: 0, to: keys.count, by: fingerprints.count) {
+            let indices = start..<min(start + fingerprints.count, keys.count)
+            for index in indices {
+                fingerprints[index - start] = keys[index].withCacheBytes { replica.store.fingerprint(of: $0) }
+            }
+            replica.store.prefetch(fingerprints.span.extracting(first: indices.count))
+            for index in indices {
+                let isKnown = keys[index].withCacheBytes { key in
+                    visitLocalValue(forKey: key, fingerprints[index - start]) {
+                        values[index] = [UInt8](copying: $0)
+                    }
+                }
+                if !isKnown { rest.append(index) }
+            }
+        }
+        return rest
     }
 
     /// Asks for some keys at the same time.

@@ -1,25 +1,26 @@
+internal import GridDeterminism
 internal import GridNode
+internal import GridRuntime
+internal import GridStore
 
 // Reads that ask nobody else: synchronous, on the thread of the caller.
+//
+// What is generic is inlinable, or each call would look its types up; `gridbench embedded` shows it.
 extension GridCache {
     /// Calls `body` with the value of `key` if this member owns it: synchronously, on this thread, copying nothing.
     ///
-    /// The value is borrowed until `body` returns. Meanwhile whoever writes or borrows in the same part of the store waits, as
-    /// with ``withValue(forKey:level:_:)``: `body` should take microseconds, and it must not call the cache.
+    /// The value is borrowed until `body` returns. As with ``withValue(forKey:level:_:)``, `body` should take microseconds,
+    /// and it must not call the cache.
+    @inlinable
     public func withLocalValue<Result, Failure: Error>(
         forKey key: some CacheBytes, _ body: (Span<UInt8>) throws(Failure) -> Result
     ) throws(Failure) -> LocalRead<Result> {
-        try key.withCacheBytes { (bytes) throws(Failure) in
-            let read = try replica.withLocalValue(forKey: bytes, at: wall) {
-                (value, _) throws(Failure) in
-                try body(value)
-            }
-            return switch read {
-            case .hit(let result): LocalRead.hit(result)
-            case .missing: LocalRead.missing
-            case .elsewhere: LocalRead.elsewhere
-            }
+        var outcome: Swift.Result<Result, Failure>?
+        let isKnown = visitLocalValue(of: key) { value in
+            outcome = Swift.Result { () throws(Failure) in try body(value) }
         }
+        guard let outcome else { return isKnown ? .missing : .elsewhere }
+        return .hit(try outcome.get())
     }
 
     /// Copies the value of `key` to the beginning of `buffer` if this member owns it: synchronously, on this thread.
@@ -33,30 +34,53 @@ extension GridCache {
     /// It takes no lock. It allocates nothing, except to expand a compressed value.
     ///
     /// - Returns: what was copied, or why nothing was; `buffer` is as it was then.
+    @inlinable
     public func copyLocalValue(
         forKey key: some CacheBytes, into buffer: inout MutableSpan<UInt8>
     ) -> LocalCopy {
         var copy = LocalCopy.missing
-        let visit = key.withCacheBytes { bytes in
-            replica.visitLocalValue(forKey: bytes, at: wall) { value, _ in
-                guard value.count <= buffer.count else {
-                    copy = .tooLong(byteCount: value.count)
-                    return
-                }
-                unsafe value.withUnsafeBufferPointer { source in
-                    unsafe buffer.withUnsafeMutableBufferPointer { target in
-                        // The target is no shorter than the source, and nobody else has the caller's buffer.
-                        _ = unsafe target.update(fromContentsOf: source)
-                    }
-                }
-                copy = .copied(byteCount: value.count)
+        let isKnown = visitLocalValue(of: key) { value in
+            guard value.count <= buffer.count else {
+                copy = .tooLong(byteCount: value.count)
+                return
             }
+            unsafe value.withUnsafeBufferPointer { source in
+                unsafe buffer.withUnsafeMutableBufferPointer { target in
+                    // The target is no shorter than the source, and nobody else has the caller's buffer.
+                    _ = unsafe target.update(fromContentsOf: source)
+                }
+            }
+            copy = .copied(byteCount: value.count)
         }
-        return switch visit {
-        case .visited: copy
-        case .missing: .missing
-        case .elsewhere: .elsewhere
+        return isKnown ? copy : .elsewhere
+    }
+
+    /// Whether one owner may answer a read at this level.
+    @usableFromInline
+    func isOneEnough(at level: ReadLevel?) -> Bool { level ?? options.readLevel == .one }
+
+    /// Calls `body` with the value of `key` if this member owns it; returns `false` when others have to be asked.
+    @inlinable
+    func visitLocalValue(of key: some CacheBytes, _ body: (Span<UInt8>) -> Void) -> Bool {
+        key.withCacheBytes { visitLocalValue(forKey: $0, body) }
+    }
+
+    @usableFromInline
+    func visitLocalValue(forKey key: Span<UInt8>, _ body: (Span<UInt8>) -> Void) -> Bool {
+        visitLocalValue(forKey: key, replica.store.fingerprint(of: key), body)
+    }
+
+    @inline(__always)
+    func visitLocalValue(
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ body: (Span<UInt8>) -> Void
+    ) -> Bool {
+        guard case .system = clock else {
+            let wall = wall
+            return replica.visitLocalValue(forKey: key, fingerprint, hasPassed: { $0 <= wall }, body).isAnswer
         }
+        return replica.visitLocalValue(
+            forKey: key, fingerprint, hasPassed: { SystemClock().hasPassed($0) }, body
+        ).isAnswer
     }
 }
 

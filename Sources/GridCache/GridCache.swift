@@ -30,7 +30,7 @@ public final class GridCache: Sendable {
     package let replica: Replica
     let eventFeed = MemberEventFeed()
     let options: Options
-    private let clock: MemberClock
+    let clock: MemberClock
 
     /// Starts a member: claims its port, starts its threads and begins to look for the cluster.
     ///
@@ -127,18 +127,17 @@ public final class GridCache: Sendable {
     ///
     /// - Returns: a copy of the value.
     /// - Throws: ``GridCacheError`` when the owners cannot be asked; that is never reported as `nil`.
+    @inlinable
     public func get(
         _ key: some CacheBytes, level: ReadLevel? = nil, atLeast version: EntryVersion? = nil
     ) async throws(GridCacheError) -> [UInt8]? {
-        let level = level ?? options.readLevel
-        if level == .one, version == nil {
+        if version == nil, isOneEnough(at: level) {
             var value: [UInt8]?
-            let visit = key.withCacheBytes { bytes in
-                replica.visitLocalValue(forKey: bytes, at: wall) { found, _ in
-                    value = [UInt8](copying: found)
-                }
+            // The value is borrowed until the array has copied it.
+            if visitLocalValue(of: key, { value = unsafe $0.withUnsafeBufferPointer { unsafe [UInt8]($0) } })
+            {
+                return value
             }
-            guard visit == .elsewhere else { return value }
         }
         return try await fetchValue(of: key, level, atLeast: version)
     }
@@ -163,7 +162,7 @@ public final class GridCache: Sendable {
         let visit: Replica.LocalVisit = key.withCacheBytes { bytes in
             let stamp = replica.latestStamp(before: maximumStaleness, at: wall)
             guard replica.isComplete(KeySlot(of: bytes), upTo: stamp) else { return .elsewhere }
-            return replica.visitLocalValue(forKey: bytes, at: wall) { found, _ in
+            return replica.visitLocalEntry(forKey: bytes, at: wall) { found, _ in
                 value = [UInt8](copying: found)
             }
         }
@@ -194,42 +193,39 @@ public final class GridCache: Sendable {
     ///
     /// - Returns: a copy of the value; from this member's own memory it is copied once.
     /// - Throws: ``GridCacheError``, as ``get(_:level:atLeast:)`` does.
+    @inlinable
     public func get<Bytes: RangeReplaceableCollection<UInt8>>(
         _ key: some CacheBytes, as type: Bytes.Type, level: ReadLevel? = nil,
         atLeast version: EntryVersion? = nil
     ) async throws(GridCacheError) -> Bytes? {
-        let level = level ?? options.readLevel
-        if level == .one, version == nil {
+        if version == nil, isOneEnough(at: level) {
             var value: Bytes?
-            let visit = key.withCacheBytes { bytes in
-                replica.visitLocalValue(forKey: bytes, at: wall) { found, _ in
-                    // The value is borrowed until the collection has copied it.
-                    value = unsafe found.withUnsafeBufferPointer { unsafe Bytes($0) }
-                }
+            // The value is borrowed until the collection has copied it.
+            if visitLocalValue(of: key, { value = unsafe $0.withUnsafeBufferPointer { unsafe Bytes($0) } }) {
+                return value
             }
-            guard visit == .elsewhere else { return value }
         }
         return try await fetchValue(of: key, level, atLeast: version).map { Bytes($0) }
     }
 
     /// Calls `body` with the value of `key`; returns `nil` when there is none.
     ///
-    /// When this member owns the key, the value is borrowed from the store and not copied. Unlike reads that copy, this
-    /// takes the lock of a shard, one of 64 parts of the store as a rule: until `body` returns, whoever writes or borrows
-    /// there waits. So `body` should take microseconds, and it must not call the cache; for longer work get a copy.
+    /// When this member owns the key, the value is borrowed from the store and not copied. It takes no lock, but until `body` returns
+    /// no memory of that part of the store is used again, and a write that needs some waits. So `body` should take microseconds,
+    /// and it must not call the cache; for longer work get a copy.
+    @inlinable
     public func withValue<Result>(
         forKey key: some CacheBytes, level: ReadLevel? = nil, _ body: (Span<UInt8>) throws -> Result
     ) async throws -> Result? {
-        let level = level ?? options.readLevel
-        if level == .one {
+        if isOneEnough(at: level) {
             switch try withLocalValue(forKey: key, body) {
             case .hit(let result): return result
             case .missing: return nil
-            case .elsewhere: if let copy = hotCopy(ofKey: key) { return try body(copy.span) }
+            case .elsewhere: break
             }
         }
-        guard let entry = try await fetch(.read(key: key.copiedBytes, level: level.core)) else { return nil }
-        return try body(entry.value.span)
+        guard let value = try await fetchValue(of: key, level) else { return nil }
+        return try body(value.span)
     }
 
     // MARK: Writing
@@ -247,10 +243,12 @@ public final class GridCache: Sendable {
         _ key: some CacheBytes, to value: some CacheBytes, expiring expiry: Expiry = .standard,
         concern: WriteConcern? = nil
     ) async throws(GridCacheError) -> EntryVersion {
-        try await update(
-            EntryUpdate(
-                key: key.copiedBytes, value: .store(value.copiedBytes), expiry: expiryChange(expiry, of: key)),
-            concern)
+        let expiry = expiryChange(expiry, of: key)
+        if let version = try storeLocally(value, forKey: key, expiry, concern ?? options.writeConcern) {
+            return version
+        }
+        return try await update(
+            EntryUpdate(key: key.copiedBytes, value: .store(value.copiedBytes), expiry: expiry), concern)
     }
 
     /// Deletes `key`, whether or not it has a value.
@@ -283,9 +281,11 @@ public final class GridCache: Sendable {
     }
 
     /// Asks for a value of which this member's own memory says nothing, or not enough.
+    @usableFromInline
     func fetchValue(
-        of key: some CacheBytes, _ level: ReadLevel, atLeast version: EntryVersion? = nil
+        of key: some CacheBytes, _ level: ReadLevel?, atLeast version: EntryVersion? = nil
     ) async throws(GridCacheError) -> [UInt8]? {
+        let level = level ?? options.readLevel
         if level == .one, version == nil, let copy = hotCopy(ofKey: key) { return copy }
         return try await fetch(.read(key: key.copiedBytes, level: level.core, floor: version?.core))?.value
     }
@@ -296,6 +296,27 @@ public final class GridCache: Sendable {
         case .missing: return nil
         case .failed(let failure): throw GridCacheError(failure)
         case .updated, .decided: preconditionFailure("a read was answered like an update")
+        }
+    }
+
+    /// Stores a value from where it lies; returns `nil`, having done nothing, when others have a part in it.
+    @_specialize(where Key == String, Value == [UInt8])
+    @_specialize(where Key == String, Value == String)
+    @_specialize(where Key == [UInt8], Value == [UInt8])
+    private func storeLocally<Key: CacheBytes, Value: CacheBytes>(
+        _ value: Value, forKey key: Key, _ expiry: EntryUpdate.ExpiryChange, _ concern: WriteConcern
+    ) throws(GridCacheError) -> EntryVersion? {
+        guard concern == .one || concern == .local else { return nil }
+        let time: WallTime? = if case .at(let time) = expiry { time } else { nil }
+        do throws(OperationFailure) {
+            let version = try key.withCacheBytes { (key) throws(OperationFailure) in
+                try value.withCacheBytes { (value) throws(OperationFailure) in
+                    try host.storeLocally(value, forKey: key, expiry: time)
+                }
+            }
+            return version.map(EntryVersion.init)
+        } catch {
+            throw GridCacheError(error)
         }
     }
 
@@ -315,9 +336,9 @@ public final class GridCache: Sendable {
     }
 
     func perform(_ request: CacheRequest) async -> CacheAnswer {
-        await withCheckedContinuation { continuation in
+        unsafe await withUnsafeContinuation { continuation in
             // The host answers every request exactly once, when it is shut down too.
-            host.perform(request) { continuation.resume(returning: $0) }
+            host.perform(request) { unsafe continuation.resume(returning: $0) }
         }
     }
 }

@@ -36,6 +36,11 @@ package protocol NodeHost: AnyObject, Sendable {
     func performLocally(_ update: EntryUpdate, _ concern: GridReplication.WriteConcern)
         throws(OperationFailure) -> Version?
 
+    /// The same for a value that one copy is enough of, without copying it first; a host need not offer that.
+    func storeLocally(
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?
+    ) throws(OperationFailure) -> Version?
+
     /// Carries a request out; `completion` is called exactly once, on whatever thread has the answer.
     func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void)
 
@@ -61,6 +66,10 @@ package protocol NodeHost: AnyObject, Sendable {
 }
 
 extension NodeHost {
+    package func storeLocally(
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?
+    ) throws(OperationFailure) -> Version? { nil }
+
     /// Where no network is, nobody proves anything.
     package func reloadCredentials() throws(CredentialProblem) {}
 }

@@ -94,4 +94,18 @@ struct ReadingTests {
         #expect(statistics.expiredMissCount == 0)
         await cache.shutdown()
     }
+
+    @Test("An owned value stays as it is when the entry changes", arguments: [ReadLevel.one, .all])
+    func owning(level: ReadLevel) async throws {
+        let cache = try await startSingle()
+        try await cache.set("key", to: [1, 2, 3])
+
+        let value = try await cache.ownedValue(forKey: "key", level: level)
+        try await cache.delete("key")
+
+        let bytes = value?.withBytes { bytes in bytes.indices.map { bytes[$0] } }
+        let isGone = try await cache.ownedValue(forKey: "key", level: level) == nil
+        #expect(bytes == [1, 2, 3] && isGone)
+        await cache.shutdown()
+    }
 }
