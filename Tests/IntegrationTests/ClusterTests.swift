@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// Beside ``GridcachedTests``, because processes that wait for each other leave half of the machine idle.
-@Suite("Three nodes", .serialized, .timeLimit(.minutes(2)))
+@Suite("Several nodes", .serialized, .timeLimit(.minutes(2)))
 struct ClusterTests {
     @Test("What is written through one node is read through the others", arguments: Proof.Kind.allCases)
     func replication(kind: Proof.Kind) async throws {
@@ -116,6 +116,63 @@ struct ClusterTests {
         for client in try await Self.clients(of: nodes) { #expect(try await Self.holds(keys, client)) }
     }
 
+    @Test("A rolling restart of five nodes under load loses no write, and no read misses")
+    func rollingRestartUnderLoad() async throws {
+        let names = ["alpha", "beta", "gamma", "delta", "epsilon"]
+        var nodes = try await Self.cluster(names)
+        defer { withExtendedLifetime(nodes) {} }
+        let known = (0..<200).map { "known:\($0)" }
+        _ = try await nodes[0].connect().pipeline(known.map { ["SET", $0, $0] })
+        for client in try await Self.clients(of: nodes) { try #require(try await Self.holds(known, client)) }
+        var (written, missCount) = (known, 0)
+
+        for (index, name) in names.enumerated() {
+            let other = nodes[(index + 1) % names.count]
+            let (writer, reader) = (
+                Writer(to: try await other.clientPort(), prefix: name), try await other.connect()
+            )
+            func read(until isDone: () -> Bool) async throws -> Bool {
+                try await eventually(within: .seconds(30)) {
+                    missCount += try reader.pipeline(known.map { ["GET", $0] }).count { $0 == .bulk(nil) }
+                    return isDone()
+                }
+            }
+            nodes[index].send(SIGTERM)
+            try #require(try await read { nodes[index].exitStatus == 0 })
+            nodes[index] = try ServerProcess.node(name, seeds: [try await other.peerAddress()])
+            try #require(try await read { nodes[index].line("node.ready", []) != nil })
+            written += await writer.stop()
+        }
+
+        #expect(missCount == 0)
+        #expect(written.count > known.count)
+        #expect(try await Self.holds(written, nodes[0].connect()))
+    }
+
+    @Test("A client that knows the owners is redirected once when it reads, if the operator wants that")
+    func redirection() async throws {
+        func start(_ name: String, seeds: [String]) throws -> ServerProcess {
+            try ServerProcess.node(
+                name, seeds: seeds, "--replica-count", "1", "--resp-cluster", "true",
+                "--resp-cluster-redirect", "true")
+        }
+        let first = try start("alpha", seeds: [])
+        let second = try start("beta", seeds: [try await first.peerAddress()])
+        try await second.waitFor("node.ready", "members=2")
+        let (client, port) = (try await second.connect(), try await first.clientPort())
+        func redirections(_ command: String, _ rest: String...) throws -> [String] {
+            try (0..<50).flatMap { try client.pipeline([[command, "key:\($0)"] + rest]) }.compactMap {
+                reply in
+                if case .error(let text) = reply, text.hasPrefix("MOVED ") { text } else { nil }
+            }
+        }
+
+        #expect(try redirections("GET") == [])
+        _ = try client.call("CLUSTER", "NODES")
+        #expect(try redirections("SET", "value") + redirections("WATCH") == [])
+        #expect(try redirections("GET").map { $0.hasSuffix(" 127.0.0.1:\(port)") } == [true])
+    }
+
     @Test("Of two processes with one name the one that started later wins, and the other one ends")
     func duplicateName() async throws {
         let nodes = try await Self.cluster()
@@ -146,15 +203,15 @@ struct ClusterTests {
 
     // MARK: Support
 
-    /// Starts three nodes and waits until each knows all.
+    /// Starts nodes and waits until each knows all.
     private static func cluster(
-        copies: Int = 3, proving proof: Proof? = nil
+        _ names: [String] = ["alpha", "beta", "gamma"], copies: Int = 3, proving proof: Proof? = nil
     ) async throws -> [ServerProcess] {
-        let first = try ServerProcess.node("alpha", proving: proof, "--replica-count", "\(copies)")
+        let first = try ServerProcess.node(names[0], proving: proof, "--replica-count", "\(copies)")
         let seed = try await first.peerAddress()
         let nodes =
             try [first]
-            + ["beta", "gamma"].map { name in
+            + names.dropFirst().map { name in
                 try ServerProcess.node(
                     name, seeds: [seed], proving: proof, "--replica-count", "\(copies)")
             }
@@ -163,7 +220,7 @@ struct ClusterTests {
             let client = try await node.connect()
             let knowsAll = try await eventually(within: .seconds(30)) {
                 guard case .bulk(let text?) = try client.call("INFO", "gridcache") else { return false }
-                return text.contains("live_members:3\r\n")
+                return text.contains("live_members:\(names.count)\r\n")
             }
             try #require(knowsAll, "the log is:\n\(node.log)")
         }

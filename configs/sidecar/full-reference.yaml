@@ -323,6 +323,11 @@ resp:
   # Permitted: true or false.
   cluster: false
 
+  # Whether such a client gets MOVED, once, when it asks a node that does not own the key, so that
+  # it renews its list.
+  # Permitted: true or false.
+  cluster_redirect: false
+
   tls:
     # The certificate that clients are shown, in PEM, for the name by which they reach this node;
     # then they have to speak TLS 1.3.

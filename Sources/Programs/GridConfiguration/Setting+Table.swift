@@ -324,6 +324,10 @@ extension Setting {
             "Whether clients of Redis Cluster are told which node owns which keys, so that they ask it at once."
         ),
         Setting(
+            "resp.cluster_redirect", \.resp.redirects, .boolean,
+            "Whether such a client gets MOVED, once for each change of owners, when it reads at a node that does not own the key, so that it renews its list."
+        ),
+        Setting(
             "resp.tls.certificate_file", \.resp.certificateFile, .optionalPath,
             "The certificate that clients are shown, in PEM, for the name by which they reach this node; then they have to speak TLS 1.3."
         ),

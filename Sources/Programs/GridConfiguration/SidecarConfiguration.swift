@@ -159,6 +159,7 @@ extension SidecarConfiguration {
         package var authoritiesFile = ""
         /// Whether clients of Redis Cluster are told which node owns which keys.
         package var isCluster = false
+        package var redirects = false
     }
 
     /// How operators, probes and dashboards are served.

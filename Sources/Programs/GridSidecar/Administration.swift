@@ -175,6 +175,7 @@ struct Administration: Sendable {
             uptime: clock.monotonic.elapsed(since: startedAt), process: .current,
             server: server, rates: rates, channelCount: channels.channels(matching: nil).count,
             patternCount: channels.patternCount, trackingClientCount: trackedKeys.clientCount,
+            trackedKeyCount: trackedKeys.keyCount,
             scriptCount: facilities.scripts.count, store: store,
             memoryLimitInBytes: node.replica.store.memoryLimitInBytes,
             replica: node.replica.statistics, settledSlotCount: node.replica.settledSlotCount,

@@ -10,14 +10,14 @@ import GridVersioning
 // What a node answers by itself, without its data plane: most of what a client asks.
 
 extension NodeDriver {
-    /// Reads the value of a live entry that this node owns, without copying it; `body` runs within a lock.
+    /// Reads the value of a live entry that this node owns, without copying it; `body` must be brief.
     ///
     /// Where the answer is elsewhere, the data plane has to be asked.
     func readLocally(
         _ key: [UInt8], at wall: WallTime, _ body: (_ value: Span<UInt8>, _ metadata: EntryMetadata) -> Void
     ) -> Replica.LocalVisit {
         guard canAnswer(key) else { return .elsewhere }
-        return replica.visitLocalValue(forKey: key.span, at: wall, body)
+        return replica.visitLocalEntry(forKey: key.span, at: wall, body)
     }
 
     /// Carries a request out, if no other node has a part in it.
@@ -26,16 +26,7 @@ extension NodeDriver {
     func performLocally(_ request: CacheRequest, at wall: WallTime) -> CacheAnswer? {
         switch request {
         case .read(let key, .one, nil):
-            var found: FoundEntry?
-            let visit = readLocally(key, at: wall) { value, metadata in
-                found = FoundEntry(
-                    value: [UInt8](copying: value), version: metadata.version, expiry: metadata.expiry)
-            }
-            return switch visit {
-            case .visited: found.map { .found($0) }
-            case .missing: .missing
-            case .elsewhere: nil
-            }
+            return canAnswer(key) ? replica.localAnswer(forKey: key.span, at: wall) : nil
         case .update(let update, let concern) where canAnswer(update.key):
             do throws(OperationFailure) {
                 return try performLocally(update, concern).map { .updated(UpdateResult(version: $0)) }

@@ -21,9 +21,8 @@ import GridTLS
 final class RESPConnection: @unchecked Sendable {
     // `@unchecked Sendable`: a reference may travel through the closures of administrative requests, but every use
     // happens on the loop's thread, as the stream checks.
+    // What every request uses goes without checks for overlapping access: nothing that the session calls comes back here.
 
-    /// A larger output buffer served a burst and is given back.
-    private static let maximumKeptOutputCapacity = 64 << 10
     /// Below so much unread output a client's further requests are carried out.
     private static let outputLowWaterByteCount = 256 << 10
 
@@ -33,19 +32,18 @@ final class RESPConnection: @unchecked Sendable {
     private let stream: TCPStream
     private let plane: PlaneDriver
     private let administration: Administration
+    private let replica: Replica
     private let roster: ConnectionRoster
     private let counters: ServerCounters
     private let onOccurrence: @Sendable (ServerOccurrence) -> Void
     private let inputHighWaterByteCount: Int
     private let clock = SystemClock()
-    private var session: CommandSession
-    /// Lent to the session, which writes replies into it while those before are being copied out.
-    private var output: [UInt8] = []
+    @safe @exclusivity(unchecked) private var session: CommandSession
     /// What the plane calls with the answer of a single request: made once, because most commands use it.
     private var resume: (CacheAnswer) -> Void = { _ in }
-    private var ownWrites = OwnWrites()
+    @safe @exclusivity(unchecked) private var ownWrites = OwnWrites()
     private var isAdvancing = false
-    private var isAwaitingDrain = false
+    @safe @exclusivity(unchecked) private var isAwaitingDrain = false
     private var isReadingPaused = false
     private var isClosed = false
     /// Whether the client has ever kept a key in its own memory.
@@ -54,10 +52,10 @@ final class RESPConnection: @unchecked Sendable {
     private var endsAfterReply = false
     /// How much had been received when the connection was looked at last, if it was behind then.
     private var byteCountWhenBehind: Int?
-    private var totalReceivedByteCount = 0
-    private var receivedByteCount = 0
-    private var sentByteCount = 0
-    private var countedCommandCount: UInt64 = 0
+    @safe @exclusivity(unchecked) private var totalReceivedByteCount = 0
+    @safe @exclusivity(unchecked) private var receivedByteCount = 0
+    @safe @exclusivity(unchecked) private var sentByteCount = 0
+    @safe @exclusivity(unchecked) private var countedCommandCount: UInt64 = 0
 
     /// Serves a client that was counted in, until its connection ends.
     static func serve(
@@ -90,6 +88,7 @@ final class RESPConnection: @unchecked Sendable {
         self.stream = stream
         self.plane = plane
         self.administration = administration
+        replica = administration.node.replica
         self.counters = counters
         self.onOccurrence = onOccurrence
         inputHighWaterByteCount = configuration.inputHighWaterByteCount
@@ -104,8 +103,14 @@ final class RESPConnection: @unchecked Sendable {
     private func receive(_ bytes: Span<UInt8>) {
         receivedByteCount += bytes.count
         totalReceivedByteCount += bytes.count
-        session.receive(bytes)
-        advance()
+        guard ownWrites.isEmpty, !isAwaitingDrain else {
+            session.receive(bytes)
+            return advance()
+        }
+        guard session.receive(bytes, at: clock.wall, using: replica) else { return advance() }
+        deliverOutput(atOnce: true)
+        if !session.wokenOutboxes.isEmpty { wakeOutboxes() }
+        count()
     }
 
     private func resumeSession(with answer: CacheAnswer) {
@@ -181,7 +186,6 @@ final class RESPConnection: @unchecked Sendable {
         isAdvancing = true
         defer { if !session.wokenOutboxes.isEmpty { wakeOutboxes() } }
         let now = clock.wall
-        let replica = administration.node.replica
         var needsNothing = false
         while !needsNothing, !isAwaitingDrain, !session.isAwaitingAnswer {
             let step = session.next(at: now, using: ownWrites.isEmpty ? replica : nil)
@@ -274,7 +278,6 @@ final class RESPConnection: @unchecked Sendable {
     }
 
     private func note(_ request: CacheRequest, _ answer: CacheAnswer) {
-        let replica = administration.node.replica
         ownWrites.note(request, answer, ownsBlindly: replica.owns, holds: replica.holds)
         guard isTracking, case .found(let entry) = answer, let expiry = entry.expiry else { return }
         administration.trackedKeys.shorten(request.key, until: expiry)
@@ -339,14 +342,18 @@ final class RESPConnection: @unchecked Sendable {
         }
     }
 
-    /// Hands the replies to the stream, which sends them at the end of the iteration.
-    private func deliverOutput() {
-        guard session.outputByteCount > 0 else { return }
-        session.takeOutput(into: &output)
-        sentByteCount += output.count
-        stream.write(output.span)
-        output.removeAll(keepingCapacity: output.capacity <= Self.maximumKeptOutputCapacity)
-        isAwaitingDrain = stream.queuedByteCount > stream.lowWaterMark
+    /// Hands the replies to the stream, which sends them at the end of the iteration, or at once when no more will follow.
+    @inline(__always)
+    private func deliverOutput(atOnce: Bool = false) {
+        session.drainOutput { replies in
+            sentByteCount += replies.count
+            if !atOnce {
+                stream.write(replies)
+            } else if stream.send(replies) {
+                return
+            }
+            isAwaitingDrain = stream.queuedByteCount > stream.lowWaterMark
+        }
     }
 
     /// Leaves further input in the kernel while enough of it waits here.

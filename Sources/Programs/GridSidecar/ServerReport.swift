@@ -142,6 +142,7 @@ struct ServerReport {
             ("keyspace_misses", snapshot.store.missCount),
             ("pubsub_channels", snapshot.channelCount),
             ("pubsub_patterns", snapshot.patternCount),
+            ("tracking_total_keys", snapshot.trackedKeyCount),
             ("total_error_replies", snapshot.commands.errorCount),
         ]
     }

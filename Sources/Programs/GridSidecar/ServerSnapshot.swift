@@ -25,6 +25,7 @@ struct ServerSnapshot: Sendable {
     var patternCount = 0
     /// Clients that are told when keys change.
     var trackingClientCount = 0
+    var trackedKeyCount = 0
     var scriptCount = 0
     var store: StoreStatistics
     var memoryLimitInBytes: Int

@@ -91,6 +91,11 @@ final class TrackedKeys: Sendable {
     /// How many clients keep keys.
     var clientCount: Int { clients.withLock { $0.receivers.count } }
 
+    /// How many keys they keep.
+    var keyCount: Int {
+        segments.indices.reduce(0) { sum, index in sum + segments[index].withLock { $0.count } }
+    }
+
     /// The client is gone; what it kept is forgotten at the next opportunity.
     func removeClient(_ client: Int64) {
         clients.withLock { clients in

@@ -27,6 +27,7 @@ extension SidecarConfiguration {
                 maximumKeptBulkByteCount: longest,
                 maximumRequestByteCount: max(standard.maximumRequestByteCount, longest + 1 << 20)),
             isCluster: resp.isCluster)
+        session.redirects = resp.redirects
         session.keySpaceTimesToLive = Dictionary(
             resp.keySpaceLifetimes.map { ($0.keySpace, $0.timeToLive) }, uniquingKeysWith: { $1 })
         var server = RESPServerConfiguration(

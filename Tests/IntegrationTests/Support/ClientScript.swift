@@ -14,6 +14,7 @@ enum ClientScript: String, CaseIterable, CustomTestStringConvertible {
     case redisLock
     case glide
     case coredis
+    case parsers
 
     var testDescription: String {
         switch self {
@@ -26,6 +27,7 @@ enum ClientScript: String, CaseIterable, CustomTestStringConvertible {
         case .redisLock: "Locks and scripts of redis-py"
         case .glide: "Valkey GLIDE"
         case .coredis: "coredis"
+        case .parsers: "hiredis, and the parser of redis-py"
         }
     }
 
@@ -40,8 +42,21 @@ enum ClientScript: String, CaseIterable, CustomTestStringConvertible {
         case .redisLock: Self.redisLockText
         case .glide: Self.glideText
         case .coredis: Self.coredisText
+        case .parsers: Self.parsersText
         }
     }
+
+    private static let parsersText = """
+        import redis, sys
+        from redis._parsers import _HiredisParser, _RESP2Parser, _RESP3Parser
+        for parser, protocol in [(_HiredisParser, 2), (_HiredisParser, 3), (_RESP2Parser, 2), (_RESP3Parser, 3)]:
+            r = redis.Redis(connection_pool=redis.ConnectionPool(port=int(sys.argv[1]), parser_class=parser, protocol=protocol))
+            large = bytes(range(256)) * 1000
+            found = r.pipeline(transaction=False).set('a', large, ex=60).get('a').mget('a', 'none').delete('a').execute()
+            assert found == [True, large, [large, None], 1], (parser, protocol)
+            assert r.info()['role'] == 'master'
+        print('done')
+        """
 
     private static let glideText = """
         import asyncio, sys

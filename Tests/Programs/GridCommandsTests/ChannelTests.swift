@@ -55,4 +55,13 @@ struct ChannelTests {
         #expect(
             harness.command("EXEC") == "*2\r\n_\r\n_\r\n>3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$5\r\nhello\r\n")
     }
+
+    @Test("A client that wants no replies is still told what it listens to")
+    func muted() {
+        let harness = SessionHarness()
+        harness.command("CLIENT REPLY OFF")
+
+        #expect(harness.command("SUBSCRIBE a") == "*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n")
+        #expect(harness.command("PING") == "")
+    }
 }

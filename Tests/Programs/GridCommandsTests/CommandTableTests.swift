@@ -62,6 +62,7 @@ private let recordedSpecifications = [
     "client|setname 3 [noscript loading stale] 0 0 0 [@slow @connection]",
     "command -1 [loading stale] 0 0 0 [@slow @connection]",
     "command|count 2 [loading stale] 0 0 0 [@slow @connection]",
+    "command|docs -2 [loading stale] 0 0 0 [@slow @connection]",
     "command|getkeys -4 [loading stale] 0 0 0 [@slow @connection]",
     "command|help 2 [loading stale] 0 0 0 [@slow @connection]",
     "command|info -2 [loading stale] 0 0 0 [@slow @connection]",
@@ -217,9 +218,23 @@ struct CommandTableTests {
         #expect(harness.command("COMMAND COUNT") == ":\(count)\r\n")
         #expect(harness.command("COMMAND").hasPrefix("*\(count)\r\n*10\r\n$3\r\n"))
         #expect(harness.command("COMMAND INFO") == harness.command("COMMAND"))
-        // With this error redis-cli explains the commands by itself.
+    }
+
+    @Test("COMMAND DOCS explains every command, with its arguments")
+    func manuals() {
+        let harness = SessionHarness()
+        let words = harness.command("COMMAND DOCS flushdb nothing").split(separator: "\r\n").filter {
+            $0.first != "$"
+        }
+
+        #expect(CommandTable.standard.rows.filter { CommandManual.of($0) == nil }.map(\.name) == [])
+        #expect(harness.command("COMMAND DOCS").hasPrefix("*\(2 * CommandTable.standard.commands.count)\r\n"))
         #expect(
-            harness.command("COMMAND DOCS") == "-ERR unknown subcommand 'DOCS'. Try COMMAND HELP.\r\n")
+            words.joined(separator: " ") == """
+                *2 flushdb *6 summary Deletes all keys of the selected key space. group server arguments *1 \
+                *8 name async-sync type oneof flags *1 +optional arguments *2 \
+                *6 name async type pure-token token ASYNC *6 name sync type pure-token token SYNC
+                """)
     }
 
     @Test("HELP names the subcommands")

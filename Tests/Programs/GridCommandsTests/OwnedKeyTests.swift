@@ -93,6 +93,49 @@ struct OwnedKeyTests {
         #expect(harness.command("CLIENT INFO").contains(" cmd=client|info "))
     }
 
+    @Test(
+        "A value with a life time is stored without a request to the cache, and ends on time",
+        arguments: ["SET key new EX 12", "set key new px 12000", "SetEx key 12 new"])
+    func expiring(command: String) {
+        #expect(harness.command(command) == "+OK\r\n")
+
+        harness.now = SessionHarness.start + .milliseconds(11_999)
+        #expect(harness.command("GET key") == "$3\r\nnew\r\n")
+        harness.now = SessionHarness.start + .seconds(12)
+        #expect(harness.command("GET key") == "$-1\r\n")
+        #expect(harness.requests.isEmpty)
+    }
+
+    @Test(
+        "A request with any bit flipped, in two pieces or in one, is answered as it is the usual way",
+        arguments: ["GET k", "SET k 0123456789", "SET k v EX 1", "SETEX k 10 v"])
+    func damaged(command: String) throws {
+        let request = SessionHarness.request(command)
+        for bit in 0..<request.count * 8 {
+            var sent = request
+            sent[bit / 8] ^= 1 << (bit % 8)
+            let (whole, cut) = (SessionHarness(), SessionHarness())
+            (whole.replica, cut.replica) = (harness.replica, harness.replica)
+            let expected = SessionHarness().send(sent)
+
+            #expect(whole.send(sent) == expected, "bit \(bit)")
+            #expect(
+                cut.send(Array(sent[..<(bit / 8)])) + cut.send(Array(sent[(bit / 8)...])) == expected,
+                "bit \(bit)")
+        }
+    }
+
+    @Test("Reads and writes that alternate see each other, across the groups in which they are prefetched")
+    func alternating() {
+        let lines = (10..<50).flatMap { ["SET key \($0)", "GET key"] }
+
+        let answer = harness.send(lines.flatMap(SessionHarness.request))
+
+        #expect(
+            String(decoding: answer, as: UTF8.self) == (10..<50).map { "+OK\r\n$2\r\n\($0)\r\n" }.joined())
+        #expect(harness.session.commandCount == 80)
+    }
+
     @Test("A value that is too large is refused as by the cache, and the old one stays")
     func refusedValue() {
         let value = String(repeating: "x", count: 1_025)

@@ -74,14 +74,14 @@ struct RESPWriterTests {
         #expect(written(.two) { $0.writeError(Array("ERR a\r\nb".utf8)) } == "-ERR a  b\r\n")
     }
 
-    @Test("Output is moved without a copy into an empty buffer, and appended to one that is not")
-    func takeInto() {
+    @Test("Output is lent once")
+    func drain() {
         var writer = RESPWriter()
         var buffer: [UInt8] = []
         writer.writeSimpleString("a")
-        writer.take(into: &buffer)
+        writer.drain { bytes in buffer += bytes.indices.map { bytes[$0] } }
         writer.writeSimpleString("b")
-        writer.take(into: &buffer)
+        writer.drain { bytes in buffer += bytes.indices.map { bytes[$0] } }
 
         #expect(buffer == Array("+a\r\n+b\r\n".utf8))
         #expect(writer.bytes.isEmpty)

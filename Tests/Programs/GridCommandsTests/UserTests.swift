@@ -137,4 +137,14 @@ struct UserTests {
         #expect(!"\(UserProblem.unknownRule("Planted"))".contains("Planted"))
         #expect(throws: UserDirectory.Problem(line: line, reason: reason)) { try UserDirectory(file) }
     }
+
+    @Test("Who sends command after command without saying who he is gets 64 errors, and is closed")
+    func anonymousFlood() throws {
+        let harness = try harness()
+
+        let answer = harness.sendRaw(String(repeating: "PING\r\n", count: 10_000))
+
+        #expect(answer == String(repeating: unauthenticated, count: 64))
+        #expect(harness.isClosed)
+    }
 }

@@ -33,6 +33,7 @@ struct TableTests {
         "log.level": "debug", "log.format": "json", "resp.bind_addr": "127.0.0.1:7007",
         "resp.memcached_addr": "127.0.0.1:7006", "resp.max_clients": "99",
         "resp.users_file": "u", "resp.key_space_ttls": "1:10m,2:0", "resp.cluster": "true",
+        "resp.cluster_redirect": "true",
         "resp.tls.certificate_file": "v", "resp.tls.key_file": "w",
         "resp.tls.ca_file": "x",
         "http.bind_addr": "127.0.0.1:7005", "http.token_file": "t",

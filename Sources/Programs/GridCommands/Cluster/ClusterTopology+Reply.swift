@@ -9,6 +9,12 @@ extension ClusterTopology {
         case .nodes: writer.writeVerbatim(members.map { $0.line + "\n" }.joined())
         case .summary: writer.writeVerbatim(summary)
         case .localID: writer.writeBulk(members.first(where: \.isLocal)?.id ?? "")
+        case .redirection(let slot):
+            // Exactly one member has it.
+            for member in members where member.ranges.contains(where: { $0.contains(slot.index) }) {
+                writer.writeError(
+                    Array("MOVED \(slot.index) \(member.address.host):\(member.address.port)".utf8))
+            }
         }
     }
 

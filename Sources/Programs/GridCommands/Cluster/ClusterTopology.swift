@@ -15,6 +15,8 @@ package struct ClusterTopology: Hashable, Sendable {
         case nodes
         case summary
         case localID
+        /// As the error that names the node for a slot.
+        case redirection(KeySlot)
     }
 
     struct Member: Hashable, Sendable {

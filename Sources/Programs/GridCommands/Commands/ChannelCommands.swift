@@ -41,6 +41,7 @@ extension CommandTable {
             return client.change(topics.map { SubscriptionChange(topic: $0, isListening: false) }, as: word)
         }
         // There has to be a reply, even if there is nothing to say.
+        client.beginConfirmations()
         client.reply.beginPush(count: 3)
         client.reply.writeBulk(word)
         client.reply.writeNull()
@@ -74,6 +75,7 @@ extension CommandTable {
 extension ClientState {
     /// Notes what the client listens to from now on, and confirms each change on its own.
     fileprivate mutating func change(_ changes: [SubscriptionChange], as word: String) -> CommandOutcome {
+        beginConfirmations()
         var effective: [SubscriptionChange] = []
         for change in changes {
             if subscriptions.apply(change) { effective.append(change) }
@@ -83,5 +85,10 @@ extension ClientState {
             reply.writeInteger(Int64(subscriptions.count))
         }
         return effective.isEmpty ? .replied : .resubscribe(effective)
+    }
+
+    /// Confirmations are no replies: they come also after `CLIENT REPLY OFF`.
+    fileprivate mutating func beginConfirmations() {
+        if reply.isMuted, !transaction.isExecuting { reply.unmute() }
     }
 }

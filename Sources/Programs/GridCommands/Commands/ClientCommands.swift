@@ -188,6 +188,11 @@ extension ClientSelection {
             remoteAddress = value
         } else if request.isKeyword("LADDR", at: index) {
             localAddress = value
+        } else if request.isKeyword("MAXAGE", at: index) {
+            guard let seconds = request.integer(at: index + 1), seconds > 0 else {
+                throw CommandError("ERR maxage should be greater than 0")
+            }
+            openedBy = client.now - .seconds(seconds)
         } else if request.isKeyword("SKIPME", at: index) {
             guard request.isKeyword("YES", at: index + 1) || request.isKeyword("NO", at: index + 1) else {
                 throw .syntax

@@ -1,42 +1,62 @@
 private import GridIdentity
+private import GridNode
+import GridPlacement
 
 // Commands of clients of Redis Cluster, which ask the owner of a key by themselves.
 extension CommandTable {
     static func tellSlots(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        try describeCluster(client, as: .slots)
+        try describeCluster(&client, as: .slots)
     }
 
     static func tellShards(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        try describeCluster(client, as: .shards)
+        try describeCluster(&client, as: .shards)
     }
 
     static func tellNodes(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        try describeCluster(client, as: .nodes)
+        try describeCluster(&client, as: .nodes)
     }
 
     static func summarizeCluster(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        try describeCluster(client, as: .summary)
+        try describeCluster(&client, as: .summary)
     }
 
     static func tellNodeID(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        try describeCluster(client, as: .localID)
+        try describeCluster(&client, as: .localID)
     }
 
     private static func describeCluster(
-        _ client: ClientState, as form: ClusterTopology.Form
+        _ client: inout ClientState, as form: ClusterTopology.Form
     ) throws(CommandError) -> CommandOutcome {
         try requireCluster(client)
+        if [.slots, .shards, .nodes].contains(form) {
+            client.followsRedirections = client.configuration.redirects
+        }
         return .administer(.describeCluster(as: form))
+    }
+
+    /// Sends a client to the owner of the first key that `request` reads, unless this node is one.
+    ///
+    /// It is done once for each placement, so nodes that disagree cannot send a client to and fro. Writes are forwarded as always:
+    /// one that is sent again could overtake those behind it.
+    func redirection(of request: RESPRequest, _ client: inout ClientState) -> CommandOutcome? {
+        guard let command = specification(of: request), command.flags.contains(.readsOnly),
+            !client.reply.isMuted,
+            let index = command.keys.indices(in: request).min(), let replica = client.facilities.replica
+        else { return nil }
+        let (slot, placement) = (KeySlot(of: request.span(at: index)), replica.ownership.table.fingerprint)
+        guard !replica.owns(slot), client.placementOfRedirection != placement else { return nil }
+        client.placementOfRedirection = placement
+        return .administer(.describeCluster(as: .redirection(slot)))
     }
 
     static func tellKeySlot(

@@ -34,6 +34,17 @@ extension CommandTable {
         return .replied
     }
 
+    /// `COMMAND DOCS [name …]`: all commands when none is named; unknown ones are left out.
+    static func explainCommands(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
+        var named: [CommandSpecification] = []
+        for index in 2..<request.count {
+            guard let command = standard.command(withFullName: request.bytes(at: index)) else { continue }
+            if !named.contains(where: { $0 === command }) { named.append(command) }
+        }
+        client.reply.writeManuals(of: request.count == 2 ? standard.commands : named)
+        return .replied
+    }
+
     /// `CLIENT HELP` and its like: the names of the subcommands.
     static func listSubcommands(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let subcommands = standard.command(named: request.span(at: 0))?.subcommands ?? []
@@ -124,7 +135,7 @@ extension RESPWriter {
         for subcommand in command.subcommands { write(subcommand) }
     }
 
-    private mutating func writeStatusSet(_ names: [String]) {
+    mutating func writeStatusSet(_ names: [String]) {
         beginSet(count: names.count)
         for name in names { writeSimpleString(name) }
     }

@@ -66,6 +66,7 @@ extension CommandTable {
 
     private static let commandSubcommands: [CommandSpecification] = [
         .init("command|count", arity: 2, [.whileLoading, .whileStale], .connection, countCommands),
+        .init("command|docs", arity: -2, [.whileLoading, .whileStale], .connection, explainCommands),
         .init("command|getkeys", arity: -4, [.whileLoading, .whileStale], .connection, findKeys),
         .init("command|help", arity: 2, [.whileLoading, .whileStale], .connection, listSubcommands),
         .init("command|info", arity: -2, [.whileLoading, .whileStale], .connection, describeCommands),

@@ -12,8 +12,8 @@ package struct CommandTable: Sendable {
     private let names: [PackedName]
     /// Where to find a name: 1 + its index at the place that its hash names, or in the next that is free; 0 where free.
     private let places: [UInt8]
-    /// Where `GET` and `SET` are.
-    let placeOfRead, placeOfWrite: CommandPlace
+    /// Where the commands of a ``PlainRequest`` are.
+    private let plainPlaces: (get: CommandPlace, set: CommandPlace, setWithSeconds: CommandPlace)
 
     init(_ commands: [CommandSpecification]) {
         let pairs = commands.map { (name: PackedName(known: $0.name), command: $0) }
@@ -38,8 +38,15 @@ package struct CommandTable: Sendable {
         func place(of name: String) -> CommandPlace {
             commands.firstIndex { $0.name == name }.map { CommandPlace(row: $0) } ?? CommandPlace()
         }
-        placeOfRead = place(of: "get")
-        placeOfWrite = place(of: "set")
+        plainPlaces = (place(of: "get"), place(of: "set"), place(of: "setex"))
+    }
+
+    func place(of command: PlainRequest.Command) -> CommandPlace {
+        switch command {
+        case .get: plainPlaces.get
+        case .set: plainPlaces.set
+        case .setWithSeconds: plainPlaces.setWithSeconds
+        }
     }
 
     /// The command that an argument of a client names, in any case of letters.

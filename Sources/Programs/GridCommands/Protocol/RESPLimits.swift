@@ -18,6 +18,12 @@ package struct RESPLimits: Hashable, Sendable {
         maximumBulkByteCount: 16 << 10, maximumKeptBulkByteCount: 16 << 10, maximumArgumentCount: 10,
         maximumInlineByteCount: 16 << 10, maximumRequestByteCount: 48 << 10)
 
+    /// Up to how many bytes a request of five arguments is within all limits.
+    var plainRequestByteCount: Int {
+        maximumArgumentCount < 5
+            ? 0 : min(maximumBulkByteCount, min(maximumKeptBulkByteCount, maximumRequestByteCount))
+    }
+
     /// Makes limits; the defaults suit the default value limit of 16 MiB.
     ///
     /// The longest argument that may be announced is that of Redis, 512 MiB.

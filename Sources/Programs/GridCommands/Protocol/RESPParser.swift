@@ -37,8 +37,6 @@ package struct RESPParser: Sendable {
     var position = 0
     /// Up to where the buffer was searched for the end of an inline request.
     private var searchedPosition = 0
-    /// Requests that were found ahead.
-    var reads = ReadSeries()
     /// How many bytes the arguments have that were read and not kept, in the current request.
     private var discardedByteCount = 0
 
@@ -100,8 +98,12 @@ package struct RESPParser: Sendable {
         }
     }
 
-    /// The request was found, up to this byte.
-    mutating func complete(at end: Int) {
+    /// Whether everything that was received has been read, to the end of a request.
+    var isDrained: Bool { position == request.buffer.count && isBetweenRequests }
+
+    /// Passes over whole requests that somebody else has read, up to this byte.
+    mutating func skip(to end: Int) {
+        releaseRequest()
         position = end
         state = .complete
     }
@@ -114,7 +116,6 @@ package struct RESPParser: Sendable {
             guard request.buffer[position] == UInt8(ascii: "*"), dialect == .redis else {
                 return try readInlineRequest()
             }
-            if readPlainRequest() { return true }
             return try readArgumentCount()
         case .inArguments(let remaining, let byteCount):
             return try readArguments(remaining: remaining, byteCount: byteCount)
@@ -323,13 +324,12 @@ package struct RESPParser: Sendable {
     }
 
     /// Forgets the request that was found.
-    mutating func releaseRequest() {
+    private mutating func releaseRequest() {
         guard case .complete = state else { return }
         state = .betweenRequests
         request.start = position
         request.ranges.removeAll(keepingCapacity: request.ranges.count <= 1024)
         request.refusal = nil
-        request.isPlain = false
     }
 
     /// Gives up the bytes before the current request, when that is cheap for what it frees.
@@ -348,7 +348,6 @@ package struct RESPParser: Sendable {
         request.start = 0
         position -= released
         searchedPosition = max(0, searchedPosition - released)
-        reads.discard(byteCount: released)
     }
 }
 

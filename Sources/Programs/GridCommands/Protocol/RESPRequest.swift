@@ -22,8 +22,6 @@ package struct RESPRequest: Sendable {
     /// Where the request begins in ``buffer``.
     var start = 0
     var ranges: [ArgumentRange] = []
-    /// Whether the parser has seen that it is `GET key` or `SET key value`.
-    var isPlain = false
     /// Why the arguments were not kept; then there are none, and the request must not be carried out.
     package internal(set) var refusal: RESPRefusal?
 
@@ -62,9 +60,13 @@ package struct RESPRequest: Sendable {
     /// - Precondition: `index` is below ``count``.
     @_lifetime(borrow self)
     package func span(at index: Int) -> Span<UInt8> {
-        let range = ranges[index]
-        let lowerBound = start + Int(range.offset)
-        return buffer.span.extracting(lowerBound..<lowerBound + Int(range.byteCount))
+        buffer.span.extracting(range(at: index))
+    }
+
+    /// Where an argument lies in ``buffer``.
+    func range(at index: Int) -> Range<Int> {
+        let lowerBound = start + Int(ranges[index].offset)
+        return lowerBound..<lowerBound + Int(ranges[index].byteCount)
     }
 
     /// A copy of the bytes of one argument.
@@ -96,12 +98,6 @@ package struct RESPRequest: Sendable {
         }
         return true
     }
-
-    /// Whether it is `GET key`.
-    var isPlainRead: Bool { count == 2 && (isPlain || isKeyword("GET", at: 0)) }
-
-    /// Whether it is `SET key value`.
-    var isPlainWrite: Bool { count == 3 && (isPlain || isKeyword("SET", at: 0)) }
 
     /// One argument as a number, or `nil` when it is not one.
     package func integer(at index: Int) -> Int64? {

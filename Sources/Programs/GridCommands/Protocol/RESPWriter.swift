@@ -15,8 +15,7 @@ package struct RESPWriter: Sendable {
     /// The version of the replies that follow.
     package var version: RESPVersion
 
-    /// Everything written and not yet taken.
-    package private(set) var bytes: [UInt8] = []
+    private var buffer = ReplyBuffer()
     /// From where on the bytes are held back.
     private var heldOffset: Int?
     /// Whether nobody wants what is held back.
@@ -28,51 +27,48 @@ package struct RESPWriter: Sendable {
         self.version = version
     }
 
+    /// A copy of everything written and not yet taken.
+    package var bytes: [UInt8] { [UInt8](copying: buffer.span) }
+
     /// How many bytes can be taken.
-    package var byteCount: Int { heldOffset ?? bytes.count }
+    package var byteCount: Int { heldOffset ?? buffer.count }
 
     /// How many bytes are held back.
-    var heldByteCount: Int { bytes.count - byteCount }
+    var heldByteCount: Int { buffer.count - byteCount }
 
     /// Takes what was written.
     package mutating func take() -> [UInt8] {
         var taken: [UInt8] = []
-        take(into: &taken)
+        drain { taken = [UInt8](copying: $0) }
         return taken
     }
 
-    /// Moves what was written to the end of `buffer`; with an empty `buffer` only the memory changes hands.
-    package mutating func take(into buffer: inout [UInt8]) {
-        if let offset = heldOffset {
-            buffer += bytes[..<offset]
-            bytes.removeSubrange(..<offset)
-            heldOffset = 0
-            return
-        }
-        if buffer.isEmpty {
-            swap(&buffer, &bytes)
-        } else {
-            buffer.append(contentsOf: bytes)
-        }
-        bytes.removeAll(keepingCapacity: bytes.capacity <= 64 << 10)
+    /// Lends what was written, if anything was, and forgets it.
+    @inline(__always)
+    package mutating func drain(_ body: (Span<UInt8>) -> Void) {
+        let byteCount = byteCount
+        guard byteCount > 0 else { return }
+        body(buffer.span.extracting(first: byteCount))
+        buffer.removeFirst(byteCount)
+        if heldOffset != nil { heldOffset = 0 }
     }
 
     /// Adds what another writer wrote.
     mutating func append(_ other: RESPWriter) {
-        bytes += other.bytes
+        buffer.append(contentsOf: other.bytes)
         errorKinds += other.errorKinds
     }
 
     /// Adds a whole reply that was written elsewhere.
     mutating func append(_ reply: [UInt8]) {
         if reply.first == UInt8(ascii: "-") { noteError(reply[1...]) }
-        bytes += reply
+        buffer.append(contentsOf: reply)
     }
 
     // MARK: Holding back
 
     /// Keeps what follows from being taken, until it is certain.
-    mutating func hold() { if !isMuted { heldOffset = bytes.count } }
+    mutating func hold() { if !isMuted { heldOffset = buffer.count } }
 
     /// Lets go of what was held back, if anything was.
     mutating func release() { if !isMuted { heldOffset = nil } }
@@ -80,7 +76,7 @@ package struct RESPWriter: Sendable {
     /// Forgets what was held back.
     mutating func forgetHeld() {
         guard !isMuted else { return }
-        if let offset = heldOffset { bytes.removeSubrange(offset...) }
+        if let offset = heldOffset { buffer.truncate(to: offset) }
         heldOffset = nil
     }
 
@@ -126,8 +122,8 @@ package struct RESPWriter: Sendable {
     /// - Precondition: `text` has no line break.
     package mutating func writeSimpleString(_ text: String) {
         assert(!text.utf8.contains { $0 == 0x0D || $0 == 0x0A }, "a status has one line: \(text)")
-        bytes.append(UInt8(ascii: "+"))
-        bytes.append(contentsOf: text.utf8)
+        buffer.append(UInt8(ascii: "+"))
+        buffer.append(contentsOf: text.utf8)
         endLine()
     }
 
@@ -139,9 +135,9 @@ package struct RESPWriter: Sendable {
     /// The first word is the kind of error, in capital letters.
     package mutating func writeError(_ message: [UInt8]) {
         noteError(message)
-        bytes.append(UInt8(ascii: "-"))
+        buffer.append(UInt8(ascii: "-"))
         for byte in message {
-            bytes.append(byte == UInt8(ascii: "\r") || byte == UInt8(ascii: "\n") ? UInt8(ascii: " ") : byte)
+            buffer.append(byte == UInt8(ascii: "\r") || byte == UInt8(ascii: "\n") ? UInt8(ascii: " ") : byte)
         }
         endLine()
     }
@@ -151,18 +147,20 @@ package struct RESPWriter: Sendable {
     }
 
     package mutating func writeBulk(_ content: Span<UInt8>) {
-        writeHeader("$", Int64(content.count))
-        bytes.append(addingCapacity: content.count + 2) { output in
-            unsafe output.withUnsafeMutableBufferPointer { buffer, initializedCount in
-                // There is room for the content behind the bytes that are there.
-                let room = unsafe UnsafeMutableRawBufferPointer(buffer)[initializedCount...]
-                unsafe content.bytes.withUnsafeBytes { bytes in
-                    unsafe UnsafeMutableRawBufferPointer(rebasing: room).copyMemory(from: bytes)
-                }
-                initializedCount += content.count
+        let isShort = content.count < Self.shortLineLimit
+        if !isShort { writeHeader("$", Int64(content.count)) }
+        let (line, lineByteCount) =
+            isShort ? Self.shortLine("$", UInt32(truncatingIfNeeded: content.count)) : (0, 0)
+        // There is room for a word, the content and the end of its line.
+        unsafe buffer.append(upTo: content.count &+ 10) { room in
+            unsafe room.storeBytes(of: line.littleEndian, as: UInt64.self)
+            unsafe content.withUnsafeBytes { bytes in
+                guard let start = bytes.baseAddress else { return }
+                unsafe (room + lineByteCount).copyMemory(from: start, byteCount: bytes.count)
             }
-            output.append(UInt8(ascii: "\r"))
-            output.append(UInt8(ascii: "\n"))
+            let end = lineByteCount &+ content.count
+            unsafe room.storeBytes(of: UInt16(0x0A0D).littleEndian, toByteOffset: end, as: UInt16.self)
+            return end &+ 2
         }
     }
 
@@ -172,23 +170,23 @@ package struct RESPWriter: Sendable {
 
     package mutating func writeBulk(_ text: String) {
         writeHeader("$", Int64(text.utf8.count))
-        bytes.append(contentsOf: text.utf8)
+        buffer.append(contentsOf: text.utf8)
         endLine()
     }
 
-    /// Writes the absence of a value.
+    /// Writes the absence of a value: `$-1`, or `_`.
     package mutating func writeNull() {
         switch version {
-        case .two: bytes.append(contentsOf: "$-1\r\n".utf8)
-        case .three: bytes.append(contentsOf: "_\r\n".utf8)
+        case .two: append(0x0A_0D31_2D24, byteCount: 5)
+        case .three: append(0x0A0D5F, byteCount: 3)
         }
     }
 
     /// Writes the absence of an array: version 2 tells it from the absence of a value.
     package mutating func writeNullArray() {
         switch version {
-        case .two: bytes.append(contentsOf: "*-1\r\n".utf8)
-        case .three: bytes.append(contentsOf: "_\r\n".utf8)
+        case .two: buffer.append(contentsOf: "*-1\r\n".utf8)
+        case .three: buffer.append(contentsOf: "_\r\n".utf8)
         }
     }
 
@@ -221,8 +219,8 @@ package struct RESPWriter: Sendable {
         case .two: writeBulk(text)
         case .three:
             writeHeader("=", Int64(text.utf8.count) + 4)
-            bytes.append(contentsOf: "txt:".utf8)
-            bytes.append(contentsOf: text.utf8)
+            buffer.append(contentsOf: "txt:".utf8)
+            buffer.append(contentsOf: text.utf8)
             endLine()
         }
     }
@@ -231,7 +229,7 @@ package struct RESPWriter: Sendable {
     package mutating func writeBoolean(_ value: Bool) {
         switch version {
         case .two: writeInteger(value ? 1 : 0)
-        case .three: bytes.append(contentsOf: (value ? "#t\r\n" : "#f\r\n").utf8)
+        case .three: buffer.append(contentsOf: (value ? "#t\r\n" : "#f\r\n").utf8)
         }
     }
 
@@ -241,8 +239,8 @@ package struct RESPWriter: Sendable {
         switch version {
         case .two: writeBulk(text)
         case .three:
-            bytes.append(UInt8(ascii: ","))
-            bytes.append(contentsOf: text.utf8)
+            buffer.append(UInt8(ascii: ","))
+            buffer.append(contentsOf: text.utf8)
             endLine()
         }
     }
@@ -255,37 +253,41 @@ package struct RESPWriter: Sendable {
     }
 
     private mutating func writeHeader(_ marker: Unicode.Scalar, _ number: Int64) {
-        guard (0..<100_000).contains(number) else {
-            bytes.append(UInt8(ascii: marker))
-            bytes.append(contentsOf: String(number).utf8)
+        guard (0..<Int64(Self.shortLineLimit)).contains(number) else {
+            buffer.append(UInt8(ascii: marker))
+            buffer.append(contentsOf: String(number).utf8)
             return endLine()
         }
-        // Most lines fit into a word of eight bytes. It is filled from behind, so that the marker comes to lie in the lowest one.
-        var (line, byteCount, rest) = (UInt64(0x0A0D), 3, UInt32(number))
+        let (line, byteCount) = Self.shortLine(marker, UInt32(number))
+        append(line, byteCount: byteCount)
+    }
+
+    /// The line of a smaller number fits into a word of eight bytes.
+    private static var shortLineLimit: Int { 100_000 }
+
+    /// The word is filled from behind, so that the marker comes to lie in the lowest byte.
+    @inline(__always)
+    private static func shortLine(_ marker: Unicode.Scalar, _ number: UInt32) -> (
+        word: UInt64, byteCount: Int
+    ) {
+        var (line, byteCount, rest) = (UInt64(0x0A0D), 3, number)
         repeat {
             line = line << 8 | UInt64(UInt32(UInt8(ascii: "0")) + rest % 10)
-            byteCount += 1
+            byteCount &+= 1
             rest /= 10
         } while rest > 0
-        line = line << 8 | UInt64(UInt8(ascii: marker))
-        append(line, byteCount: byteCount)
+        return (line << 8 | UInt64(UInt8(ascii: marker)), byteCount)
     }
 
     /// Adds the first bytes of a word, the lowest first: one step for a short line.
     private mutating func append(_ word: UInt64, byteCount: Int) {
         assert(byteCount <= 8, "a word has no \(byteCount) bytes")
-        bytes.append(addingCapacity: 8) { output in
-            unsafe output.withUnsafeMutableBufferPointer { buffer, initializedCount in
-                // There is room for the word behind the bytes that are there; what is left of it is written over.
-                unsafe UnsafeMutableRawBufferPointer(buffer).storeBytes(
-                    of: word.littleEndian, toByteOffset: initializedCount, as: UInt64.self)
-                initializedCount += byteCount
-            }
+        unsafe buffer.append(upTo: 8) { room in
+            // What is left of the word is written over.
+            unsafe room.storeBytes(of: word.littleEndian, as: UInt64.self)
+            return byteCount
         }
     }
 
-    private mutating func endLine() {
-        bytes.append(UInt8(ascii: "\r"))
-        bytes.append(UInt8(ascii: "\n"))
-    }
+    private mutating func endLine() { append(0x0A0D, byteCount: 2) }
 }

@@ -1,3 +1,5 @@
+import GridDeterminism
+
 /// Which connections a client asks about.
 package struct ClientSelection: Hashable, Sendable {
     /// What Redis tells apart; here there are no others.
@@ -12,6 +14,8 @@ package struct ClientSelection: Hashable, Sendable {
     var remoteAddress: String?
     var localAddress: String?
     var user: String?
+    /// When a connection was opened at the latest.
+    var openedBy = WallTime.maximum
     /// The connection that is left out: that of the client who asks.
     var excludedID: Int64?
     /// Whether it is an error when there is none.
@@ -21,7 +25,7 @@ package struct ClientSelection: Hashable, Sendable {
         let connection = client.connection
         let clientKind: Kind = client.subscriptions.isEmpty ? .normal : .listening
         return connection.id != excludedID && ids?.contains(connection.id) ?? true
-            && kind.map { $0 == clientKind } ?? true
+            && connection.openedAt <= openedBy && kind.map { $0 == clientKind } ?? true
             && remoteAddress.map { $0 == connection.remoteAddress } ?? true
             && localAddress.map { $0 == connection.localAddress } ?? true
             && user.map { $0 == client.user?.name } ?? true

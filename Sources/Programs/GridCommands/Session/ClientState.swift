@@ -5,6 +5,9 @@ import GridReplication
 
 /// What one client connection has told about itself, and where its replies go.
 struct ClientState: Sendable {
+    /// After so many commands a client is closed that has not authenticated: their errors, unread, would fill the memory.
+    static var maximumAnonymousCommandCount: Int { 64 }
+
     /// Which connection this is.
     let connection: ClientConnection
     let configuration: SessionConfiguration
@@ -13,6 +16,12 @@ struct ClientState: Sendable {
     private(set) var user: User?
     /// Whether the client may not do everything.
     private(set) var isRestricted = false
+    /// How many commands it has sent while nobody knew who it is.
+    var anonymousCommandCount = 0
+    /// Whether it has asked who owns which keys, and is to be told when it asks the wrong node.
+    var followsRedirections = false
+    /// The fingerprint of the placement by which it was told last.
+    var placementOfRedirection: UInt64?
     var keySpace = KeySpace.zero
     /// The name that the client gave the connection; empty when it gave none.
     var name: [UInt8] = []
@@ -49,6 +58,7 @@ struct ClientState: Sendable {
     /// From now on the client may do what `user` may.
     mutating func become(_ user: User?) {
         self.user = user
+        if user != nil { anonymousCommandCount = 0 }
         isRestricted = !(user?.mayDoEverything ?? false)
     }
 
@@ -68,16 +78,17 @@ struct ClientState: Sendable {
     /// Whether messages could be taken for replies, so that the client may only change what it listens to.
     var isListeningOnly: Bool { !subscriptions.isEmpty && reply.version == .two }
 
-    /// Whether a read needs nothing but the value: one owner is enough.
-    var readsPlainly: Bool { configuration.readLevel == .one && actsPlainly }
-
-    /// Whether a write needs nothing but the value and this node, if it owns the key.
-    var writesPlainly: Bool {
-        (configuration.writeConcern == .one || configuration.writeConcern == .local) && actsPlainly
+    /// Whether a write needs nobody but this node, if it owns the key.
+    var writesAlone: Bool {
+        switch configuration.writeConcern {
+        case .local, .one: true
+        case .quorum, .all: false
+        }
     }
 
     /// Whether nobody else is told of a command, and nothing of it is translated.
-    private var actsPlainly: Bool {
+    @inline(__always)
+    var actsPlainly: Bool {
         !isRestricted && keySpace == .zero && tracking.mode == nil && !transaction.isQueueing
             && subscriptions.isEmpty && configuration.dialect == .redis && mutedCommandCount == 0
             && !facilities.monitor.isWatched && !facilities.slowLog.takesEverything
@@ -92,11 +103,8 @@ struct ClientState: Sendable {
 
     /// The expiry of a value that is stored without one.
     var defaultExpiry: EntryUpdate.ExpiryChange {
-        expiry(ofValueStoredAt: now).map { .at($0) } ?? .never
+        defaultTimeToLive.map { .at(now + $0) } ?? .never
     }
-
-    /// When a value expires that is stored at an instant without an expiry of its own; `nil` for never.
-    func expiry(ofValueStoredAt instant: WallTime) -> WallTime? { defaultTimeToLive.map { instant + $0 } }
 
     /// The expiry of a value that takes the place of another one and keeps its expiry.
     var keptExpiry: EntryUpdate.ExpiryChange {

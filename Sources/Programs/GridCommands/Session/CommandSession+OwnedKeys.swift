@@ -1,56 +1,166 @@
-import GridDeterminism
-import GridNode
+package import GridDeterminism
+package import GridNode
 import GridReplication
+import GridStore
 
+/// Plain reads and writes of keys that this node owns.
+///
+/// They are most of what a cache is asked, so they take no detour through a request to the cache. Those that a client sends without
+/// waiting for the answers are found ahead, and their look-ups wait for memory together.
 extension CommandSession {
-    /// Carries out a `GET`, or a `SET` without options, of a key that this node owns.
+    /// Answers the plain requests with which `bytes` begin where they lie, and keeps the rest as ``receive(_:)`` does.
     ///
-    /// They are most of what a cache is asked, so they take no detour through a request to the cache.
+    /// Afterwards ``wokenOutboxes`` are to be woken.
     ///
-    /// - Returns: `false`, having done nothing, when the command has to go the usual way.
-    mutating func isCarriedOut(by replica: Replica, at now: WallTime) -> Bool {
-        let place: CommandPlace
-        let start: Instant?
-        if parser.request.isPlainRead {
-            guard client.readsPlainly, replica.acceptsRequests else { return false }
-            place = table.placeOfRead
-            start = tally.startOfPlainCall(of: place, at: now)
-            switch Self.read(parser.request, from: replica, at: now, to: &client.reply) {
-            case .visited: break
-            case .missing: client.reply.writeNull()
-            case .elsewhere: return false
-            }
-        } else if parser.request.isPlainWrite {
-            guard client.writesPlainly else { return false }
-            place = table.placeOfWrite
-            start = tally.startOfPlainCall(of: place, at: now)
-            guard storeValue(in: replica, at: now) else { return false }
-        } else {
-            return false
+    /// - Returns: whether that was all; otherwise go on with ``next(at:using:)``.
+    package mutating func receive(_ bytes: Span<UInt8>, at now: WallTime, using replica: Replica) -> Bool {
+        let end =
+            isIdle && parser.isDrained ? answerPlainRequests(in: bytes, from: 0, by: replica, at: now) : 0
+        guard end < bytes.count else { return true }
+        receive(bytes.extracting(droppingFirst: end))
+        return false
+    }
+
+    /// Answers the plain requests that the parser would find next; returns whether there were any.
+    mutating func answerBufferedRequests(by replica: Replica, at now: WallTime) -> Bool {
+        guard parser.isBetweenRequests, !parser.isDrained else { return false }
+        // A second reference to the same memory, so that the session can change while the bytes are borrowed.
+        let (buffer, start) = (parser.request.buffer, parser.position)
+        let end = answerPlainRequests(in: buffer.span, from: start, by: replica, at: now)
+        if end > start { parser.skip(to: end) }
+        return end > start
+    }
+
+    /// Answers the request that the parser holds if it is a `GET`, or a `SET` without options; returns whether it did.
+    ///
+    /// That is for those which are long, came in pieces or as a line of text.
+    mutating func answerParsedRequest(by replica: Replica, at now: WallTime) -> Bool {
+        let isRead = parser.request.count == 2 && parser.request.isKeyword("GET", at: 0)
+        guard isRead || parser.request.count == 3 && parser.request.isKeyword("SET", at: 0),
+            client.actsPlainly
+        else { return false }
+        let parsed = parser.request
+        let request = PlainRequest(
+            command: isRead ? .get : .set, key: parsed.range(at: 1), value: parsed.range(at: parsed.count - 1)
+        )
+        return answerAlone(request, in: parsed.buffer.span, by: replica, at: now)
+    }
+
+    /// Returns where the first request begins that is not answered.
+    @inline(__always)
+    private mutating func answerPlainRequests(
+        in bytes: Span<UInt8>, from start: Int, by replica: Replica, at now: WallTime
+    ) -> Int {
+        var first = PlainRequest()
+        guard first.read(bytes, at: start), first.end &- start <= parser.limits.plainRequestByteCount,
+            client.actsPlainly, !client.facilities.pause.mayHold
+        else { return start }
+        guard first.end == bytes.count else {
+            return answerInGroups(bytes, from: start, by: replica, at: now)
         }
+        return answerAlone(first, in: bytes, by: replica, at: now) ? first.end : start
+    }
+
+    @inline(__always)
+    private mutating func answerAlone(
+        _ request: PlainRequest, in bytes: Span<UInt8>, by replica: Replica, at now: WallTime
+    ) -> Bool {
+        let place = table.place(of: request.command)
+        let start = tally.startOfPlainCall(of: place, at: now)
+        let fingerprint = replica.store.fingerprint(of: bytes.extracting(request.key))
+        guard answer(request, in: bytes, fingerprint, by: replica, at: now) else { return false }
         noteCalls(1, of: place, since: start, at: now)
         return true
     }
 
-    /// Answers the reads that come next if there are several, up to one about which others have to be asked.
-    ///
-    /// - Returns: whether there was any.
-    mutating func readTogether(from replica: Replica, at now: WallTime) -> Bool {
-        guard client.readsPlainly, replica.acceptsRequests, !client.facilities.pause.mayHold,
-            parser.findReads()
-        else { return false }
-        let start = tally.startOfPlainCall(of: table.placeOfRead, at: now)
-        let highWaterByteCount = client.configuration.outputHighWaterByteCount
-        let count = replica.visitFirstLocalValues(of: parser.reads.keys, at: now) { value in
-            if let value { client.reply.writeBulk(value) } else { client.reply.writeNull() }
-            return client.reply.byteCount < highWaterByteCount
+    @inline(never)
+    private mutating func answerInGroups(
+        _ bytes: Span<UInt8>, from start: Int, by replica: Replica, at now: WallTime
+    ) -> Int {
+        var requests = InlineArray<16, PlainRequest>(repeating: PlainRequest())
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        let (store, maximumByteCount) = (replica.store, parser.limits.plainRequestByteCount)
+        var position = start
+        while true {
+            var (count, end) = (0, position)
+            while count < requests.count, requests[count].read(bytes, at: end),
+                requests[count].end &- end <= maximumByteCount
+            {
+                fingerprints[count] = store.fingerprint(of: bytes.extracting(requests[count].key))
+                guard replica.owns(fingerprints[count].slot) else { break }
+                end = requests[count].end
+                count += 1
+            }
+            if count > 1 { store.prefetch(fingerprints.span.extracting(first: count)) }
+            let answeredCount = answer(
+                requests.span.extracting(first: count), in: bytes, fingerprints.span, by: replica, at: now)
+            if answeredCount > 0 { position = requests[answeredCount - 1].end }
+            guard answeredCount == requests.count else { return position }
         }
-        guard count > 0 else { return false }
-        parser.skipReads(count)
-        noteCalls(count, of: table.placeOfRead, since: start, at: now)
+    }
+
+    /// Answers requests in their order, up to one that has to go the usual way; returns how many.
+    private mutating func answer(
+        _ requests: Span<PlainRequest>, in bytes: Span<UInt8>, _ fingerprints: Span<KeyFingerprint>,
+        by replica: Replica, at now: WallTime
+    ) -> Int {
+        var index = 0
+        // Neighbours with the same command are counted together.
+        while index < requests.count {
+            let (first, command) = (index, requests[index].command)
+            let start = tally.startOfPlainCall(of: table.place(of: command), at: now)
+            while index < requests.count, requests[index].command == command,
+                answer(requests[index], in: bytes, fingerprints[index], by: replica, at: now)
+            {
+                index += 1
+            }
+            if index > first { noteCalls(index - first, of: table.place(of: command), since: start, at: now) }
+            if index < requests.count, requests[index].command == command { break }
+        }
+        return index
+    }
+
+    /// Returns `false`, having done nothing, when the request has to go the usual way or the client has to read first.
+    @inline(__always)
+    private mutating func answer(
+        _ request: PlainRequest, in bytes: Span<UInt8>, _ fingerprint: KeyFingerprint, by replica: Replica,
+        at now: WallTime
+    ) -> Bool {
+        guard client.reply.byteCount < client.configuration.outputHighWaterByteCount else { return false }
+        let key = bytes.extracting(request.key)
+        if request.command == .get {
+            guard case .one = client.configuration.readLevel else { return false }
+            let visit = replica.visitLocalValue(forKey: key, fingerprint, hasPassed: { $0 <= now }) {
+                client.reply.writeBulk($0)
+            }
+            if case .missing = visit { client.reply.writeNull() }
+            return visit.isAnswer
+        }
+        guard client.writesAlone else { return false }
+        let expiry =
+            request.lifetimeInMilliseconds > 0
+            ? WallTime(milliseconds: now.milliseconds + request.lifetimeInMilliseconds)
+            : client.configuration.defaultTimeToLive.map { now + $0 }
+        do throws(OperationFailure) {
+            let version = try replica.storeLocally(
+                bytes.extracting(request.value), forKey: key, fingerprint, expiry: expiry, at: now,
+                waking: &wokenOutboxes)
+            guard version != nil else { return false }
+            client.reply.writeOkay()
+        } catch {
+            refuse(request.command, error)
+        }
         return true
     }
 
+    @inline(never)
+    private mutating func refuse(_ command: PlainRequest.Command, _ failure: OperationFailure) {
+        client.latestCommand = table.place(of: command)
+        client.write(CommandError(failure, isUpdate: true))
+        countErrors(isRejected: false)
+    }
+
+    @inline(__always)
     private mutating func noteCalls(
         _ count: Int, of place: CommandPlace, since start: Instant?, at now: WallTime
     ) {
@@ -58,28 +168,5 @@ extension CommandSession {
         commandCount += UInt64(count)
         client.now = now
         client.latestCommand = place
-    }
-
-    private static func read(
-        _ request: RESPRequest, from replica: Replica, at now: WallTime, to reply: inout RESPWriter
-    ) -> Replica.LocalVisit {
-        replica.visitLocalValue(forKey: request.span(at: 1), at: now) { value, _ in reply.writeBulk(value) }
-    }
-
-    /// Carries out the `SET` that the parser holds, whose arguments stay where they are.
-    ///
-    /// - Returns: `false`, having done nothing, when others have a part in it.
-    private mutating func storeValue(in replica: Replica, at now: WallTime) -> Bool {
-        let expiry = client.expiry(ofValueStoredAt: now)
-        do throws(OperationFailure) {
-            let write = try replica.storeLocally(
-                parser.request.span(at: 2), forKey: parser.request.span(at: 1), expiry: expiry, at: now)
-            guard let write else { return false }
-            if !write.wokenOutboxes.isEmpty { wokenOutboxes += write.wokenOutboxes }
-            client.reply.writeOkay()
-        } catch {
-            client.write(CommandError(error, isUpdate: true))
-        }
-        return true
     }
 }

@@ -42,6 +42,8 @@ package struct CommandSession: ~Copyable {
     var parser: RESPParser
     var client: ClientState
     private var phase: Phase = .ready
+    /// Whether nothing was left to do when the session was asked last.
+    private(set) var isIdle = true
     /// Whether the command in progress, or the last one, had to wait for an answer, and nobody has asked yet how long.
     var hasWaited = false
     /// Where the calls of all clients of a loop are counted.
@@ -96,9 +98,6 @@ package struct CommandSession: ~Copyable {
     /// How many received bytes are still kept: requests that wait, and the part of one that has arrived.
     package var bufferedByteCount: Int { parser.bufferedByteCount }
 
-    /// How many bytes of replies wait to be taken.
-    package var outputByteCount: Int { client.reply.byteCount }
-
     /// Whether a command waits to be resumed; until then ``next(at:)`` must not be called.
     package var isAwaitingAnswer: Bool {
         switch phase {
@@ -128,6 +127,7 @@ package struct CommandSession: ~Copyable {
     /// - Precondition: no command waits for an answer.
     package mutating func next(at now: WallTime, using replica: Replica? = nil) -> SessionStep {
         precondition(!isAwaitingAnswer, "a command waits for its answer")
+        isIdle = false
         while true {
             if hasWaited, followUp == nil { noteDuration(at: now) }
             if callBeganAt != nil || client.reply.hasErrors { endCall() }
@@ -147,9 +147,14 @@ package struct CommandSession: ~Copyable {
                 continue
             }
             if client.facilities.users != nil { adjustLimits() }
-            if let replica, parser.mayHoldReads, readTogether(from: replica, at: now) { continue }
+            if client.anonymousCommandCount >= ClientState.maximumAnonymousCommandCount {
+                phase = .closing
+                continue
+            }
+            if let replica, answerBufferedRequests(by: replica, at: now) { continue }
             do throws(RESPProtocolError) {
-                guard try parser.nextRequest() else { return .needsInput }
+                isIdle = try !parser.nextRequest()
+                if isIdle { return .needsInput }
             } catch {
                 client.latestCommand = CommandPlace()
                 client.write(CommandError(message: error.message))
@@ -160,7 +165,7 @@ package struct CommandSession: ~Copyable {
                 parser.holdRequest()
                 return .postpone(until: end)
             }
-            if let replica, isCarriedOut(by: replica, at: now) { continue }
+            if let replica, answerParsedRequest(by: replica, at: now) { continue }
             if let step = beginCommand(at: now) { return step }
         }
     }
@@ -174,6 +179,7 @@ package struct CommandSession: ~Copyable {
     /// Begins the command that the parser holds; returns what it needs from outside, if anything.
     private mutating func beginCommand(at now: WallTime) -> SessionStep? {
         commandCount += 1
+        if client.isRestricted, client.user == nil { client.anonymousCommandCount += 1 }
         client.now = now
         client.latestCommand = CommandPlace()
         client.scriptNanoseconds = 0
@@ -203,6 +209,11 @@ package struct CommandSession: ~Copyable {
                 return nil
             }
             callBeganAt = tally.clock()
+            if client.followsRedirections, parser.isDrained,
+                let outcome = table.redirection(of: parser.request, &client)
+            {
+                return carryOut(outcome)
+            }
             let keys = client.tracking.mode == nil ? [] : client.keysToTrack(of: parser.request)
             guard client.keySpace == .zero else {
                 let request = table.localized(parser.request, client.keySpace)
@@ -374,17 +385,5 @@ package struct CommandSession: ~Copyable {
         } else {
             client.write(answer)
         }
-    }
-
-    /// Takes the replies written so far.
-    package mutating func takeOutput() -> [UInt8] {
-        client.reply.take()
-    }
-
-    /// Moves the replies written so far to the end of `buffer`.
-    ///
-    /// With an empty buffer nothing is copied: the two buffers change places, and both are used again.
-    package mutating func takeOutput(into buffer: inout [UInt8]) {
-        client.reply.take(into: &buffer)
     }
 }

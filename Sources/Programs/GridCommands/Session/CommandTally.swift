@@ -38,6 +38,7 @@ package final class CommandTally: Sendable {
     // MARK: The loop's thread
 
     /// When a plain call begins, if it is to be measured.
+    @inline(__always)
     func startOfPlainCall(of command: CommandPlace, at now: WallTime) -> Instant? {
         let sampledAt = rows[Int(command.number)].sampledAt.load(ordering: .relaxed)
         guard sampledAt != now.milliseconds else { return nil }

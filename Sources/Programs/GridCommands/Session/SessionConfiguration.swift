@@ -20,6 +20,8 @@ package struct SessionConfiguration: Hashable, Sendable {
     package var maximumListedKeyCount: Int
     /// Whether clients of Redis Cluster are told which node owns which keys.
     package var isCluster: Bool
+    /// Whether they get `MOVED` when what they were told has become out of date.
+    package var redirects = false
     /// The version of Redis that clients are told; some enable features by it.
     package var advertisedRedisVersion: String
 

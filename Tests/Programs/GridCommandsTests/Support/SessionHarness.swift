@@ -47,8 +47,11 @@ final class SessionHarness {
     /// Delivers `bytes` and returns everything that the session answers.
     @discardableResult
     func send(_ bytes: [UInt8]) -> [UInt8] {
-        session.receive(bytes.span)
-        return run()
+        guard let replica else {
+            session.receive(bytes.span)
+            return run()
+        }
+        return session.receive(bytes.span, at: now, using: replica) ? session.takeOutput() : run()
     }
 
     /// Delivers an inline request or raw bytes and returns the answer as text.

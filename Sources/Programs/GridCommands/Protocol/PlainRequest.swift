@@ -1,0 +1,112 @@
+private import GridCollections
+
+/// One of the requests that a cache is asked most, where it lies among the received bytes.
+///
+/// They are `GET key`, `SET key value`, the same with `EX` or `PX`, and `SETEX`, and are recognised a word at a time. Whatever is
+/// unusual about one, wrong or incomplete is left to ``RESPParser``.
+struct PlainRequest {
+    enum Command: UInt8 {
+        case get
+        case set
+        case setWithSeconds
+    }
+
+    var command = Command.get
+    var key = 0..<0
+    var value = 0..<0
+    /// Zero when the request names none.
+    var lifetimeInMilliseconds: UInt64 = 0
+    /// Where the next request begins.
+    var end = 0
+
+    /// The first eight bytes of a request with so many arguments, whose name has so many letters.
+    private static func form(argumentCount: UInt64, letterCount: UInt64) -> UInt64 {
+        0x0A0D_3024_0A0D_302A + argumentCount << 8 + letterCount << 40
+    }
+
+    /// Reads the request that begins at `start`; returns whether it is a plain one, and complete.
+    @inline(__always)
+    mutating func read(_ bytes: Span<UInt8>, at start: Int) -> Bool {
+        guard start >= 0, bytes.count &- start >= 16 else { return false }
+        let form: UInt64 = bytes.word(at: start)
+        // The name in capital letters and the end of its line, if it has three.
+        let name = (bytes.word(at: start &+ 8) as UInt64) & 0xFF_FFDF_DFDF
+        end = start &+ 13
+        if form == Self.form(argumentCount: 2, letterCount: 3), name == 0x0A_0D54_4547 {
+            command = .get
+            return bytes.readArgument(at: &end, into: &key)
+        }
+        if name == 0x0A_0D54_4553 {
+            (command, lifetimeInMilliseconds) = (.set, 0)
+            guard bytes.readArgument(at: &end, into: &key), bytes.readArgument(at: &end, into: &value) else {
+                return false
+            }
+            return form == Self.form(argumentCount: 3, letterCount: 3)
+                || form == Self.form(argumentCount: 5, letterCount: 3) && readExpiryOption(bytes)
+        }
+        return form == Self.form(argumentCount: 4, letterCount: 5) && readSetWithSeconds(bytes, at: start)
+    }
+
+    /// Reads `EX seconds` or `PX milliseconds`.
+    private mutating func readExpiryOption(_ bytes: Span<UInt8>) -> Bool {
+        guard bytes.count - end >= 8 else { return false }
+        let option = (bytes.word(at: end) as UInt64) & 0xFFFF_DFDF_FFFF_FFFF
+        end += 8
+        return switch option {
+        case 0x0A0D_5845_0A0D_3224: readLifetime(bytes, in: .seconds)
+        case 0x0A0D_5850_0A0D_3224: readLifetime(bytes, in: .milliseconds)
+        default: false
+        }
+    }
+
+    /// Reads `SETEX key seconds value`.
+    @inline(never)
+    private mutating func readSetWithSeconds(_ bytes: Span<UInt8>, at start: Int) -> Bool {
+        (command, end) = (.setWithSeconds, start + 15)
+        return (bytes.word(at: start + 8) as UInt64) & 0xFF_FFDF_DFDF_DFDF == 0x0A_0D58_4554_4553
+            && bytes.readArgument(at: &end, into: &key) && readLifetime(bytes, in: .seconds)
+            && bytes.readArgument(at: &end, into: &value)
+    }
+
+    /// Reads a positive number so short that nothing overflows.
+    private mutating func readLifetime(_ bytes: Span<UInt8>, in unit: TimeUnit) -> Bool {
+        var digits = 0..<0
+        guard bytes.readArgument(at: &end, into: &digits), digits.count <= 10,
+            let amount = Int64(decimal: bytes.extracting(digits)), amount > 0
+        else { return false }
+        lifetimeInMilliseconds = UInt64(amount * unit.rawValue)
+        return true
+    }
+}
+
+// Memory safety: every position that is read here has been compared with the count before, and none is negative.
+extension Span<UInt8> {
+    private static var lineEnd: UInt16 { 0x0A0D }
+
+    /// The bytes from `position` on, the first one lowest.
+    @inline(__always)
+    fileprivate func word<Word: FixedWidthInteger & BitwiseCopyable>(at position: Int) -> Word {
+        assert(position >= 0 && position + MemoryLayout<Word>.size <= count, "byte \(position) of \(count)")
+        return unsafe bytes.unsafeLoadUnaligned(fromUncheckedByteOffset: position, as: Word.self).littleEndian
+    }
+
+    /// Finds the argument at `position`, and moves that behind it; returns whether it is complete, and neither empty nor long.
+    @inline(__always)
+    fileprivate func readArgument(at position: inout Int, into range: inout Range<Int>) -> Bool {
+        // The shortest argument is as long as a dollar, five digits, and one more byte.
+        guard count &- position >= 7, word(at: position) == UInt8(ascii: "$") else { return false }
+        var byteCount = Int(word(at: position &+ 1) &- UInt8(ascii: "0"))
+        guard (1...9).contains(byteCount) else { return false }
+        var start = position &+ 4
+        for _ in 0..<4 {
+            let digit = word(at: start &- 2) &- UInt8(ascii: "0")
+            guard digit < 10 else { break }
+            byteCount = byteCount &* 10 &+ Int(digit)
+            start &+= 1
+        }
+        position = start &+ byteCount &+ 2
+        range = unsafe Range(uncheckedBounds: (start, start &+ byteCount))
+        return position <= count && word(at: start &- 2) == Self.lineEnd
+            && word(at: position &- 2) == Self.lineEnd
+    }
+}

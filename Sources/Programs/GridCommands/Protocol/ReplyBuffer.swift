@@ -1,0 +1,57 @@
+/// Bytes that are gathered to be sent, with room behind them.
+///
+/// An array that is appended to and emptied takes several calls into the runtime each time. This one keeps its length, and the room
+/// is written over.
+struct ReplyBuffer: Sendable {
+    /// More room than that served a burst, and is given back.
+    private static var maximumKeptByteCount: Int { 64 << 10 }
+
+    private var storage: [UInt8] = []
+    private(set) var count = 0
+
+    var span: Span<UInt8> {
+        @_lifetime(borrow self) borrowing get { storage.span.extracting(first: count) }
+    }
+
+    /// Lends `body` room for so many bytes, and keeps as many as it says that it has written.
+    @inline(__always)
+    @unsafe mutating func append(upTo byteCount: Int, _ body: (UnsafeMutableRawPointer) -> Int) {
+        if storage.count &- count <= byteCount { grow(by: byteCount) }
+        let offset = count
+        // There is room, so the array is not empty.
+        count &+= unsafe storage.withUnsafeMutableBytes {
+            unsafe body($0.baseAddress.unsafelyUnwrapped + offset)
+        }
+    }
+
+    mutating func append(_ byte: UInt8) { append(contentsOf: CollectionOfOne(byte)) }
+
+    mutating func append(contentsOf bytes: some Collection<UInt8>) {
+        let byteCount = bytes.count
+        // As many are copied as there is room for.
+        unsafe append(upTo: byteCount) { room in
+            unsafe UnsafeMutableRawBufferPointer(start: room, count: byteCount).copyBytes(from: bytes)
+            return byteCount
+        }
+    }
+
+    /// Forgets all but the first bytes.
+    mutating func truncate(to byteCount: Int) { count = min(count, byteCount) }
+
+    /// Forgets the first bytes.
+    @inline(__always)
+    mutating func removeFirst(_ byteCount: Int) {
+        count -= byteCount
+        if count > 0 {
+            storage.removeFirst(byteCount)
+        } else if storage.count > Self.maximumKeptByteCount {
+            storage = []
+        }
+    }
+
+    /// The array doubles its memory by itself; of that no more is touched than will soon be needed.
+    @inline(never)
+    private mutating func grow(by byteCount: Int) {
+        storage += repeatElement(0, count: count + byteCount - storage.count + min(16 + count, 4_096))
+    }
+}
