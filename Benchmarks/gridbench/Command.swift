@@ -24,6 +24,10 @@ enum Command {
     case scraping(ScrapingCommand)
     case clients(ClientsCommand)
     case sessions(SessionsCommand)
+    case flooding(FloodingCommand)
+    case tearing(TearingCommand)
+    case embedded(EmbeddedCommand)
+    case receiving(ReceivingCommand)
     case help
 
     static let usage = """
@@ -39,10 +43,18 @@ enum Command {
         gridbench replication [--bytes N]
             Counts the bytes that one more copy of an entry takes on the wire, with values of N bytes (100 unless
             given), and times both ends.
+        gridbench receiving [--rounds N]
+            Has a data plane receive N rounds (5 at most) of 16,384 entries, for counting what one takes.
         gridbench store [--keys N] [--bytes N] [--rounds N] [--magnitude N] [--only TEXT]
             Times reads and writes of a store with N keys (1,000,000 unless given) and values of that many bytes
             (100), next to a read of memory and to dictionaries with locks; two to the power of --magnitude (20)
             in each round.
+        gridbench embedded
+            Times the calls of the library for keys that its own member holds.
+        gridbench flooding
+            Times a store whose keys were chosen to collide.
+        gridbench tearing [--reads N]
+            Reads N times (100,000,000 unless given) while another thread changes the store, and counts wrong answers.
         gridbench eviction
             Counts the hits of a store that is too small, next to other caches of as many entries.
         gridbench memory [--limit MIB]
@@ -71,7 +83,7 @@ enum Command {
         """
 
     private static let names =
-        "simulator, reconciliation, placement, replication, store, eviction, memory, expiry, cluster, transport, scraping, clients and sessions"
+        "simulator, reconciliation, placement, replication, receiving, store, embedded, flooding, tearing, eviction, memory, expiry, cluster, transport, scraping, clients and sessions"
 
     init(arguments: [String]) throws(CommandProblem) {
         guard let name = arguments.first else {
@@ -96,6 +108,10 @@ enum Command {
         case "eviction": self = .eviction(try EvictionCommand(arguments.dropFirst()))
         case "memory": self = .memory(try MemoryCommand(arguments.dropFirst()))
         case "expiry": self = .expiry(try ExpiryCommand(arguments.dropFirst()))
+        case "flooding": self = .flooding(try FloodingCommand(arguments.dropFirst()))
+        case "tearing": self = .tearing(try TearingCommand(arguments.dropFirst()))
+        case "embedded": self = .embedded(try EmbeddedCommand(arguments.dropFirst()))
+        case "receiving": self = .receiving(try ReceivingCommand(arguments.dropFirst()))
         default:
             throw CommandProblem(message: "there is no benchmark '\(name)'; there are \(Self.names)")
         }
@@ -116,6 +132,10 @@ enum Command {
         case .scraping(let command): try await command.run()
         case .clients(let command): try command.run()
         case .sessions(let command): try command.run()
+        case .flooding(let command): try command.run()
+        case .tearing(let command): try await command.run()
+        case .embedded(let command): try await command.run()
+        case .receiving(let command): try command.run()
         case .help: print(Command.usage)
         }
     }

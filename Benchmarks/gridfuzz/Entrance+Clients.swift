@@ -22,7 +22,7 @@ final class ClientHost {
         let connection = ClientConnection(id: 1, remoteAddress: "a:1", localAddress: "b:1", openedAt: now)
         var session = CommandSession(connection: connection, configuration: configuration, tally: tally)
         defer { if replica.store.liveEntryCount > 0 { replica.store.removeAll() } }
-        session.receive(bytes)
+        if session.receive(bytes, at: now, using: replica) { return }
         while true {
             switch session.next(at: now, using: replica) {
             case .perform(let request): session.resume(with: answer(request))

@@ -1,13 +1,6 @@
 import GridCommands
 import GridDeterminism
-import GridIdentity
-import GridLink
-import GridMembership
 import GridNode
-import GridPlacement
-import GridReplication
-import GridStore
-import GridVersioning
 
 /// Prints what requests of clients take between reading their bytes and sending the replies, without sockets.
 ///
@@ -60,7 +53,7 @@ struct SessionsCommand {
 
     /// The loads in turn, because a machine is not equally fast all the time.
     func run() throws(CommandProblem) {
-        let replica = try Self.makeReplica()
+        let replica = try LoneNode().replica
         var session = CommandSession(
             connection: ClientConnection(
                 id: 1, remoteAddress: "127.0.0.1:1", localAddress: "127.0.0.1:2", openedAt: Self.now))
@@ -79,45 +72,17 @@ struct SessionsCommand {
         }
     }
 
-    private static let now = WallTime(milliseconds: 1_700_000_000_000)
+    private static let now = LoneNode.now
 
     /// Has a session answer some batches, as the connection of a client does.
     private static func answer(
         _ batches: [[UInt8]], in session: inout CommandSession, _ replica: Replica
     ) throws(CommandProblem) {
-        var output: [UInt8] = []
         for batch in batches {
-            session.receive(batch.span)
-            guard case .needsInput = session.next(at: now, using: replica) else {
+            guard session.receive(batch.span, at: now, using: replica) else {
                 throw CommandProblem(message: "a request was not answered at once")
             }
-            session.takeOutput(into: &output)
-            output.removeAll(keepingCapacity: true)
+            session.drainOutput { _ in }
         }
-    }
-
-    /// What a node has that is alone.
-    private static func makeReplica() throws(CommandProblem) -> Replica {
-        guard let address = NodeAddress("127.0.0.1:7001"), let cluster = ClusterName("bench") else {
-            throw CommandProblem(message: "the names cannot be read")
-        }
-        let id = NodeID(name: "bench", epoch: now.milliseconds)
-        let store = StoreConfiguration(memoryLimitInBytes: 64 << 20, hashSeed: 7)
-        let identity = LinkIdentity(
-            cluster: cluster, node: id, address: address,
-            settings: SharedSettings(PlacementConfiguration(), store))
-        let replica = Replica(
-            node: id, store: ShardedStore(store), clock: HybridLogicalClock(maximumOffset: .milliseconds(500))
-        )
-        var node = Node(
-            configuration: NodeConfiguration(identity: identity), replica: replica,
-            random: SeededRandom(seed: 7))
-        var effects = NodeEffects()
-        node.start(seeds: [], at: Moment(instant: .zero, wall: now), into: &effects)
-        while !node.isReady || !replica.acceptsRequests, let deadline = node.nextDeadline {
-            effects.removeAll()
-            node.reachedDeadline(at: Moment(instant: deadline, wall: now), into: &effects)
-        }
-        return replica
     }
 }

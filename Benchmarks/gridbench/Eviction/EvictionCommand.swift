@@ -42,12 +42,13 @@ struct EvictionCommand {
         do throws(StoreError) {
             for number in trace.keys {
                 key.set(to: Int(number))
-                let slot = KeySlot(of: key.bytes.span)
-                if store.visitValue(forKey: key.bytes.span, in: slot, at: StoreWorkbench.now, { _, _ in }) {
+                let fingerprint = store.fingerprint(of: key.bytes.span)
+                if store.visitValue(forKey: key.bytes.span, fingerprint, hasPassed: { _ in false }, { _ in })
+                {
                     hitCount += 1
                 } else {
                     _ = try store.store(
-                        value.span, forKey: key.bytes.span, in: slot, version: Version(stamp: 1),
+                        value.span, forKey: key.bytes.span, in: fingerprint.slot, version: Version(stamp: 1),
                         at: StoreWorkbench.now)
                 }
             }

@@ -80,8 +80,8 @@ struct MemoryCommand {
                     value.span, forKey: key.bytes.span, in: KeySlot(of: key.bytes.span),
                     version: Version(stamp: 1), expiry: expiry, at: StoreWorkbench.now)
                 _ = store.visitValue(
-                    forKey: key.bytes.span, in: KeySlot(of: key.bytes.span), at: StoreWorkbench.now
-                ) { _, _ in }
+                    forKey: key.bytes.span, store.fingerprint(of: key.bytes.span), hasPassed: { _ in false }
+                ) { _ in }
             }
         } catch {
             throw CommandProblem(message: "the store does not take its entries: \(error)")

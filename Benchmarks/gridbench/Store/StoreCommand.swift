@@ -6,7 +6,7 @@ struct StoreCommand {
     private var requestCount = 1 << 20
     private var operations = StoreOperation.all
 
-    private static let keyCounts = 1_000...4_000_000
+    private static let keyCounts = 1_000...10_000_000
     private static let valueByteCounts = 1...65_536
     private static let roundCounts = 1...1_000
     /// Binary logarithms of how many requests there may be in a round.
@@ -67,5 +67,16 @@ struct StoreCommand {
         for (operation, times) in zip(operations, times) {
             print(operation.line(times: times.sorted(), memoryRead: memoryRead))
         }
+        guard operations.count == StoreOperation.all.count else { return }
+        print("\nhow many times as fast, as the median of the rounds")
+        for (title, faster, slower) in StoreOperation.comparisons {
+            let rates = [faster, slower].flatMap { name in
+                zip(operations, times).filter { $0.0.name == name }.map { operation, times in
+                    times.map { Double(operation.threadCount) / $0 }
+                }
+            }
+            print("\(zip(rates[0], rates[1]).map { $0 / $1 }.median.rounded(to: 2))  \(title)")
+        }
+        print("\n" + bench.latencyLine())
     }
 }

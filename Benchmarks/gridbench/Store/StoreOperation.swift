@@ -10,7 +10,7 @@ import GridStore
 struct StoreOperation {
     let name: String
     /// How many threads do it at the same time.
-    private let threadCount: Int
+    let threadCount: Int
     /// Does it many times; returns how often.
     private let perform: @Sendable (_ bench: StoreWorkbench, _ thread: Int) -> Int
 
@@ -28,6 +28,7 @@ struct StoreOperation {
     static let all = [
         StoreOperation("dependent read of memory") { bench, _ in bench.readMemory() },
         StoreOperation("get, uniform") { bench, _ in bench.get(bench.uniform) },
+        StoreOperation("get, not counted") { bench, _ in bench.getUncounted(bench.uniform) },
         StoreOperation("get, zipf") { bench, _ in bench.get(bench.skewed) },
         StoreOperation("get, 1,000 hot keys") { bench, _ in bench.get(bench.hot) },
         StoreOperation("get by 16, uniform") { bench, _ in bench.getTogether(bench.uniform) },
@@ -42,12 +43,25 @@ struct StoreOperation {
         StoreOperation("YCSB D: latest, 5 % new") { bench, _ in bench.readLatest() },
         StoreOperation("YCSB F: 50 % modified") { bench, _ in bench.readAndModify(bench.skewed) },
         StoreOperation("get, uniform, 2 threads", threadCount: 2) { $0.get($0.uniform, from: $1) },
+        StoreOperation("95 % get") { $0.mix($0.uniform, from: $1, writeEvery: 20) },
         StoreOperation("95 % get, 2 threads", threadCount: 2) {
             $0.mix($0.uniform, from: $1, writeEvery: 20)
         },
+        StoreOperation("50 % get") { $0.mix($0.uniform, from: $1, writeEvery: 2) },
         StoreOperation("50 % get, 2 threads", threadCount: 2) { $0.mix($0.uniform, from: $1, writeEvery: 2) },
         StoreOperation("dictionary: get, uniform") { bench, _ in bench.getFromDictionary(bench.uniform) },
         StoreOperation("dictionary: overwrite") { bench, _ in bench.overwriteInDictionary(bench.uniform) },
+    ]
+
+    /// Which operations are compared, by their names.
+    static let comparisons = [
+        ("get, against the dictionary", "get, uniform", "dictionary: get, uniform"),
+        ("overwrite, against the dictionary", "overwrite, uniform", "dictionary: overwrite"),
+        ("get by 16, against one by one", "get by 16, uniform", "get, uniform"),
+        ("get without statistics and hot keys", "get, not counted", "get, uniform"),
+        ("two threads against one, all get", "get, uniform, 2 threads", "get, uniform"),
+        ("two threads against one, 95 % get", "95 % get, 2 threads", "95 % get"),
+        ("two threads against one, 50 % get", "50 % get, 2 threads", "50 % get"),
     ]
 
     /// The time that a thread spends on one of them.

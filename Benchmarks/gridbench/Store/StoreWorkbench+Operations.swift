@@ -1,4 +1,4 @@
-import GridCollections
+import GridDeterminism
 import GridIdentity
 import GridStore
 import GridVersioning
@@ -32,27 +32,50 @@ extension StoreWorkbench {
         return order.count
     }
 
+    func getUncounted(_ order: [UInt32]) -> Int {
+        store.countsReads = false
+        defer { store.countsReads = true }
+        return get(order)
+    }
+
+    /// How long single reads take, a look at the clock included.
+    func latencyLine() -> String {
+        var buffer = [UInt8](repeating: 0, count: value.count)
+        var times = uniform.map { number in
+            let key = BenchmarkKey(Int(number))
+            var target = buffer.mutableSpan
+            let start = ContinuousClock.now
+            _ = get(key.bytes.span, into: &target)
+            return (ContinuousClock.now - start).wholeNanoseconds
+        }
+        times.sort()
+        return
+            "of single reads half took up to \(times[times.count / 2]) ns, 99 % up to \(times[times.count * 99 / 100]) ns"
+    }
+
     /// Returns how long the value is; zero when there is none.
     @inline(__always)
     private func get(_ key: Span<UInt8>, into buffer: inout MutableSpan<UInt8>) -> Int {
-        store.copyValue(forKey: key, in: KeySlot(of: key), at: Self.now, into: &buffer) ?? 0
+        store.copyValue(forKey: key, store.fingerprint(of: key), at: Self.now, into: &buffer) ?? 0
     }
 
     /// Copies the values of sixteen keys at a time.
     func getTogether(_ order: [UInt32]) -> Int {
-        var key = BenchmarkKey(0)
-        var batch = KeyBatch()
-        var buffer: [UInt8] = []
+        var keys = InlineArray<16, BenchmarkKey>(repeating: BenchmarkKey(0))
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        var buffer = [UInt8](repeating: 0, count: value.count)
+        var target = buffer.mutableSpan
         var hitCount = 0
         for start in stride(from: 0, to: order.count, by: 16) {
-            batch.removeAll()
-            buffer.removeAll(keepingCapacity: true)
-            for position in start..<start + 16 {
-                key.set(to: Int(order[position]))
-                batch.append(key.bytes.span)
+            for index in 0..<16 {
+                keys[index].set(to: Int(order[start + index]))
+                fingerprints[index] = store.fingerprint(of: keys[index].bytes.span)
             }
-            hitCount += store.visitValues(of: batch, at: Self.now) { _, value, _ in
-                buffer.append(copying: value)
+            store.prefetch(fingerprints.span)
+            for index in 0..<16 {
+                let byteCount = store.copyValue(
+                    forKey: keys[index].bytes.span, fingerprints[index], at: Self.now, into: &target)
+                if byteCount != nil { hitCount += 1 }
             }
         }
         precondition(hitCount == order.count, "\(hitCount) of \(order.count) keys have a value")
@@ -66,9 +89,9 @@ extension StoreWorkbench {
         for number in order {
             key.set(to: Int(number))
             let span = key.bytes.span
-            byteCount +=
-                store.withValue(forKey: span, in: KeySlot(of: span), at: Self.now) { value, _ in value.count }
-                ?? 0
+            _ = store.visitValue(forKey: span, store.fingerprint(of: span), hasPassed: { $0 <= Self.now }) {
+                byteCount += $0.count
+            }
         }
         precondition(byteCount == order.count * value.count, "a value is not what was stored")
         return order.count
@@ -79,7 +102,7 @@ extension StoreWorkbench {
         for number in order {
             key.set(to: Int(number))
             let span = key.bytes.span
-            let found = store.value(forKey: span, in: KeySlot(of: span), at: Self.now)
+            let found = store.value(forKey: span, store.fingerprint(of: span), at: Self.now)
             precondition(found?.count == value.count, "a value is not what was stored")
         }
         return order.count

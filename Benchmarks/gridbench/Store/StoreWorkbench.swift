@@ -74,6 +74,19 @@ extension ShardedStore {
                 shardCount: shardCount, memoryLimitInBytes: limitInBytes, compressionThresholdInBytes: nil,
                 hashSeed: 1))
     }
+
+    /// Stores a value as the `stamp`-th write.
+    func put(
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, stamp: UInt64, expiry: WallTime? = nil
+    ) throws(CommandProblem) {
+        do throws(StoreError) {
+            _ = try store(
+                value, forKey: key, in: KeySlot(of: key), version: Version(stamp: stamp), expiry: expiry,
+                at: StoreWorkbench.now)
+        } catch {
+            throw CommandProblem(message: "the store does not take its entries: \(error)")
+        }
+    }
 }
 
 extension Version {
@@ -91,8 +104,16 @@ struct BenchmarkKey {
 
     @inline(__always)
     mutating func set(to number: Int) {
-        for position in 0..<8 {
-            bytes[15 - position] = UInt8(ascii: "a") + UInt8(number >> (position * 4) & 15)
+        // A letter for each four bits, written as one word. A processor cannot read a word from single bytes that it has yet to
+        // write, and would wait for the end of the request before.
+        var letters = UInt64(UInt32(truncatingIfNeeded: number))
+        letters = (letters | letters << 16) & 0x0000_FFFF_0000_FFFF
+        letters = (letters | letters << 8) & 0x00FF_00FF_00FF_00FF
+        letters = (letters | letters << 4) & 0x0F0F_0F0F_0F0F_0F0F
+        // The second half of the bytes.
+        unsafe withUnsafeMutableBytes(of: &bytes) {
+            unsafe $0.storeBytes(
+                of: (letters &+ 0x6161_6161_6161_6161).bigEndian, toByteOffset: 8, as: UInt64.self)
         }
     }
 
