@@ -204,7 +204,7 @@ struct AdministrativeCommandTests {
         "CLIENT KILL selects connections as it is told",
         arguments: [
             ("CLIENT KILL 192.0.2.1:50000", true), ("CLIENT KILL 192.0.2.1:50001", false),
-            ("CLIENT KILL ID 7", false),
+            ("CLIENT KILL ID 7", false), ("CLIENT KILL MAXAGE 86400 SKIPME no", false),
             ("CLIENT KILL ID 7 SKIPME no", true), ("CLIENT KILL TYPE pubsub SKIPME no", false),
             ("CLIENT KILL USER default LADDR 192.0.2.2:6379 SKIPME no", true),
         ])
