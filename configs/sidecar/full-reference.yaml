@@ -323,8 +323,8 @@ resp:
   # Permitted: true or false.
   cluster: false
 
-  # Whether such a client gets MOVED, once, when it asks a node that does not own the key, so that
-  # it renews its list.
+  # Whether such a client gets MOVED, once for each change of owners, when it reads at a node that
+  # does not own the key, so that it renews its list.
   # Permitted: true or false.
   cluster_redirect: false
 
