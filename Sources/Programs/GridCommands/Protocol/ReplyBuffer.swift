@@ -52,6 +52,7 @@ struct ReplyBuffer: Sendable {
     /// The array doubles its memory by itself; of that no more is touched than will soon be needed.
     @inline(never)
     private mutating func grow(by byteCount: Int) {
-        storage += repeatElement(0, count: count + byteCount - storage.count + min(16 + count, 4_096))
+        // An array and no `repeatElement`, which takes seconds for a large reply without the optimiser.
+        storage += [UInt8](repeating: 0, count: count + byteCount - storage.count + min(16 + count, 4_096))
     }
 }
