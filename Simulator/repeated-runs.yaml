@@ -150,6 +150,9 @@ runs:
     seed: 706584
     cause: in a rolling deploy a slot that was regained and lost again was given up before it was handed over
   - scenario: random
+    seed: 706968
+    cause: the checker did not see that an entry expired and was written anew while its reader was paused
+  - scenario: random
     seed: 801273
     cause: the smaller side prevailed because it had been slower to miss the other one
   - scenario: random

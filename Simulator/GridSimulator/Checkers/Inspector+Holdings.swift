@@ -48,7 +48,9 @@ extension Inspector {
         let holdings = holdings(of: operation.key, in: world, withContents: false)
         // Nothing is served past its expiry on the reader's own clock, whatever the holders' clocks say.
         let wall = world.members[operation.member].wall(at: world.now)
-        guard !holdings.contains(where: { ($0.expiry ?? .maximum) <= wall }) else { return nil }
+        guard wall < operation.context.earliestExpiry,
+            !holdings.contains(where: { ($0.expiry ?? .maximum) <= wall })
+        else { return nil }
         // Who was given the key during the read may have settled before that, and have said rightly that there is none.
         let before = operation.context.membersWithoutKey ?? []
         guard !holdings.contains(where: { $0.isSettled && before.contains($0.member) }) else { return nil }

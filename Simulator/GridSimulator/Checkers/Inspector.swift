@@ -101,6 +101,8 @@ final class Inspector {
         // When the key may have been removed lately, "missing" is no violation whoever holds something.
         if !mayHaveBeenRemoved(before: operation, in: world) {
             context.membersWithoutKey = membersWithoutPresentKey(operation, in: world)
+            let copies = holdings(of: operation.key, in: world, withContents: false)
+            context.earliestExpiry = copies.compactMap(\.expiry).min() ?? .maximum
         }
         noteBound(of: operation, &context, in: world)
         context.requiredVersion = requiredVersion(of: operation, in: world)

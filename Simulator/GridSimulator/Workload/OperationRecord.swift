@@ -62,6 +62,8 @@ package struct OperationContext: Sendable {
     /// The members that do not hold the key, if a read that says "missing" would be wrong: others hold the entry, and nobody may
     /// believe that there is none.
     package var membersWithoutKey: [Int]?
+    /// When the first of these copies expires: from then on "missing" is right, whatever is written afterwards.
+    package var earliestExpiry = WallTime.maximum
     /// How many entries all stores together had dropped for lack of room.
     package var evictionCount: UInt64 = 0
     /// Changes with every ownership that any member publishes, and with every start and crash.
