@@ -42,7 +42,7 @@ struct Daemon {
         let log = EventLog(configuration.log)
         do {
             let daemon = try Daemon(configuration, loader, supervisor, log)
-            daemon.start()
+            await daemon.start()
             return await withDiscardingTaskGroup { group in
                 group.addTask { await daemon.serveOperators() }
                 group.addTask { await daemon.sendMetrics() }
@@ -129,7 +129,7 @@ struct Daemon {
         cache = GridCache(host: node, options: options)
     }
 
-    private func start() {
+    private func start() async {
         let (log, node, ordered) = (log, node, ordered)
         for warning in configuration.warnings {
             log.write(LogEvent(.warn, "configuration.doubtful").with("reason", warning))
@@ -145,7 +145,14 @@ struct Daemon {
                 .with("threads", node.loops.count)
                 .with("transport", configuration.network.transport.rawValue)
                 .with("authentication", configuration.network.authentication))
-        node.loops[0].submit { Order.watchSignals(on: node.loops[0], log, ordered) }
+        // Whoever finds a port served may send a signal at once, which would end a process that does not watch yet.
+        await withCheckedContinuation { (watching: CheckedContinuation<Void, Never>) in
+            let isTaken = node.loops[0].submit {
+                Order.watchSignals(on: node.loops[0], log, ordered)
+                watching.resume()
+            }
+            if !isTaken { watching.resume() }
+        }
         guard let server else { return }
         server.start(on: node) { failure in
             if let failure {
