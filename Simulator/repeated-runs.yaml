@@ -153,6 +153,9 @@ runs:
     seed: 706968
     cause: the checker did not see that an entry expired and was written anew while its reader was paused
   - scenario: random
+    seed: 710425
+    cause: the checker compared evictions with a later stamp of the same value, not with the acknowledged one
+  - scenario: random
     seed: 801273
     cause: the smaller side prevailed because it had been slower to miss the other one
   - scenario: random

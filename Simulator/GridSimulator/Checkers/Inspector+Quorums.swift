@@ -36,7 +36,7 @@ extension Inspector {
         // The answer tells the version: another change may have given the same value a later one.
         guard case .updated(let result)? = operation.answer, let version = result.version else { return }
         let heldCount = holdings.count { $0.isOwner && $0.version.map { $0 >= version } ?? false }
-        guard heldCount < copyCount, !hasAnybodyEvicted(write, in: world),
+        guard heldCount < copyCount, !hasAnybodyEvicted(version.timestamp, of: write.key, in: world),
             !world.history.mayBeGone(write.operation, at: horizon(world))
         else { return }
         report(
