@@ -71,6 +71,12 @@ package struct SlotSet: Hashable, Sendable {
         return difference
     }
 
+    package func intersection(_ other: SlotSet) -> SlotSet {
+        var common = self
+        common.replaceWords { index, word in word & other.words[index] }
+        return common
+    }
+
     /// Replaces each word by what `body` makes of it and its index.
     package mutating func replaceWords(_ body: (Int, UInt64) -> UInt64) {
         var total = 0

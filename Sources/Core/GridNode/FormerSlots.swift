@@ -35,7 +35,7 @@ struct FormerSlots: Sendable {
     mutating func postpone(_ slots: SlotSet, at now: Instant) {
         var postponed = Cohort(slots: SlotSet(), dueAt: now + oldAge / 2)
         for cohort in cohorts where cohort.dueAt < postponed.dueAt {
-            postponed.slots.formUnion(slots.subtracting(slots.subtracting(cohort.slots)))
+            postponed.slots.formUnion(slots.intersection(cohort.slots))
         }
         guard !postponed.slots.isEmpty else { return }
         clear(postponed.slots)
