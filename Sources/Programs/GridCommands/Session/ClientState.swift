@@ -78,14 +78,6 @@ struct ClientState: Sendable {
     /// Whether messages could be taken for replies, so that the client may only change what it listens to.
     var isListeningOnly: Bool { !subscriptions.isEmpty && reply.version == .two }
 
-    /// Whether a write needs nobody but this node, if it owns the key.
-    var writesAlone: Bool {
-        switch configuration.writeConcern {
-        case .local, .one: true
-        case .quorum, .all: false
-        }
-    }
-
     /// Whether nobody else is told of a command, and nothing of it is translated.
     @inline(__always)
     var actsPlainly: Bool {

@@ -136,7 +136,7 @@ extension CommandSession {
             if case .missing = visit { client.reply.writeNull() }
             return visit.isAnswer
         }
-        guard client.writesAlone else { return false }
+        guard !client.configuration.writeConcern.demandsOwners else { return false }
         let expiry =
             request.lifetimeInMilliseconds > 0
             ? WallTime(milliseconds: now.milliseconds + request.lifetimeInMilliseconds)

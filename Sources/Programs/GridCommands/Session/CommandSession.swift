@@ -172,14 +172,14 @@ package struct CommandSession: ~Copyable {
 
     /// The limits of who has authenticated hold from the next request on.
     private mutating func adjustLimits() {
-        let limits = client.user == nil ? .beforeAuthentication : client.configuration.limits
+        let limits = isAnonymous ? .beforeAuthentication : client.configuration.limits
         if parser.limits != limits { parser.limits = limits }
     }
 
     /// Begins the command that the parser holds; returns what it needs from outside, if anything.
     private mutating func beginCommand(at now: WallTime) -> SessionStep? {
         commandCount += 1
-        if client.isRestricted, client.user == nil { client.anonymousCommandCount += 1 }
+        if client.isRestricted, isAnonymous { client.anonymousCommandCount += 1 }
         client.now = now
         client.latestCommand = CommandPlace()
         client.scriptNanoseconds = 0
