@@ -256,7 +256,8 @@ let libraryForTests: [Target] = [
     module(
         "Sources", "GridCacheTesting",
         [
-            "GridCache", "GridDeterminism", "GridDriver", "GridLink", "GridMembership", "GridNode",
+            "GridCache", "GridCollections", "GridDeterminism", "GridDriver", "GridLink", "GridMembership",
+            "GridNode",
             "GridReplication", "GridSimulator", "GridVersioning",
         ]),
     .executableTarget(

@@ -36,7 +36,7 @@ package protocol NodeHost: AnyObject, Sendable {
     func performLocally(_ update: EntryUpdate, _ concern: GridReplication.WriteConcern)
         throws(OperationFailure) -> Version?
 
-    /// The same for a value that one copy is enough of, without copying it first; a host need not offer that.
+    /// The same for a value that one copy is enough of, without copying it first.
     func storeLocally(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?
     ) throws(OperationFailure) -> Version?
@@ -66,10 +66,6 @@ package protocol NodeHost: AnyObject, Sendable {
 }
 
 extension NodeHost {
-    package func storeLocally(
-        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?
-    ) throws(OperationFailure) -> Version? { nil }
-
     /// Where no network is, nobody proves anything.
     package func reloadCredentials() throws(CredentialProblem) {}
 }

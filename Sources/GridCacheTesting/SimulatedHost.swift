@@ -1,4 +1,5 @@
 internal import GridCache
+internal import GridCollections
 internal import GridDeterminism
 internal import GridDriver
 internal import GridLink
@@ -60,6 +61,16 @@ final class SimulatedHost: NodeHost {
         try world.use { (world) throws(OperationFailure) in
             try world.change(update, concern: concern, life: life, of: member)
         }
+    }
+
+    func storeLocally(
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?
+    ) throws(OperationFailure) -> Version? {
+        // The world keeps an account of the request, so it is copied after all.
+        let update = EntryUpdate(
+            key: [UInt8](copying: key), value: .store([UInt8](copying: value)),
+            expiry: expiry.map { .at($0) } ?? .never)
+        return try performLocally(update, .one)
     }
 
     func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void) {
