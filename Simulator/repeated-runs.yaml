@@ -156,6 +156,9 @@ runs:
     seed: 710425
     cause: the checker compared evictions with a later stamp of the same value, not with the acknowledged one
   - scenario: random
+    seed: 800168
+    cause: a former owner put an old value in place of one that was evicted, and its slot had to wait for its turn
+  - scenario: random
     seed: 801273
     cause: the smaller side prevailed because it had been slower to miss the other one
   - scenario: random

@@ -123,10 +123,10 @@ public final class GridCache: Sendable {
     ///
     /// As many owners must answer as `level` says, or ``Options/readLevel`` if it is not given. With `version`, which
     /// ``set(_:to:expiring:concern:)`` or ``delete(_:concern:)`` returned at any member, further owners are asked until
-    /// one has seen that write: so you read your own writes, whichever member you ask. An older value counts as none.
+    /// one has seen that write: so you read your own writes, whichever member you ask. An older value is never returned.
     ///
     /// - Returns: a copy of the value.
-    /// - Throws: ``GridCacheError`` when the owners cannot be asked; that is never reported as `nil`.
+    /// - Throws: ``GridCacheError`` when the owners cannot be asked, or have only what is older than `version`; that is never reported as `nil`.
     @inlinable
     public func get(
         _ key: some CacheBytes, level: ReadLevel? = nil, atLeast version: EntryVersion? = nil
@@ -306,7 +306,7 @@ public final class GridCache: Sendable {
     private func storeLocally<Key: CacheBytes, Value: CacheBytes>(
         _ value: Value, forKey key: Key, _ expiry: EntryUpdate.ExpiryChange, _ concern: WriteConcern
     ) throws(GridCacheError) -> EntryVersion? {
-        guard concern == .one || concern == .local else { return nil }
+        guard !concern.core.demandsOwners else { return nil }
         let time: WallTime? = if case .at(let time) = expiry { time } else { nil }
         do throws(OperationFailure) {
             let version = try key.withCacheBytes { (key) throws(OperationFailure) in

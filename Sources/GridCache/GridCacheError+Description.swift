@@ -18,6 +18,8 @@ extension GridCacheError: CustomStringConvertible {
         case .stalenessUnproven(let members):
             "no owner can prove that it has every write up to the bound"
                 + (members.isEmpty ? "" : ", because of \(members.joined(separator: ", "))")
+        case .outdated:
+            "the owners hold only what is older than the version that was asked for; try again, or write the key anew"
         case .clockTooFarAhead:
             "an owner refused the write, because the clock of this member is too far ahead"
         case .overloaded(let pending, let maximum):

@@ -20,6 +20,9 @@ public enum GridCacheError: Error, Hashable, Sendable {
     /// No owner of the key can prove that it has every write up to the bound that was asked for, because nobody knows what
     /// these members have accepted. Without a bound the key may be readable.
     case stalenessUnproven(holdingBack: [String])
+    /// The owners of the key hold only what is older than the version that the read names: that write has not reached them yet, or is
+    /// lost. Try again, or write the key anew.
+    case outdated
     /// An owner refused the write, because the clock of this member is too far ahead.
     case clockTooFarAhead
     /// Too many requests are waiting. Nothing changed; try again later.
@@ -48,6 +51,7 @@ public enum GridCacheError: Error, Hashable, Sendable {
             self = .valueTooLarge(byteCount: byteCount, maximum: maximum)
         case .stalenessUnproven(let holders):
             self = .stalenessUnproven(holdingBack: holders.map(\.name))
+        case .outdated: self = .outdated
         case .clockTooFarAhead: self = .clockTooFarAhead
         case .overloaded(let pending, let maximum): self = .overloaded(pending: pending, maximum: maximum)
         case .notReady: self = .notReady

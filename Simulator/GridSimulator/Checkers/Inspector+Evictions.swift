@@ -57,9 +57,7 @@ extension Inspector {
         for member in world.members { member.life?.noteStoreStatistics() }
     }
 
-    /// Whether the copy that a life has of a key may differ from others for long.
-    ///
-    /// Slots from which a store has dropped something are compared in turn, a few at a time, and without comparisons not at all.
+    /// Whether a life may lack for good what others have of a key: a store does not get back what it has dropped.
     func isUneven(_ key: Int, at life: MemberLife, in world: World) -> Bool {
         guard life.hasLackedRoom else { return false }
         return !world.scenario.comparesCopies || life.storeStatistics.digestByteCount == 0

@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridNode
 import GridReplication
+import GridStore
 import GridVersioning
 
 /// Looks at what anti-entropy does once the faults are over.
@@ -36,12 +37,24 @@ extension Inspector {
     /// Whoever drops an entry for lack of room may have passed it on to some owners only. The others get it when the owners
     /// compare their copies, and not at all when they never do.
     func disagreement(on key: Int, in world: World) -> String? {
-        let owners = owners(of: key, in: world)
+        let owners = comparableOwners(of: key, in: world)
         guard let finding = convergence.check(owners, of: key, horizon: horizon(world)) else { return nil }
         guard !world.scenario.comparesCopies, let newest = owners.compactMap(\.version).max(),
             owners.contains(where: { $0.version != newest })
         else { return finding }
         return hasAnybodyEvicted(newest.timestamp, of: key, in: world) ? nil : finding
+    }
+
+    /// What the owners in the core hold of a key, but not those that hold nothing and have evicted something as new as the others have.
+    private func comparableOwners(of key: Int, in world: World) -> [Holding] {
+        guard world.scenario.comparesCopies else { return owners(of: key, in: world) }
+        let all = holdings(of: key, in: world).filter { $0.isOwner && world.members[$0.member].isInCore }
+        let newest = all.compactMap(\.version).max()?.timestamp ?? .zero
+        return all.filter { holding in
+            guard let life = world.members[holding.member].life, !life.isOver else { return false }
+            return holding.version != nil
+                || life.replica.store.evictedStamp(in: keys[key].slot) < newest.packed
+        }
     }
 
     /// Once the owners have had all their rounds, their digests must be the same.

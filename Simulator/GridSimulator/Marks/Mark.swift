@@ -19,6 +19,7 @@ package enum Mark: String, Hashable, Sendable, CaseIterable {
     case connectionForgotten = "a connection stayed open and carried nothing"
     case connectionOvertaken = "a connection was held back and went on"
     case outboxOverflowed = "an outbox marked slots for lack of room"
+    case writeSlowed = "the answer to a write waited for an owner that was behind"
     case batchRetried = "a batch was sent again"
     case batchSentIndirectly = "a batch reached its owner through a third member"
     case copyAbandoned = "a copy was given up because its outbox was full"
@@ -38,6 +39,7 @@ package enum Mark: String, Hashable, Sendable, CaseIterable {
     case overloadAnswered = "an operation was refused for overload"
     case stalenessProven = "a read was answered with a proven bound on its age"
     case stalenessUnproven = "nobody could prove how old an answer is"
+    case outdatedAnswered = "no owner had the write that a read named"
     case leftEmpty = "a member left after it had handed over everything"
     case leftEarly = "a member left before it had handed over everything"
 }

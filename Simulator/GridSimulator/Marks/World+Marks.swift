@@ -32,6 +32,7 @@ extension World {
             marks.reach(.connectionDamaged, count: box.plane.links.statistics.damagedLinkCount)
             marks.reach(.batchRetried, count: box.plane.statistics.retriedBatchCount)
             marks.reach(.batchSentIndirectly, count: box.plane.statistics.indirectBatchCount)
+            marks.reach(.writeSlowed, count: box.plane.statistics.slowedWriteCount)
             marks.reach(.readRepaired, count: box.plane.statistics.repairedCopyCount)
             marks.reach(.slotsDiffered, count: box.plane.statistics.differingSlotCount)
             marks.reach(.entryRepaired, count: box.plane.statistics.repairedEntryCount)
@@ -62,6 +63,7 @@ extension World {
         case .ownersUnreachable: marks.reach(.unreachableAnswered)
         case .timedOut: marks.reach(.timedOutAnswered)
         case .overloaded: marks.reach(.overloadAnswered)
+        case .outdated: marks.reach(.outdatedAnswered)
         case .stalenessUnproven: marks.reach(.stalenessUnproven)
         case .invalidKey, .valueTooLarge, .clockTooFarAhead, .shuttingDown, .notReady: break
         }

@@ -192,6 +192,7 @@ extension OperationFailure {
         switch self {
         case .timedOut: "timed out"
         case .ownersUnreachable: "unreachable"
+        case .outdated: "outdated"
         case .stalenessUnproven: "staleness unproven"
         case .invalidKey: "invalid key"
         case .valueTooLarge: "too large"

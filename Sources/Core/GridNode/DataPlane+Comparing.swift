@@ -89,9 +89,8 @@ extension DataPlane {
         let outbox = flushes[index].outbox
         let seconds = (now.wall + SharedDigest.margin).milliseconds / 1_000
         let cutoff = WallTime(milliseconds: seconds * 1_000)
-        guard let checked = sharedDigest(with: outbox.peer, asOf: cutoff), !checked.slots.isEmpty else {
-            return
-        }
+        guard let checked = sharedDigest(with: outbox.peer, asOf: cutoff) else { return }
+        guard !checked.slots.isEmpty else { return _ = outbox.takeUrgentSlots() }
         let digest = checked.digest
         flushes[index].comparison.cutoff = cutoff
         flushes[index].comparison.checked = checked
@@ -149,8 +148,9 @@ extension DataPlane {
                 let differing = SlotSet(digest.differences(from: marks).map { slots[$0] })
                 statistics.differingSlotCount += UInt64(differing.count)
                 _ = outbox.enqueue(repairing: differing)
-                let uncertain = digest.uncertain(with: marks).map { slots[$0] }
-                _ = outbox.enqueue(repairing: flushes[index].uncertain.next(of: uncertain))
+                let uncertain = digest.differences(from: marks, withEvictions: true).map { slots[$0] }
+                _ = outbox.enqueue(
+                    repairing: flushes[index].uncertain.next(of: uncertain, urgent: outbox.takeUrgentSlots()))
             }
         }
         flush(outbox.number, at: now, into: &effects)
@@ -169,29 +169,24 @@ extension DataPlane {
             ownVersions: { store.keyVersions(of: $0, asOf: cutoff, limit: Self.maximumVersionCount) })
         for outcome in outcomes {
             let difference = outcome.difference
-            let isUncertain = flushes[index].uncertain.latest.contains(outcome.slot)
             outbox.finishComparison(
                 of: outcome.slot, isHandOver: outcome.isHandOver, lacking: difference.toSend)
-            if !outcome.isHandOver { count(difference.toSend, isUncertain: isUncertain) }
+            if !outcome.isHandOver { statistics.repairedEntryCount += UInt64(difference.toSend.count) }
             // Who hands a slot over may find that its new owner has more already, and has no use for it.
             guard difference.toRequest != .nothing, replica.owns(outcome.slot) else { continue }
-            count(difference.toRequest, isUncertain: isUncertain)
+            statistics.repairedEntryCount += UInt64(difference.toRequest.count)
             flushes[index].comparison.lacking.append(
                 EntryRequest(slot: outcome.slot, selection: difference.toRequest))
         }
+        // The repair may be lost, and a third owner may lack the same.
+        let uncertain = flushes[index].uncertain.latest
+        let repaired = outcomes.filter { $0.difference != SlotDifference() && uncertain.contains($0.slot) }
+        replica.ownership.markUrgent(SlotSet(repaired.map(\.slot)))
         let comparison = flushes[index].comparison
         if comparison.slots.isEmpty || comparison.lacking.count >= EntryRequest.gatheredCount {
             requestEntries(at: index, at: now, into: &effects)
         }
         flush(outbox.number, at: now, into: &effects)
-    }
-
-    private mutating func count(_ repaired: SlotSelection, isUncertain: Bool) {
-        if isUncertain {
-            statistics.lateRepairCount += UInt64(repaired.count)
-        } else {
-            statistics.repairedEntryCount += UInt64(repaired.count)
-        }
     }
 
     /// Asks for what this node lacks; when the message is lost, the next check finds the difference again.

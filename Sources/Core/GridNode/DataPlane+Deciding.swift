@@ -162,7 +162,9 @@ extension DataPlane {
             }
             hearNews(of: forwarding.decision, answer)
             complete(key, with: answer, at: now, into: &effects)
-        case .notOwner: requestFailed(key, node: node, wasSent: false, at: now, into: &effects)
+        case .notOwner:
+            heardStranger(node, for: key, at: now, into: &effects)
+            requestFailed(key, node: node, wasSent: false, at: now, into: &effects)
         }
     }
 
@@ -216,6 +218,6 @@ extension DataPlane {
     /// Why no update is taken from a peer now; `nil` when it is.
     private func refusal(isClockAcceptable: Bool) -> UpdateAnswer? {
         guard isClockAcceptable else { return .decided(.failed(.clockTooFarAhead)) }
-        return operations.count < configuration.maximumOperationCount ? nil : .decided(.failed(overload))
+        return operationCount < configuration.maximumOperationCount ? nil : .decided(.failed(overload))
     }
 }

@@ -23,6 +23,8 @@ struct OutboxFlush: Sendable {
     var uncertain = UncertainSlots()
     /// Until when nothing is sent, because the owner refuses this node's stamps.
     var pausedUntil = Instant.zero
+    /// For when the owner has called for the next batch of slots.
+    var slotsAreWantedAt = Instant.zero
     var detour = Detour()
     var patience = BatchPatience()
     /// Questions about slots take their own time.
@@ -63,9 +65,8 @@ extension DataPlane {
         sendNews(of: outbox, at: now, into: &effects)
         compare(number, at: now, into: &effects)
         while flushes[index].inFlightCount < configuration.maximumBatchesInFlight {
-            if flushes[index].hintCount > 0 || outbox.holdsOnlySlots,
-                handOverBytes.pause(at: now.instant) != nil
-            {
+            let mustHintsWait = flushes[index].hintCount > 0 && handOverBytes.pause(at: now.instant) != nil
+            if mustHintsWait || outbox.holdsOnlySlots && !maySendSlots(at: index, at: now.instant) {
                 // Looked at again soon, because single changes do not wait for slots.
                 return schedule(number, after: configuration.batchWindow, at: now)
             }
@@ -82,6 +83,10 @@ extension DataPlane {
             flushes[index].inFlightCount += 1
             flushes[index].sentAt = now.instant
         }
+    }
+
+    private mutating func maySendSlots(at index: Int, at now: Instant) -> Bool {
+        handOverBytes.pause(at: now) == nil && flushes[index].slotsAreWantedAt <= now
     }
 
     /// Tells a member what has changed of the keys that it copied; when it cannot be reached, its copies grow old.
@@ -117,14 +122,14 @@ extension DataPlane {
         let marks = replica.kinship.marks
         let content = outbox.writeBatch(
             request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
-            includesSlots: handOverBytes.pause(at: now.instant) == nil, into: &batch,
+            includesSlots: maySendSlots(at: index, at: now.instant), into: &batch,
             settled: replica.settledSlots)
         guard let content else {
             requests.remove(request)
             flushes[index].hintCount = 0
             return nil
         }
-        handOverBytes.spend(flushes[index].hintCount > 0 ? batch.bytes.count : content.slotByteCount)
+        handOverBytes.spend(flushes[index].hintCount > 0 ? batch.bytes.count : content.remarks.slotByteCount)
         flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
         let header = DataHeader(request: request.rawValue, clock: replica.clock.stamp(at: now.wall))
         let (source, placement) = (links.local.node, ownership.table.fingerprint)
@@ -141,6 +146,7 @@ extension DataPlane {
             writer.write(placement)
             writer.write(marks: marks)
             writer.writeBytes(batch.bytes.span)
+            writer.write(content.remarks)
         }
         guard let link else {
             requests.remove(request)
@@ -166,9 +172,9 @@ extension DataPlane {
         deadlines.insert(PlaneDeadline(instant: now.instant + delay, kind: .flush(outbox: number)))
     }
 
-    /// An owner answered a batch, or a member that was to pass it on.
+    /// An owner answered a batch, or a member that was to pass it on; it wants no further slots before `pause` is over.
     mutating func receivedBatchReceipt(
-        _ receipt: ReplicationReceipt, for rawRequest: UInt64, at now: Moment,
+        _ receipt: ReplicationReceipt, isOwner: Bool, pause: Duration, for rawRequest: UInt64, at now: Moment,
         into effects: inout DataPlaneEffects
     ) {
         let key = PeerRequest.Key(rawValue: rawRequest)
@@ -181,8 +187,11 @@ extension DataPlane {
             case .merged, .refusedEntries:
                 updateFlush(of: outbox) {
                     $0.patience.confirmed(after: now.instant.elapsed(since: request.sentAt))
+                    $0.slotsAreWantedAt = max($0.slotsAreWantedAt, now.instant + pause)
                 }
                 outbox.confirm(rawRequest, at: now.wall)
+                replica.backPressure.observe(outbox, at: now.wall)
+                if !isOwner { effects.dissenter = outbox.address }
                 landed(outbox)
                 flush(outbox.number, at: now, into: &effects)
             case .clockTooFarAhead, .tooOld:
@@ -259,52 +268,5 @@ extension DataPlane {
     private mutating func updateFlush(of outbox: Outbox, _ change: (inout OutboxFlush) -> Void) {
         guard let index = flushes.firstIndex(where: { $0.outbox === outbox }) else { return }
         change(&flushes[index])
-    }
-
-    // MARK: Serving
-
-    /// Takes a batch that came on `link`; `sender` accepted or held its entries.
-    mutating func receiveBatch(
-        _ reader: inout WireReader, _ header: DataHeader, from sender: NodeID?, isClockAcceptable: Bool,
-        on link: LinkID, at now: Moment, into effects: inout DataPlaneEffects
-    ) throws(WireError) {
-        // As published: a plane that has not been told yet would pass entries on to those who were owners.
-        let relay = Relay(from: sender, placedBy: try reader.readUInt64(), replica.ownership)
-        var relayed: [Outbox] = []
-        var receipt = isClockAcceptable ? ReplicationReceipt.merged : .clockTooFarAhead
-        var isOwner = true
-        let replica = replica
-        let oldest = now.wall - replica.kinship.oldAge
-        let marks = try reader.readMarks()
-        let slots = try reader.readBatch { key, metadata, stored in
-            guard isClockAcceptable else { return }
-            if metadata.version.timestamp.wall < oldest, !replica.kinship.trusts(marks) {
-                receipt = .tooOld
-                return
-            }
-            let slot = KeySlot(of: key)
-            if !replica.countsAsOwner(of: slot) { isOwner = false }
-            let isRelayed = relay.isNeeded(for: slot)
-            if isRelayed, !replica.owns(slot) { replica.noteStray() }
-            let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
-            let outcome = replica.merge(key: key, metadata: metadata, stored: stored, at: now.wall)
-            if outcome.rawValue > receipt.rawValue { receipt = outcome }
-            if outcome == .merged {
-                relayed += replica.tellCopyHolders(ofKey: key, version: metadata.version)
-            }
-            guard outcome == .merged, isRelayed else { return }
-            relayed += relay.passOn(
-                key, metadata, stored, isNews: held.map { $0 < metadata.version } ?? true)
-        }
-        effects.wokenOutboxes += relayed
-        if receipt.isForNow {
-            replica.refusedBatch(at: now.instant)
-        } else {
-            replica.receivedWhole(slots, at: now.instant)
-        }
-        reply(kind: DataKind.replicated, to: header.request, on: link, at: now) {
-            $0.write(receipt.rawValue)
-            $0.write(ownerMark: isOwner)
-        }
     }
 }

@@ -137,12 +137,12 @@ extension DataPlane {
 
     /// Requires that another operation may begin.
     func checkCapacity() throws(OperationFailure) {
-        guard operations.count < configuration.maximumOperationCount else { throw overload }
+        guard operationCount < configuration.maximumOperationCount else { throw overload }
     }
 
     /// What those are told for whom there is no room now.
     var overload: OperationFailure {
-        .overloaded(pending: operations.count, maximum: configuration.maximumOperationCount)
+        .overloaded(pending: operationCount, maximum: configuration.maximumOperationCount)
     }
 
     /// Makes an operation known and arms its deadline.
@@ -235,6 +235,7 @@ extension DataPlane {
         if operations.read(operation, { $0.ownership === ownership }) ?? false {
             answerTimes[Int(node)].add(now.instant.elapsed(since: sentAt))
         }
+        if !isOwner { heardStranger(node, for: operation, at: now, into: &effects) }
         switch answer {
         case .held(let form) where finishFetch(operation, with: form, at: now, into: &effects):
             return
@@ -247,7 +248,6 @@ extension DataPlane {
         advanceRead(of: operation, at: now, into: &effects) {
             $0.receive(answer, from: node, isOwner: isOwner)
         }
-        if !isOwner { heardStranger(node, for: operation, at: now, into: &effects) }
     }
 
     /// Removes an answered request and returns whom it was for.
@@ -293,6 +293,8 @@ extension DataPlane {
             complete(key, with: inspectionAnswer(from: form, at: now), at: now, into: &effects)
         case (.answer, .nothing), (.inspection, .nothing):
             complete(key, with: .missing, at: now, into: &effects)
+        case (_, .outdated):
+            complete(key, with: .failed(.outdated), at: now, into: &effects)
         case (_, .unreachable(let answered, let required, let nodes)):
             let unreachable = operations.read(key) { $0.ownership.nodes(nodes) } ?? []
             let failure = OperationFailure.ownersUnreachable(

@@ -5,16 +5,18 @@ import GridPlacement
 import GridReplication
 import GridStore
 
-/// Operations that took members for owners which do not take themselves for any, and lack confirmations or answers for that.
+/// Operations that took members for owners which do not take themselves for any.
 ///
-/// One of the two misses news about the members. They compare views at once, and the operation asks again, under the new
-/// placement if there is one, until its time is over.
+/// One of the two misses news about the members. They compare views at once, and an operation that lacks confirmations or answers
+/// for that asks again, under the new placement if there is one, until its time is over.
 extension DataPlane {
     /// A member does not take itself for an owner of the key that an operation is about.
     mutating func heardStranger(
         _ node: UInt16, for key: Operation.Key, at now: Moment, into effects: inout DataPlaneEffects
     ) {
-        guard let (ownership, isShort) = operations.read(key, { ($0.ownership, $0.hasStrangers) }), isShort
+        // Reads ask former owners on purpose.
+        guard let (ownership, slot) = operations.read(key, { ($0.ownership, $0.slot) }),
+            ownership.table.owners(of: slot).contains(node)
         else { return }
         let isCurrent = ownership === replica.ownership
         if isCurrent { effects.dissenter = ownership.addresses[Int(node)] }

@@ -19,7 +19,14 @@ extension DataPlane {
         let answer = CacheAnswer.updated(UpdateResult(version: write.version))
         guard write.needsConfirmation(for: concern) else {
             effects.wokenOutboxes += try replica.replicate(write, key: update.key, to: write.owners)
-            return .answered(answer)
+            guard replica.backPressure.isPossible(at: now.wall) else { return .answered(answer) }
+            // An answer that is held back needs the name of an operation.
+            let operation = operations.insert(
+                Operation(
+                    key: update.key, slot: write.slot, ownership: write.ownership, reply: .user,
+                    stage: .gathering(remaining: 0, then: .answer(answer))))
+            complete(operation, with: answer, at: now, into: &effects)
+            return begun(operation, into: &effects)
         }
         effects.wokenOutboxes += write.wokenByNews
         let operation = insert(
@@ -106,25 +113,25 @@ extension DataPlane {
         }
     }
 
-    mutating func receivedReceipt(
-        _ receipt: ReplicationReceipt, isOwner: Bool, for rawRequest: UInt64, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
-        if let (operation, node, _) = takeRequest(rawRequest) {
-            if let (write, key) = operations.read(operation, { ($0.write, $0.key) }), let write {
-                if receipt.isForNow {
-                    leaveToOutbox(write, key: key, nodes: [node], into: &effects)
-                } else {
-                    write.ownership.outboxes[Int(node)]?.noteArrival(of: write.version, at: now.wall)
-                }
+    mutating func receiveReceipt(
+        _ reader: inout WireReader, _ header: DataHeader, at now: Moment, into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let receipt = ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries
+        let (isOwner, pause) = (try reader.readOwnerMark() || replica.isLeaving, try reader.readPause())
+        guard let (operation, node, _) = takeRequest(header.request) else {
+            return receivedBatchReceipt(
+                receipt, isOwner: isOwner, pause: pause, for: header.request, at: now, into: &effects)
+        }
+        if let (write, key) = operations.read(operation, { ($0.write, $0.key) }), let write {
+            if receipt.isForNow {
+                leaveToOutbox(write, key: key, nodes: [node], into: &effects)
+            } else {
+                write.ownership.outboxes[Int(node)]?.noteArrival(of: write.version, at: now.wall)
             }
-            let isOwner = isOwner || replica.isLeaving
-            advanceWrite(of: operation, at: now, into: &effects) {
-                $0.receive(receipt, from: node, isOwner: isOwner)
-            }
-            if !isOwner { heardStranger(node, for: operation, at: now, into: &effects) }
-        } else {
-            receivedBatchReceipt(receipt, for: rawRequest, at: now, into: &effects)
+        }
+        if !isOwner { heardStranger(node, for: operation, at: now, into: &effects) }
+        advanceWrite(of: operation, at: now, into: &effects) {
+            $0.receive(receipt, from: node, isOwner: isOwner)
         }
     }
 
@@ -214,9 +221,7 @@ extension DataPlane {
         if case .failed = answer, reply != .answered { statistics.failedOperationCount += 1 }
         switch reply {
         case .answered: break
-        case .user:
-            let id = OperationID(rawValue: key.rawValue)
-            effects.completed.append(CompletedOperation(operation: id, answer: answer))
+        case .user: answerUser(of: key, with: answer, at: now, into: &effects)
         case .peer(let link, let request):
             self.reply(kind: DataKind.updateAnswer, to: request, on: link, at: now) {
                 $0.write(.decided(answer))
@@ -229,6 +234,26 @@ extension DataPlane {
         } else {
             finish(key, into: &effects)
         }
+    }
+
+    /// Answers at once, or after a while if it was a write and one of its owners is far behind.
+    private mutating func answerUser(
+        of key: Operation.Key, with answer: CacheAnswer, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        let completed = CompletedOperation(operation: OperationID(rawValue: key.rawValue), answer: answer)
+        let pressure =
+            switch answer {
+            case .found, .missing, .failed: 0
+            case .updated, .decided:
+                operations.read(key) {
+                    replica.backPressure.percentage(in: $0.slot, replica.ownership, at: now.wall)
+                } ?? 0
+            }
+        guard pressure > 0 else { return effects.completed.append(completed) }
+        statistics.slowedWriteCount += 1
+        let pause = configuration.maximumWritePause * pressure / 100
+        deadlines.insert(
+            PlaneDeadline(instant: now.instant + pause, kind: .heldAnswer(heldAnswers.insert(completed))))
     }
 
     /// Forgets an operation and what was asked for it.

@@ -31,7 +31,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
     /// How soon each member of ``ownership`` answers reads.
     var answerTimes: [AnswerTime] = []
     var readRepairs: RateLimit
+    /// The pace at which this plane sends slots and hints, and that at which it calls for slots.
     var handOverBytes: RateLimit
+    var pulledBytes: RateLimit
+    var heldAnswers = GenerationalTable<CompletedOperation>()
     var boundedReads = BoundedReads()
     var traces = RequestTraces()
     var surveys = GenerationalTable<Survey>()
@@ -46,6 +49,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         links = LinkTable(local: local, lane: .data, configuration: configuration.link)
         readRepairs = RateLimit(countPerSecond: configuration.readRepairsPerSecond)
         handOverBytes = RateLimit(countPerSecond: configuration.handOverBytesPerSecond)
+        pulledBytes = handOverBytes
     }
 
     /// When ``reachedDeadline(at:into:)`` is due, or `nil` when the plane waits for nothing.
@@ -61,7 +65,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     }
 
     /// How many operations of users and peers are under way.
-    package var operationCount: Int { operations.count }
+    package var operationCount: Int { operations.count + heldAnswers.count }
 
     /// Does what is due; early, late and repeated calls are harmless.
     package mutating func reachedDeadline(at now: Moment, into effects: inout DataPlaneEffects) {
@@ -71,6 +75,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
             case .hedge(let operation): hedge(operation, at: now, into: &effects)
             case .retry(let operation): askStrangers(of: operation, at: now, into: &effects)
             case .batch(let request): expireRequest(request, at: now, into: &effects)
+            case .heldAnswer(let key):
+                if let held = heldAnswers.remove(key) { effects.completed.append(held) }
             case .flush(let number): flush(number, at: now, into: &effects)
             case .watermarks:
                 boundedReads.isScheduled = false
@@ -116,7 +122,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .operation(let operation), .hedge(let operation), .retry(let operation):
             !operations.contains(operation)
         case .batch(let request): !requests.contains(request)
-        case .flush, .watermarks: false
+        case .flush, .watermarks, .heldAnswer: false
         }
     }
 
@@ -152,10 +158,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 kind: kind, &reader, header, isClockAcceptable: isClockAcceptable, on: link, at: now,
                 into: &effects)
         case DataKind.replicated:
-            let receipt = ReplicationReceipt(rawValue: try reader.readUInt8())
-            receivedReceipt(
-                receipt ?? .refusedEntries, isOwner: try reader.readOwnerMark(), for: header.request, at: now,
-                into: &effects)
+            try receiveReceipt(&reader, header, at: now, into: &effects)
         case DataKind.readAnswer:
             try receiveReadAnswer(&reader, header, at: now, into: &effects)
         case DataKind.updateAnswer:
@@ -315,8 +318,8 @@ package struct DataPlaneStatistics: Hashable, Sendable {
     package var differingSlotCount: UInt64 = 0
     /// Entries that one of two owners lacked or held an older version of; hand-overs to new owners do not count.
     package var repairedEntryCount: UInt64 = 0
-    /// The same in slots from which something was evicted: those are compared by turns.
-    package var lateRepairCount: UInt64 = 0
+    /// Writes whose answers were held back, because an owner was far behind.
+    package var slowedWriteCount: UInt64 = 0
 
     package init() {}
 }

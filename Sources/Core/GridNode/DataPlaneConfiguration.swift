@@ -15,7 +15,8 @@ package struct DataPlaneConfiguration: Hashable, Sendable {
     /// How many copies this plane brings up to date in a second because a read found them behind; others wait for the next
     /// comparison.
     package var readRepairsPerSecond = 1_000
-    /// How many bytes of whole slots and of hints this plane sends in a second, so that a hand-over leaves room for requests.
+    /// How many bytes of whole slots and of hints this plane sends in a second, and how many of slots it calls for from all others together,
+    /// so that a hand-over leaves room for requests.
     package var handOverBytesPerSecond = 64 << 20
     /// Whether a new owner gets the slots first whose keys are read most.
     package var handsOverHottestFirst = true
@@ -23,6 +24,8 @@ package struct DataPlaneConfiguration: Hashable, Sendable {
     package var batchWindow: Duration = .milliseconds(1)
     /// How large a batch grows before it is sent; a single large entry may exceed it.
     package var batchByteLimit = 256 << 10
+    /// How long the answer to a write is held back when the outbox of one of its owners is about to be full.
+    package var maximumWritePause: Duration = .milliseconds(10)
     /// How many batches one peer may have unconfirmed.
     package var maximumBatchesInFlight = 4
     /// After how long an unconfirmed batch is sent again, at the latest; sooner when the owner usually confirms sooner.

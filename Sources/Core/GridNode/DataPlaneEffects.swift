@@ -41,7 +41,7 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
     package var traced: [TracedRequest] = []
     /// The outboxes that have something to send; their flushers must be told.
     package var wokenOutboxes: [Outbox] = []
-    /// A member that places the slots otherwise, so that an operation waits: the control plane is to compare views with it.
+    /// A member that places the slots otherwise: the control plane is to compare views with it.
     package var dissenter: NodeAddress?
 
     package init() {}

@@ -142,6 +142,8 @@ extension Node {
         settlingEndsAt = nil
         if !unheard.isEmpty { listensAgainAt = now.instant + Self.longestSettlingTime }
         settledAt = replica.clock.stamp(at: now.wall)
+        // What was on its way while the owners changed may have reached some of them only.
+        for outbox in outboxes where id < outbox.peer { outbox.markUrgent(.all) }
         // Who stays away for a while, or leaves, has use for what it holds, or none for the memory.
         if !membership.isHeldDown, departure == nil, !outboxes.isEmpty {
             disposal.begin(at: now.instant + configuration.dataPlane.writeTimeout)
@@ -176,7 +178,17 @@ extension Node {
 
     /// Forgets old copies that could not be handed over for so long that they may have been deleted.
     mutating func giveUpOverdueCopies(at now: Moment, into effects: inout NodeEffects) {
-        let (ownership, bound) = (replica.ownership, replica.followClock(at: now) - replica.kinship.oldAge)
+        let bound = replica.followClock(at: now) - replica.kinship.oldAge
+        reviseFormerSlots(missingSince: bound, at: now)
+        let overdue = formerSlots.takeOverdue(owning: replica.ownership.localSlots, at: now.instant)
+        guard !overdue.isEmpty, lineage.hasDeletions else { return }
+        replica.store.removeAll(in: overdue, stampedBefore: bound)
+        effects.overdueSlots.formUnion(overdue)
+    }
+
+    /// Notes of which slots this node may hold copies without hearing of their deletions.
+    private mutating func reviseFormerSlots(missingSince bound: WallTime, at now: Moment) {
+        let ownership = replica.ownership
         let (owned, others) = (ownership.localSlots, SlotSet.all.subtracting(ownership.localSlots))
         // Who owns a slot again only because it is cut off has heard nothing. If that lasts, the lineage tells.
         let missingCount = missing.count(since: bound)
@@ -186,10 +198,6 @@ extension Node {
         }
         if !isOutnumbered { formerSlots.postpone(owned, at: now.instant) }
         if mayHoldStrays { formerSlots.doubt(others, at: now.instant) } else { formerSlots.clear(others) }
-        let overdue = formerSlots.takeOverdue(owning: owned, at: now.instant)
-        guard !overdue.isEmpty, lineage.hasDeletions else { return }
-        replica.store.removeAll(in: overdue, stampedBefore: bound)
-        effects.overdueSlots.formUnion(overdue)
     }
 
     /// Forgets what others own, once they have confirmed everything that this node had for them.

@@ -183,6 +183,7 @@ struct PlaneDeadline: Comparable, Sendable {
         case retry(Operation.Key)
         case batch(PeerRequest.Key)
         case flush(outbox: UInt32)
+        case heldAnswer(GenerationalTable<CompletedOperation>.Key)
         case watermarks
     }
 

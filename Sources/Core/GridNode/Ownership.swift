@@ -76,10 +76,22 @@ package final class Ownership: Sendable {
         return shares
     }
 
-    /// Has the owners of slots compare what they hold with this node's copies, and get what they lack.
+    /// Has the owners of slots compare what they hold with this node's copies, and get what they lack and have not evicted.
     ///
     /// - Returns: the outboxes whose flusher must be woken.
-    func offer(_ slots: SlotSet) -> [Outbox] { handOver(shares(of: slots)) }
+    func offer(_ slots: SlotSet) -> [Outbox] {
+        zip(outboxes, shares(of: slots)).compactMap { outbox, share in
+            outbox?.enqueue(offering: share) == .wakesFlusher ? outbox : nil
+        }
+    }
+
+    /// Has these slots compared with their other owners at the next check, even if entries were evicted from them.
+    func markUrgent(_ slots: SlotSet) {
+        guard !slots.isEmpty else { return }
+        for (outbox, share) in zip(outboxes, shares(of: slots.intersection(localSlots))) {
+            outbox?.markUrgent(share)
+        }
+    }
 
     /// Has each member compare its share, and get what it lacks, if need be when others have had time to hand it over.
     ///

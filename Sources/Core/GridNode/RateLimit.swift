@@ -31,6 +31,13 @@ struct RateLimit: Sendable {
         credit -= Int64(min(cost, 3_600_000_000_000))
     }
 
+    /// So many things have happened just now; returns how long nothing may happen because of that.
+    mutating func pause(afterSpending count: Int, at now: Instant) -> Duration? {
+        _ = pause(at: now)
+        spend(count)
+        return pause(at: now)
+    }
+
     /// Returns whether one more thing may happen now, and counts it.
     mutating func take(at now: Instant) -> Bool {
         guard pause(at: now) == nil else { return false }

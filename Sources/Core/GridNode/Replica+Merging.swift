@@ -17,6 +17,13 @@ extension Replica {
         }
     }
 
+    /// Whether an entry comes so late that a newer one of its key may have been here and gone, which other owners still have.
+    func mayHaveEvicted(newerThan version: Version, in slot: KeySlot, at wall: WallTime) -> Bool {
+        // What comes in good time does not pay for another lock.
+        version.timestamp.wall + .milliseconds(100) < wall
+            && version.timestamp.packed < store.evictedStamp(in: slot)
+    }
+
     /// Forgets every entry, as a node may that is the whole cluster.
     package func removeAll() {
         store.removeAll()

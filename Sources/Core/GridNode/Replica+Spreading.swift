@@ -58,6 +58,11 @@ extension Replica {
             }
             // Once the entry is in the outboxes of an ownership, whoever publishes the next one takes care of it.
         } while latest !== ownership
+        if full != nil {
+            for owner in latest.otherOwners(of: write.slot) {
+                latest.outboxes[Int(owner)]?.noteGap(in: write.slot)
+            }
+        }
         if takenCount == 0, let full {
             throw .overloaded(
                 pending: full.statistics.carriedByteCount, maximum: full.limits.carriedByteCount)

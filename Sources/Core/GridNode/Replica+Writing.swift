@@ -21,16 +21,19 @@ extension Replica {
     package func writeLocally(
         _ update: EntryUpdate, _ concern: WriteConcern, at wall: WallTime
     ) throws(OperationFailure) -> LocalWrite? {
-        let slot = KeySlot(of: update.key.span)
-        guard update.isBlind, concern == .one || concern == .local, takesWrite(to: update.key.span, in: slot)
-        else { return nil }
-        let version = Version(timestamp: clock.stamp(at: wall), origin: origin)
-        let form = blindForm(of: update, version: version, at: wall)
-        try check(valueByteCount: form.bytes.count)
-        try keep(form.bytes.span, form.metadata, forKey: update.key.span, in: slot, at: wall)
+        guard update.isBlind, !concern.demandsOwners else { return nil }
+        let (key, fingerprint) = (update.key, store.fingerprint(of: update.key.span))
+        let expiry: WallTime? = if case .at(let time) = update.expiry { time } else { nil }
         var woken: [Outbox] = []
-        try spread(version, ofKey: update.key.span, in: slot, waking: &woken)
-        return LocalWrite(version: version, wokenOutboxes: woken)
+        // A time that has passed makes it a deletion.
+        let version =
+            if case .store(let value) = update.value, expiry.map({ $0 > wall }) ?? true {
+                try storeLocally(
+                    value.span, forKey: key.span, fingerprint, expiry: expiry, at: wall, waking: &woken)
+            } else {
+                try deleteLocally(key.span, in: fingerprint.slot, at: wall, waking: &woken)
+            }
+        return version.map { LocalWrite(version: $0, wokenOutboxes: woken) }
     }
 
     /// Stores a value, whatever there is, if this node owns the key.
@@ -42,7 +45,7 @@ extension Replica {
         _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
         at wall: WallTime, waking woken: inout [Outbox]
     ) throws(OperationFailure) -> Version? {
-        guard takesWrite(to: key, in: fingerprint.slot) else { return nil }
+        guard takesWrite(to: key, in: fingerprint.slot, at: wall) else { return nil }
         let version = Version(timestamp: clock.stamp(at: wall), origin: origin)
         do throws(StoreError) {
             _ = try store.store(value, forKey: key, fingerprint, version: version, expiry: expiry, at: wall)
@@ -53,10 +56,21 @@ extension Replica {
         return version
     }
 
+    private func deleteLocally(
+        _ key: Span<UInt8>, in slot: KeySlot, at wall: WallTime, waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> Version? {
+        guard takesWrite(to: key, in: slot, at: wall) else { return nil }
+        let version = Version(timestamp: clock.stamp(at: wall), origin: origin)
+        try keep(Span(), .tombstone(version: version), forKey: key, in: slot, at: wall)
+        try spread(version, ofKey: key, in: slot, waking: &woken)
+        return version
+    }
+
     /// Whether there is no reason to leave a write to the data plane, which says what the reason is.
     @inline(always)
-    private func takesWrite(to key: Span<UInt8>, in slot: KeySlot) -> Bool {
+    private func takesWrite(to key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) -> Bool {
         owns(slot) && acceptsRequests && Self.isValid(keyByteCount: key.count)
+            && !backPressure.isPossible(at: wall)
     }
 
     /// Lets everybody know of a write that has been stored.

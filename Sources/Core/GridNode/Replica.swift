@@ -40,6 +40,7 @@ package final class Replica: Sendable {
     let completeness = Completeness()
     let directWrites = DirectWrites()
     let refusedCopies = RefusedCopies()
+    let backPressure = BackPressure()
     let kinship: Kinship
     private let steadyClock = Mutex(SteadyWallClock())
     private let placementDue = Atomic(false)

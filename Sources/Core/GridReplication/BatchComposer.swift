@@ -4,12 +4,11 @@ package import GridStore
 import GridVersioning
 package import GridWire
 
-/// What a batch holds, as far as limits on the rate are concerned.
+/// What a batch holds.
 package struct BatchContent: Hashable, Sendable {
     /// How many keys were taken that had waited one by one.
     package fileprivate(set) var keyCount = 0
-    /// How many bytes are entries of slots.
-    package fileprivate(set) var slotByteCount = 0
+    package internal(set) var remarks = BatchRemarks()
 }
 
 /// Gathers what waits in an outbox into one batch of bounded size.
@@ -58,7 +57,7 @@ struct BatchComposer {
                 entries.writeEntry(key: key.span, metadata: metadata, stored: stored)
                 if !isRepetition { noteChange(metadata.version) }
             }
-            if isHeld != nil { entryCount += 1 }
+            if isHeld != nil { entryCount += 1 } else { content.remarks.gaps.insert(slot) }
             content.keyCount += 1
         case .carried(let key, _, let form, let isRepetition):
             entries.writeEntry(key: key.span, metadata: form.metadata, stored: form.bytes.span)
@@ -68,7 +67,7 @@ struct BatchComposer {
         case .slot(let delivery, let cursor):
             let start = entries.bytes.count
             add(delivery, from: cursor, store)
-            content.slotByteCount += entries.bytes.count - start
+            content.remarks.slotByteCount += entries.bytes.count - start
         case .complete(let slots):
             finishedSlots.formUnion(slots)
         }

@@ -10,6 +10,8 @@ struct ComparedSlots: Sendable {
     var repairs = SlotSet()
     /// The owner probably lacks nothing of these; it has to be known.
     var doubts = SlotSet()
+    /// If these differ at the next check, evictions may not be the only reason.
+    var urgent = SlotSet()
     /// Whether it is time to ask the owner whether anything differs at all.
     var isCheckDue = false
     /// The slots that are being compared.

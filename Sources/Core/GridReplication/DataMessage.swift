@@ -1,3 +1,4 @@
+private import GridDeterminism
 package import GridVersioning
 package import GridWire
 
@@ -82,6 +83,11 @@ extension WireReader {
 extension WireWriter {
     /// Ends the answer to a batch or a read: whether its sender takes itself for an owner of what was sent or asked.
     package mutating func write(ownerMark isOwner: Bool) { write(UInt8(isOwner ? 1 : 0)) }
+
+    /// Follows that in the answer to a batch: after how long its sender wants further slots, unless that is at once.
+    package mutating func write(pause: Duration) {
+        if pause > .zero { writeCount(min(Int(pause.wholeMilliseconds) + 1, maximumPauseInMilliseconds)) }
+    }
 }
 
 extension WireReader {
@@ -91,7 +97,18 @@ extension WireReader {
         guard remainingByteCount > 0 else { return true }
         return try readUInt8() != 0
     }
+
+    /// After how long the owner that answers a batch wants further slots.
+    @_lifetime(self: copy self)
+    package mutating func readPause() throws(WireError) -> Duration {
+        guard remainingByteCount > 0 else { return .zero }
+        return .milliseconds(
+            try readCount(of: "milliseconds of a pause", maximum: maximumPauseInMilliseconds))
+    }
 }
+
+/// Half of the time after which a new owner that gets nothing takes its hand-over for ended.
+private let maximumPauseInMilliseconds = 5_000
 
 /// How an owner answered a batch of entries.
 package enum ReplicationReceipt: UInt8, Hashable, Sendable, CaseIterable {

@@ -12,6 +12,7 @@ private enum FailureTag {
     static let shuttingDown: UInt8 = 7
     static let notReady: UInt8 = 8
     static let stalenessUnproven: UInt8 = 9
+    static let outdated: UInt8 = 10
 }
 
 extension WireWriter {
@@ -35,6 +36,8 @@ extension WireWriter {
             write(FailureTag.shuttingDown)
         case .notReady:
             write(FailureTag.notReady)
+        case .outdated:
+            write(FailureTag.outdated)
         }
     }
 
@@ -54,6 +57,7 @@ extension WireReader {
         case FailureTag.clockTooFarAhead: return .clockTooFarAhead
         case FailureTag.shuttingDown: return .shuttingDown
         case FailureTag.notReady: return .notReady
+        case FailureTag.outdated: return .outdated
         default: break
         }
         let first = try readCount(of: "failure count", maximum: Int(UInt32.max))

@@ -10,6 +10,8 @@ package enum OperationFailure: Error, Hashable, Sendable {
     case ownersUnreachable(answered: Int, required: Int, unreachable: [NodeID])
     /// No owner can prove that it has every write up to the bound, because of what these members may have.
     case stalenessUnproven(holders: [NodeID])
+    /// The owners hold only what is older than the write that a read names: it has not reached them, or is lost.
+    case outdated
     /// The key is empty or longer than the limit. Nothing changed.
     case invalidKey(byteCount: Int, maximum: Int)
     /// The value is longer than the limit, or does not fit into the memory limit. Nothing changed.

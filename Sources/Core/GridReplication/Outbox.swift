@@ -112,6 +112,15 @@ package final class Outbox: Sendable {
         return state.withLock { $0.enqueue(repairing: slots) }
     }
 
+    /// Remembers that the owner probably lacks nothing of these slots, and that it has to be known.
+    package func enqueue(offering slots: SlotSet) -> Admission {
+        guard !slots.isEmpty else { return .queued }
+        return state.withLock { state in
+            state.slots.doubts.formUnion(slots)
+            return state.wake()
+        }
+    }
+
     /// Remembers that the owner asked for entries of a slot.
     package func enqueue(_ selection: SlotSelection, of slot: KeySlot) -> Admission {
         state.withLock { $0.enqueue(selection, of: slot) }
@@ -123,6 +132,9 @@ package final class Outbox: Sendable {
     package func enqueue(_ news: ChangeNews) -> Admission {
         state.withLock { $0.enqueue(news) }
     }
+
+    /// Has the next batch tell that a change in this slot does not get from here to all its owners.
+    package func noteGap(in slot: KeySlot) { state.withLock { _ = $0.gaps.insert(slot) } }
 
     /// Removes and returns the news that waits.
     package func takeNews() -> [ChangeNews] {
@@ -144,6 +156,16 @@ package final class Outbox: Sendable {
     /// Returns whether the owner is to be asked now; it is then up to the caller.
     package func takeCheck() -> Bool {
         state.withLock { $0.takeCheck() }
+    }
+
+    /// Has these slots compared if the next check finds that they differ, even if entries were evicted from them.
+    package func markUrgent(_ slots: SlotSet) { state.withLock { $0.slots.urgent.formUnion(slots) } }
+
+    package var hasUrgentSlots: Bool { state.withLock { !$0.slots.urgent.isEmpty } }
+
+    /// Removes and returns the slots that were marked as urgent.
+    package func takeUrgentSlots() -> SlotSet {
+        state.withLock { exchange(&$0.slots.urgent, with: SlotSet()) }
     }
 
     /// Returns the next slots to compare with the owner's copies, or `nil` when there are none.
@@ -191,8 +213,10 @@ package final class Outbox: Sendable {
         }
         guard !composer.isEmpty else { return nil }
         composer.write(settledSlots: settled(composer.finishedSlots), into: &writer)
-        state.withLock { $0.composed(batch, oldestChange: composer.oldestChange, rest: composer.scan) }
-        return composer.content
+        var content = composer.content
+        content.remarks.gaps.formUnion(
+            state.withLock { $0.composed(batch, oldestChange: composer.oldestChange, rest: composer.scan) })
+        return content
     }
 
     /// The owner confirmed a batch.
@@ -278,6 +302,13 @@ package final class Outbox: Sendable {
 
     /// About how much memory the keys and entries take that wait.
     package var byteCount: Int { state.withLock { $0.byteCount } }
+
+    /// How much the owner is behind although it takes batches: 0 until half of a limit is reached, and 100 at the limit.
+    ///
+    /// It is 0 for an owner that has confirmed nothing since `bound`: to wait for that one would help nobody.
+    package func pressure(confirmingSince bound: WallTime) -> Int {
+        state.withLock { $0.confirmedAt < bound ? 0 : max(0, min(100, $0.filledPercentage) * 2 - 100) }
+    }
 
     /// Whether nothing waits but what the owner lacks of slots.
     package var holdsOnlySlots: Bool {

@@ -33,6 +33,7 @@ struct OutboxState: Sendable {
         let firstNumber: UInt64
         /// The stamp of its oldest change.
         var oldestChange: HybridTimestamp?
+        var gaps = SlotSet()
 
         var hasSlots: Bool {
             items.contains { item in
@@ -53,6 +54,10 @@ struct OutboxState: Sendable {
     var deliveries = Deliveries()
     /// The slots that were handed over, and of which the owner lacks nothing; it does not know yet.
     var complete = SlotSet()
+    /// The gaps that the next batch tells of; see ``BatchRemarks``.
+    var gaps = SlotSet()
+    /// When the owner last confirmed a batch.
+    private(set) var confirmedAt = WallTime(milliseconds: 0)
     /// What has changed of the keys that the member copied.
     private var news: [ChangeNews] = []
     /// The slot that was sent in part.
@@ -82,6 +87,13 @@ struct OutboxState: Sendable {
 
     /// A key takes about a hundred bytes beside its own and its record: an allocation, and places in the map.
     var byteCount: Int { keyByteCount + carriedByteCount + keys.count * (MemoryLayout<Waiting>.stride + 100) }
+
+    /// How much is used of the limit that is nearest.
+    var filledPercentage: Int {
+        max(
+            keys.count * 100 / max(1, limits.keyCount), keyByteCount * 100 / max(1, limits.keyByteCount),
+            carriedByteCount * 100 / max(1, limits.carriedByteCount))
+    }
 
     var holdsOnlySlots: Bool { keys.isEmpty && (scan != nil || deliveries.count > 0) }
 
@@ -224,6 +236,8 @@ struct OutboxState: Sendable {
     private mutating func overflow(into slot: KeySlot) -> Outbox.Admission {
         overflowCount += 1
         if PlantedDefect.silentOverflow.isPlanted { return wake() }
+        // By then the entry may have been evicted here.
+        gaps.insert(slot)
         slots.repairs.insert(slot)
         return wake()
     }
@@ -316,23 +330,30 @@ struct OutboxState: Sendable {
     // MARK: In flight
 
     /// A batch is written; if it had room for a part of a slot only, the next one goes on at `rest`.
-    mutating func composed(_ batch: UInt64, oldestChange: HybridTimestamp?, rest: OutboxItem?) {
+    ///
+    /// - Returns: the gaps that go with it.
+    mutating func composed(_ batch: UInt64, oldestChange: HybridTimestamp?, rest: OutboxItem?) -> SlotSet {
         // What waited may have gone to other owners meanwhile, this batch included.
-        guard let last = flights.indices.last, flights[last].batch == batch else { return }
+        guard let last = flights.indices.last, flights[last].batch == batch else { return SlotSet() }
         flights[last].oldestChange = oldestChange
-        guard let rest else { return }
-        precondition(scan == nil, "two slots are sent in part at once")
-        scan = rest
+        swap(&flights[last].gaps, &gaps)
+        if let rest {
+            precondition(scan == nil, "two slots are sent in part at once")
+            scan = rest
+        }
+        return flights[last].gaps
     }
 
     mutating func confirm(_ batch: UInt64, at wall: WallTime) {
         guard let index = flights.firstIndex(where: { $0.batch == batch }) else { return }
         let flight = flights.remove(at: index)
+        confirmedAt = wall
         if let oldest = flight.oldestChange { lag.add(wall.elapsed(since: oldest.wall)) }
     }
 
     mutating func retry(_ batch: UInt64) {
         guard let index = flights.firstIndex(where: { $0.batch == batch }) else { return }
+        gaps.formUnion(flights[index].gaps)
         let items = flights.remove(at: index).items
         if PlantedDefect.lostHint.isPlanted { return }
         for item in items { putBack(item) }

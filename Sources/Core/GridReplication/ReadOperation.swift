@@ -22,6 +22,8 @@ package struct ReadOperation: Sendable {
         case newest(StoredForm, stale: [UInt16])
         /// Nobody who should know holds anything.
         case nothing
+        /// All that is held is older than the floor.
+        case outdated
         /// Too few nodes could be reached.
         case unreachable(answered: Int, required: Int, nodes: [UInt16])
     }
@@ -50,8 +52,7 @@ package struct ReadOperation: Sendable {
     /// This node is among neither the owners nor the `others`, who may hold the key from before. When it is an owner
     /// itself, its answer is given as `local`; when it is none, what it holds all the same is its `leftover`.
     ///
-    /// With a `floor`, further owners are asked until one holds that version or a newer one. If none does, the key counts as
-    /// missing, whatever older version there is.
+    /// With a `floor`, further owners are asked until one holds that version or a newer one.
     ///
     /// When it `demandsOwners`, what others know is looked at, but does not count as one of the answers.
     package init(
@@ -137,7 +138,7 @@ package struct ReadOperation: Sendable {
                 return .finished(.newest(newest, stale: staleNodes(below: newest.metadata.version)))
             }
             if floor != nil, let step = askRemainingOwners() { return step }
-            if isSettled { return .finished(.nothing) }
+            if isSettled { return .finished(newest == nil ? .nothing : .outdated) }
             return askNextHolder()
         }
         let missing = required - answered.count - waitingFor.count
@@ -176,7 +177,7 @@ package struct ReadOperation: Sendable {
         } else if !others.isEmpty {
             next = others.removeFirst()
         } else if unreachable.isEmpty {
-            return .finished(.nothing)
+            return .finished(newest == nil ? .nothing : .outdated)
         } else {
             return .finished(.unreachable(answered: answered.count, required: required, nodes: unreachable))
         }

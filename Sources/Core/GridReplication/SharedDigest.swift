@@ -9,7 +9,7 @@ package struct SharedDigest: Hashable, Sendable {
     package let basis: UInt32
     /// Equal when the copies are the same.
     package let root: UInt64
-    /// For each shared slot, ascending; zero for slots from which entries were evicted: their copies may differ.
+    /// For each shared slot, ascending: 15 bits of its digest, and in the lowest bit whether entries were evicted from it.
     package let marks: [UInt16]
 
     /// How far ahead of the clock versions must last to be compared: more than clocks differ and messages take.
@@ -23,23 +23,19 @@ package struct SharedDigest: Hashable, Sendable {
         let salt = StableHash.mix(cutoff.milliseconds)
         var sum = seed
         marks = slots.map { slot in
-            guard !digests.evicting.contains(slot) else { return 0 }
             sum &+= digests[slot]
-            return max(1, UInt16(truncatingIfNeeded: StableHash.mix(digests[slot] ^ salt)))
+            let hash = UInt16(truncatingIfNeeded: StableHash.mix(digests[slot] ^ salt))
+            return hash << 1 | (digests.evicting.contains(slot) ? 1 : 0)
         }
         root = sum
     }
 
-    /// The positions of the slots in which the copies differ and nothing was evicted.
-    package func differences(from other: [UInt16]) -> [Int] {
+    /// The positions of the slots in which the copies differ: those from which nobody has evicted anything, or the others.
+    package func differences(from other: [UInt16], withEvictions: Bool = false) -> [Int] {
         guard marks.count == other.count else { return [] }
-        return marks.indices.filter { marks[$0] != 0 && other[$0] != 0 && marks[$0] != other[$0] }
-    }
-
-    /// The positions of the slots from which one of the owners has evicted something: their digests say nothing.
-    package func uncertain(with other: [UInt16]) -> [Int] {
-        guard marks.count == other.count else { return [] }
-        return marks.indices.filter { marks[$0] == 0 || other[$0] == 0 }
+        return marks.indices.filter {
+            marks[$0] >> 1 != other[$0] >> 1 && ((marks[$0] | other[$0]) & 1 == 1) == withEvictions
+        }
     }
 }
 

@@ -125,7 +125,8 @@ extension GridCacheError {
         case .invalidKey, .notText, .notAnInteger, .integerOverflow: .badRequest
         case .valueTooLarge: .contentTooLarge
         case .timedOut: .gatewayTimeout
-        case .ownersUnreachable, .stalenessUnproven, .clockTooFarAhead, .overloaded, .notReady, .shutDown,
+        case .ownersUnreachable, .stalenessUnproven, .outdated, .clockTooFarAhead, .overloaded, .notReady,
+            .shutDown,
             .invalidOptions, .cannotListen:
             .serviceUnavailable
         }

@@ -197,6 +197,6 @@ extension DataPlaneStatistics {
         checkCount += other.checkCount
         differingSlotCount += other.differingSlotCount
         repairedEntryCount += other.repairedEntryCount
-        lateRepairCount += other.lateRepairCount
+        slowedWriteCount += other.slowedWriteCount
     }
 }

@@ -29,6 +29,9 @@ struct OwnWrites {
             for case (.update(let update), .updated(let result)) in zip(transaction.steps, answers) {
                 note(update.key, result, holds)
             }
+        case (.read(let key, _, _), .failed(.outdated)):
+            // The write may be lost. The client is told once, and is not kept from the key for ever.
+            writes.removeAll { $0.key == key }
         case (.read, _), (.boundedRead, _), (.update, _), (.transaction, _): return
         }
     }

@@ -259,7 +259,9 @@ final class RESPConnection: @unchecked Sendable {
         } else if let answer = node.performLocally(request, at: now) {
             return session.resume(with: answer)
         }
-        guard request.isUpdate || isTracking else { return plane.perform(request, resume) }
+        guard request.isUpdate || isTracking || !ownWrites.isEmpty else {
+            return plane.perform(request, resume)
+        }
         plane.perform(request) { [self] answer in
             note(request, answer)
             resume(answer)

@@ -224,6 +224,7 @@ struct ServerReport {
             ("received_messages", snapshot.planes.receivedMessageCount),
             ("sent_batches", snapshot.planes.sentBatchCount),
             ("retried_batches", snapshot.planes.retriedBatchCount),
+            ("slowed_writes", snapshot.planes.slowedWriteCount),
             ("repaired_copies", snapshot.planes.repairedCopyCount),
             ("abandoned_copies", snapshot.replica.abandonedCopyCount),
         ]

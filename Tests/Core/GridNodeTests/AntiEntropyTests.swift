@@ -11,15 +11,6 @@ import Testing
 
 @Suite("Anti-entropy")
 struct AntiEntropyTests {
-    /// Makes one member ask another whether its copy differs, and lets the rest happen.
-    private func check(_ cluster: PlaneCluster, from asker: Int, to asked: Int) {
-        guard let outbox = cluster.replicas[asker].ownership.outboxes[asked] else { return }
-        if outbox.requestCheck() == .wakesFlusher {
-            cluster.wire.run(asker) { $0.outboxWoke(outbox, at: $1, into: &$2) }
-        }
-        cluster.wire.advance(by: .seconds(1))
-    }
-
     /// Gives the first owner an entry that the other one may lack, and lets it ask that one, which hears nothing.
     private func repairAtDeafOwner(_ key: [UInt8], _ cluster: PlaneCluster) throws -> Outbox {
         cluster.plant("v", key, at: 0, age: .seconds(60))
@@ -47,7 +38,7 @@ struct AntiEntropyTests {
             for member in 0...1 { cluster.plant("v", bytes("key \(number)"), at: member, age: .seconds(1)) }
         }
 
-        check(cluster, from: 0, to: 1)
+        cluster.check(from: 0, to: 1)
 
         #expect(messageCount(cluster) == 2)
         #expect(cluster.wire.stations[0].machine.statistics.differingSlotCount == 0)
@@ -64,7 +55,7 @@ struct AntiEntropyTests {
         cluster.plant("mine", bytes("only here"), at: 0, age: .seconds(30))
         cluster.plant("theirs", bytes("only there"), at: 1, age: .seconds(30))
 
-        check(cluster, from: 0, to: 1)
+        cluster.check(from: 0, to: 1)
 
         for number in 0..<500 {
             let key = bytes("key \(number)")
@@ -77,7 +68,7 @@ struct AntiEntropyTests {
         #expect(cluster.leftovers == [0, 0])
 
         let count = messageCount(cluster)
-        check(cluster, from: 0, to: 1)
+        cluster.check(from: 0, to: 1)
         #expect(messageCount(cluster) == count + 2)
     }
 
@@ -91,7 +82,7 @@ struct AntiEntropyTests {
         let version = Version(timestamp: replica.clock.stamp(at: now.wall), origin: replica.origin)
         _ = try replica.store.delete(key.span, in: KeySlot(of: key.span), version: version, at: now.wall)
 
-        check(cluster, from: 0, to: 1)
+        cluster.check(from: 0, to: 1)
 
         #expect(metadata(key, cluster, at: 0) == .tombstone(version: version))
     }
@@ -121,7 +112,7 @@ struct AntiEntropyTests {
         let version = Version(timestamp: replica.clock.stamp(at: wall), origin: replica.origin)
         _ = try replica.store.delete(key.span, in: KeySlot(of: key.span), version: version, at: wall)
 
-        for _ in 0..<61 { check(cluster, from: 0, to: 1) }
+        for _ in 0..<61 { cluster.check(from: 0, to: 1) }
 
         #expect(metadata(key, cluster, at: 0) == .tombstone(version: version))
     }
@@ -177,7 +168,7 @@ struct AntiEntropyTests {
         cluster.plant("v", bytes("key"), at: 0, age: .seconds(60))
         cluster.settle(0)
 
-        check(cluster, from: 0, to: 1)
+        cluster.check(from: 0, to: 1)
 
         #expect(messageCount(cluster) == 2)
         #expect(cluster.held(bytes("key"), at: 1) == nil)

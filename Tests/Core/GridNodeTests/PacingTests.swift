@@ -79,6 +79,28 @@ struct PacingTests {
         #expect(cluster.replicas[1].store.liveEntryCount == 65)
     }
 
+    @Test("A new owner pulls no faster than allowed, however many members have slots for it")
+    func pull() throws {
+        let cluster = PlaneCluster(4, replicaCount: 4) {
+            ($0.handOverBytesPerSecond, $0.batchByteLimit) = (1 << 20, 16 << 10)
+        }
+        for member in 1...3 {
+            for number in 0..<256 {
+                cluster.plant(
+                    String(repeating: "x", count: 16 << 10), bytes("\(member) \(number)"), at: member)
+            }
+            let outbox = try #require(cluster.replicas[member].ownership.outboxes[0])
+            _ = outbox.enqueue(handingOver: .all)
+            cluster.wire.run(member) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        }
+
+        // A second that was saved up, two that have passed, and four batches of each.
+        cluster.wire.advance(by: .seconds(2))
+        #expect((180...216).contains(cluster.replicas[0].store.liveEntryCount))
+        cluster.wire.advance(by: .seconds(10))
+        #expect(cluster.replicas[0].store.liveEntryCount == 768)
+    }
+
     @Test("Slots do not travel for free with a stream of single changes")
     func handOverUnderLoad() throws {
         let cluster = PlaneCluster(2) { $0.handOverBytesPerSecond = 1 << 20 }

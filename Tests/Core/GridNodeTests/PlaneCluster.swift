@@ -149,6 +149,15 @@ final class PlaneCluster {
         text(ask(.read(key: key, level: level), at: number))
     }
 
+    /// Makes one member ask another whether its copy differs, and lets the rest happen.
+    func check(from asker: Int, to asked: Int) {
+        guard let outbox = replicas[asker].ownership.outboxes[asked] else { return }
+        if outbox.requestCheck() == .wakesFlusher {
+            wire.run(asker) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        }
+        wire.advance(by: .seconds(1))
+    }
+
     /// What a member's store holds under a key.
     func held(_ key: [UInt8], at number: Int) -> String? {
         let value = replicas[number].store.value(

@@ -70,13 +70,15 @@ struct StrangerTests {
         #expect(cluster.wire.stations[0].machine.operationCount == 0)
     }
 
-    @Test("Who wants one copy is content with that of a former owner", arguments: [WriteConcern.local, .one])
+    @Test(
+        "Who wants one copy is content with that of a former owner, and asks it for its view",
+        arguments: [WriteConcern.local, .one])
     func oneCopy(concern: WriteConcern) {
         cluster.place(0, on: 3)
         cluster.wire.stations[1].isDeaf = true
 
         #expect(cluster.answer(to: write(concern), at: 0) == applied)
-        #expect(cluster.dissenters[0] == nil)
+        #expect(cluster.dissenters[0] == [identity(2).address])
     }
 
     @Test("A member that leaves is one owner more for the others, and takes the next owners for owners")

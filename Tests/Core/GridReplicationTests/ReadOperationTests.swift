@@ -66,13 +66,13 @@ struct ReadOperationTests {
                 == .finished(.newest(form(5, "new"), stale: [3, 4])))
     }
 
-    @Test("When no owner holds a version that is new enough, an older one counts as none")
+    @Test("When no owner holds a version that is new enough, and one has an older one, the read says so")
     func floorOfLostWrite() {
         var read = ReadOperation(required: 1, floor: version(5), owners: [4, 5], others: [])
 
         #expect(read.start() == .ask([4]))
         #expect(read.receive(.nothing(isSettled: true), from: 4) == .ask([5]))
-        #expect(read.receive(.held(form(4)), from: 5) == .finished(.nothing))
+        #expect(read.receive(.held(form(4)), from: 5) == .finished(.outdated))
     }
 
     @Test("An owner that may hold a version that is new enough, and cannot be reached, is an error")

@@ -51,6 +51,8 @@ extension CommandError {
             self.init(
                 "TRYAGAIN no owner can prove that it has every write up to the bound"
                     + "\(Self.list(holders, as: "holding back")); \(consequence)")
+        case .outdated:
+            self.init("TRYAGAIN the owners do not have what this connection has written; \(consequence)")
         case .invalidKey(let byteCount, let maximum):
             self.init("ERR invalid key: it has \(byteCount) bytes, 1 to \(maximum) are allowed")
         case .valueTooLarge(let byteCount, let maximum):
@@ -96,7 +98,9 @@ extension OperationFailure {
         // What no owner confirmed waits in outboxes, and is applied when an owner comes back.
         case .ownersUnreachable: true
         case .clockTooFarAhead: true
-        case .stalenessUnproven, .invalidKey, .valueTooLarge, .overloaded, .shuttingDown, .notReady: false
+        case .stalenessUnproven, .outdated, .invalidKey, .valueTooLarge, .overloaded, .shuttingDown,
+            .notReady:
+            false
         }
     }
 }

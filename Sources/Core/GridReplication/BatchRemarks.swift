@@ -1,0 +1,31 @@
+package import GridIdentity
+package import GridWire
+
+/// What the receiver of a batch is told behind its entries; mostly nothing, and then it takes no bytes.
+package struct BatchRemarks: Hashable, Sendable {
+    /// How many bytes are entries of whole slots, for which the receiver sets the pace.
+    package var slotByteCount = 0
+    /// Slots in which a change may not get from the sender to every owner, because it had no room for it.
+    package var gaps = SlotSet()
+
+    package init() {}
+}
+
+extension WireWriter {
+    package mutating func write(_ remarks: BatchRemarks) {
+        guard remarks.slotByteCount > 0 || !remarks.gaps.isEmpty else { return }
+        writeCount(remarks.slotByteCount)
+        write(remarks.gaps)
+    }
+}
+
+extension WireReader {
+    @_lifetime(self: copy self)
+    package mutating func readBatchRemarks() throws(WireError) -> BatchRemarks {
+        var remarks = BatchRemarks()
+        guard remainingByteCount > 0 else { return remarks }
+        remarks.slotByteCount = try readCount(of: "bytes of slots", maximum: Int(UInt32.max))
+        remarks.gaps = try readSlotSet()
+        return remarks
+    }
+}
