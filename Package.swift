@@ -181,7 +181,7 @@ let programs: [Target] = [
     module(
         "Sources/Programs", "GridAdmin",
         [
-            "CMicroHTTPD", "GridCache", "GridCommands", "GridDeterminism", "GridDocument", "GridDriver",
+            "CMicroHTTPD", "GridCache", "GridDeterminism", "GridDocument", "GridDriver",
             "GridHTTPClient",
             "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication", "GridRuntime",
             "GridSidecar",
@@ -201,7 +201,8 @@ let programs: [Target] = [
     .executableTarget(
         name: "gridctl",
         dependencies: [
-            "GridConfiguration", "GridDeterminism", "GridDocument", "GridHTTPClient", "GridIdentity",
+            "GridCollections", "GridConfiguration", "GridDeterminism", "GridDocument", "GridHTTPClient",
+            "GridIdentity",
             "GridRuntime", "GridTLS",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),

@@ -1,5 +1,4 @@
 import GridCache
-import GridCommands
 import GridDeterminism
 import GridDocument
 import GridDriver

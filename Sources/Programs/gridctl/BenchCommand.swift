@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridDocument
 import GridRuntime

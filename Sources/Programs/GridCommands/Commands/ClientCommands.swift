@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridIdentity
 
 // The subcommands of CLIENT.
 extension CommandTable {

@@ -1,4 +1,5 @@
 private import GridCollections
+import GridIdentity
 
 /// All commands by name: what they are called, what they take, what they do.
 ///
@@ -85,8 +86,12 @@ package struct CommandTable: Sendable {
 
     /// The request with the names under which the keys of `keySpace` are kept.
     func localized(_ request: RESPRequest, _ keySpace: KeySpace) -> RESPRequest {
-        guard keySpace != .zero, let command = specification(of: request) else { return request }
-        return keySpace.localized(request, command.keys)
+        guard keySpace != .zero, let positions = specification(of: request)?.keys, positions != .none,
+            !positions.isCounted
+        else { return request }
+        var arguments = request.bytes(from: 0)
+        for index in positions.indices(in: request) { arguments[index] = keySpace.name(of: arguments[index]) }
+        return RESPRequest(arguments: arguments)
     }
 
     /// Finds what `request` asks for, and checks that the client may do that.

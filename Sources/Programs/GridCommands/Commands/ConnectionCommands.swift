@@ -1,3 +1,5 @@
+import GridIdentity
+
 // Commands about the connection itself, but for those that begin with CLIENT.
 extension CommandTable {
     static func ping(

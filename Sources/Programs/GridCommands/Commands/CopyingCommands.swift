@@ -1,3 +1,4 @@
+import GridIdentity
 private import GridReplication
 
 // Commands that change several keys depending on what is there. When one owner decides about all of them, it makes the changes

@@ -1,4 +1,5 @@
 private import GridCollections
+import GridIdentity
 private import GridReplication
 
 // Commands about all keys of the cluster.

@@ -1,3 +1,4 @@
+import GridIdentity
 private import GridReplication
 
 // EVAL and what belongs to it. A script is carried out like a transaction; see ``Rehearsal``.

@@ -1,3 +1,4 @@
+import GridIdentity
 import GridReplication
 
 /// Replies to what was found among all keys.

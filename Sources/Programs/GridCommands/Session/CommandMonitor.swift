@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridIdentity
 private import Synchronization
 
 /// Tells clients what others ask, line by line; from any thread.

@@ -1,5 +1,6 @@
 import GridCollections
 package import GridDeterminism
+import GridIdentity
 package import GridNode
 package import GridReplication
 

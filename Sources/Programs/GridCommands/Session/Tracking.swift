@@ -1,3 +1,5 @@
+import GridIdentity
+
 /// Which of the keys that a client reads it keeps in its own memory, so that it has to be told when they change.
 ///
 /// Source: redis.io, "Client-side caching in Redis".

@@ -1,3 +1,4 @@
+import GridIdentity
 import GridReplication
 
 /// In which way a transaction can be carried out.

@@ -4,9 +4,9 @@
 /// bytes with which no text begins.
 package struct KeySpace: Hashable, Sendable {
     package static let count = 16
-    static let zero = KeySpace(0)
+    package static let zero = KeySpace(0)
 
-    let number: UInt8
+    package let number: UInt8
 
     private init(_ number: UInt8) { self.number = number }
 
@@ -17,23 +17,16 @@ package struct KeySpace: Hashable, Sendable {
     }
 
     /// What the names of its keys begin with.
-    var prefix: [UInt8] { number == 0 ? [] : [0xFF, number] }
+    package var prefix: [UInt8] { number == 0 ? [] : [0xFF, number] }
 
     /// The name under which the cluster keeps `key`.
     package func name(of key: [UInt8]) -> [UInt8] { prefix + key }
 
     /// The key that is kept under `name`; `nil` when it is one of another key space.
-    func key(named name: [UInt8]) -> [UInt8]? {
+    package func key(named name: [UInt8]) -> [UInt8]? {
         guard number == 0 else { return name.starts(with: prefix) ? Array(name.dropFirst(2)) : nil }
         let isForeign = name.count >= 2 && name[0] == 0xFF && (1..<UInt8(Self.count)).contains(name[1])
         return isForeign ? nil : name
     }
 
-    /// The request with the names of its keys in their places.
-    func localized(_ request: RESPRequest, _ positions: KeyPositions) -> RESPRequest {
-        guard number != 0, positions != .none, !positions.isCounted else { return request }
-        var arguments = request.bytes(from: 0)
-        for index in positions.indices(in: request) { arguments[index] = name(of: arguments[index]) }
-        return RESPRequest(arguments: arguments)
-    }
 }

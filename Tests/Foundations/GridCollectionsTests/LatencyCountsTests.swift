@@ -1,6 +1,5 @@
+import GridCollections
 import Testing
-
-@testable import gridctl
 
 @Suite("Times of answers")
 struct LatencyCountsTests {

@@ -1,21 +1,23 @@
 /// How many answers took how long, to within a sixteenth.
-struct LatencyCounts: Equatable {
+package struct LatencyCounts: Hashable, Sendable {
     /// Into how many parts the times between a power of two and the next one are divided.
     private static let partCount = 16
 
-    private(set) var count = 0
+    package private(set) var count = 0
     /// In nanoseconds.
-    private(set) var longest: UInt64 = 0
+    package private(set) var longest: UInt64 = 0
     private var counts = [Int](repeating: 0, count: 64 * partCount)
 
-    mutating func add(nanoseconds: UInt64) {
+    package init() {}
+
+    package mutating func add(nanoseconds: UInt64) {
         counts[Self.index(of: nanoseconds)] += 1
         count += 1
         longest = max(longest, nanoseconds)
     }
 
     /// The time in which so many of 1,000 answers came, in nanoseconds, rounded up; 0 without any.
-    func percentile(perThousand: Int) -> UInt64 {
+    package func percentile(perThousand: Int) -> UInt64 {
         var remaining = (count * perThousand + 999) / 1_000
         for index in counts.indices {
             remaining -= counts[index]
