@@ -3,8 +3,12 @@
 /// Number 0 is that of the whole cluster, which apps that embed the cache share. The keys of the others are kept there, too, behind two
 /// bytes with which no text begins.
 package struct KeySpace: Hashable, Sendable {
-    package static let count = 16
-    package static let zero = KeySpace(0)
+    package static var count: Int { 16 }
+    package static var zero: KeySpace { KeySpace(0) }
+    /// All but number 0.
+    package static let others = (1..<UInt8(count)).map { KeySpace($0) }
+    /// What the names of keys begin with that are not in number 0.
+    package static var firstByte: UInt8 { 0xFF }
 
     package let number: UInt8
 
@@ -16,17 +20,21 @@ package struct KeySpace: Hashable, Sendable {
         self.number = UInt8(number)
     }
 
+    /// The key space of the key that is kept under `name`.
+    @inline(__always)
+    package init(of name: Span<UInt8>) {
+        number = name.count >= 2 && name[0] == Self.firstByte && name[1] < Self.count ? name[1] : 0
+    }
+
     /// What the names of its keys begin with.
-    package var prefix: [UInt8] { number == 0 ? [] : [0xFF, number] }
+    package var prefix: [UInt8] { number == 0 ? [] : [Self.firstByte, number] }
 
     /// The name under which the cluster keeps `key`.
     package func name(of key: [UInt8]) -> [UInt8] { prefix + key }
 
     /// The key that is kept under `name`; `nil` when it is one of another key space.
     package func key(named name: [UInt8]) -> [UInt8]? {
-        guard number == 0 else { return name.starts(with: prefix) ? Array(name.dropFirst(2)) : nil }
-        let isForeign = name.count >= 2 && name[0] == 0xFF && (1..<UInt8(Self.count)).contains(name[1])
-        return isForeign ? nil : name
+        KeySpace(of: name.span) == self ? Array(name.dropFirst(prefix.count)) : nil
     }
 
 }

@@ -15,7 +15,7 @@ extension Replica {
     func answer(_ question: MemberQuestion, at wall: WallTime) -> MemberAnswer {
         switch question {
         case .list(let list): .listed(page(for: list, at: wall))
-        case .count: .counted(store.liveEntryCount)
+        case .count: .counted(store.usage(of: .zero).entryCount)
         case .draw(let draw): .drawn(store.anyKey(draw, at: wall))
         case .clientAddress: .serves(clientAddress)
         case .custody: .owns(custody)

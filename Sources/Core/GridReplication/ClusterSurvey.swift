@@ -7,7 +7,7 @@ package enum ClusterSurvey: Hashable, Sendable {
     ///
     /// `limit` bounds how many keys are looked at, not how many match.
     case list(from: KeyCursor? = nil, limit: Int, matching: GlobPattern? = nil)
-    /// How many keys there are, about: those that just changed may count more or less than once.
+    /// How many keys there are in key space 0, about: those that just changed may count more or less than once.
     case count
     /// Any key; which one depends on this number.
     case draw(UInt64)

@@ -4,7 +4,7 @@ package import GridIdentity
 /// What one member is asked about itself and the keys that it holds.
 package enum MemberQuestion: Hashable, Sendable {
     case list(KeyListQuestion)
-    /// How many it holds.
+    /// How many it holds of key space 0.
     case count
     /// Any one of them.
     case draw(UInt64)

@@ -1,5 +1,6 @@
 private import CGridMemory
 internal import GridDeterminism
+internal import GridIdentity
 internal import GridVersioning
 import Synchronization
 
@@ -166,6 +167,11 @@ import Synchronization
         }
     }
 
+    var keySpace: KeySpace {
+        // The key is read before anything moves.
+        @inline(__always) get { KeySpace(of: unsafe keyBytes.span) }
+    }
+
     /// The value as stored; valid while the shard is locked and the entry in place.
     var storedBytes: UnsafeBufferPointer<UInt8> {
         @inline(__always) get {
@@ -242,7 +248,11 @@ import Synchronization
 
     /// Whether the entry is a plain value, with nothing that a shard counts apart.
     var isOrdinary: Bool {
-        @inline(__always) get { flags == 0 && !marks.contains(.newcomer) }
+        @inline(__always) get {
+            // A place has room behind the header even if there is no key.
+            unsafe flags == 0 && !marks.contains(.newcomer)
+                && base.load(fromByteOffset: Self.headerByteCount, as: UInt8.self) != KeySpace.firstByte
+        }
     }
 
     @inline(__always)

@@ -232,9 +232,15 @@ extension Shard {
         while let reference = arena.nextEntry(inPage: number, from: &placeIndex) {
             let entry = arena.entry(at: reference)
             guard shouldDrop(entry, under: pressure, at: now) else { continue }
-            noteEviction(of: entry, at: now)
-            remove(reference)
+            drop(reference, at: now)
         }
+    }
+
+    /// Removes an entry for lack of room.
+    mutating func drop(_ reference: EntryReference, at now: WallTime) {
+        let entry = arena.entry(at: reference)
+        noteEviction(of: entry, at: now)
+        remove(reference)
     }
 
     /// Drops one live entry, if possible one that was not used: one place is all that is needed.
@@ -249,8 +255,7 @@ extension Shard {
         }
         guard let coldest else { return }
         counters.evictionCount += 1
-        noteEviction(of: arena.entry(at: coldest), at: now)
-        remove(coldest)
+        drop(coldest, at: now)
     }
 
     /// Decides about one entry under the hand; takes its mark of use away, or counts its removal.
@@ -291,6 +296,8 @@ extension Shard {
             entry.copy(to: arena.entry(at: place), marks: marks)
             location.bucket.replace(at: location.lane, with: place)
             arena.noteEnd(of: entry, at: place)
+            let spaces = arena.pages[number].keySpaces
+            arena.pages[arena.pageNumber(of: place)].keySpaces |= spaces
             retire(entry, at: reference, isReusable: false)
             if marks.contains(.newcomer) { putOnProbation(place, fingerprint) }
         }

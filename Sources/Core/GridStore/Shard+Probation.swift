@@ -37,8 +37,7 @@ extension Shard {
                 counters.evictionCount += 1
                 probation.remember(fingerprint.hash)
             }
-            noteEviction(of: entry, at: now)
-            remove(newcomer.reference, fingerprint)
+            drop(newcomer.reference, at: now)
         }
         return Self.judgedCount
     }

@@ -84,6 +84,7 @@ struct Shard: ~Copyable {
     let directory: ShardDirectory
     let readers: ReaderRegistry
     let horizon: DeletionHorizon
+    let keySpaces: KeySpaceLedger
     var budget: MemoryBudget
     var arena: EntryArena
     var index: HashIndex
@@ -100,13 +101,14 @@ struct Shard: ~Copyable {
 
     init(
         _ settings: ShardSettings, number: Int, directory: ShardDirectory, readers: ReaderRegistry,
-        horizon: DeletionHorizon, reserve: MemoryReserve
+        horizon: DeletionHorizon, reserve: MemoryReserve, keySpaces: KeySpaceLedger
     ) {
         self.settings = settings
         self.number = number
         self.directory = directory
         self.readers = readers
         self.horizon = horizon
+        self.keySpaces = keySpaces
         budget = MemoryBudget(limitInBytes: settings.equalShareInBytes, reserve: reserve)
         arena = EntryArena(pageByteCount: settings.pageByteCount, directory: directory, budget: &budget)
         index = HashIndex(directory: directory)
@@ -177,6 +179,7 @@ struct Shard: ~Copyable {
 
     /// Forgets everything and gives the memory back; what has been counted stays.
     mutating func removeAll() {
+        leaveKeySpaces()
         directory.setHomeCount(0)
         readers.waitForReaders(ofShard: number)
         retired.removeAll()
@@ -210,6 +213,7 @@ struct Shard: ~Copyable {
     @inline(never)
     private mutating func adjustCounters(for entry: Entry, at reference: EntryReference, by sign: Int) {
         if digests.isKept { adjustDigest(of: entry, by: sign) }
+        adjustKeySpace(of: entry, at: reference, by: sign)
         if entry.isTombstone {
             counters.hasHeldTombstone = true
             counters.tombstoneCount += sign

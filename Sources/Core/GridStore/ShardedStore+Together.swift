@@ -66,6 +66,7 @@ extension ShardedStore {
                 }
             }
         }
+        for update in updates { trimKeySpace(of: update.key.span, at: now) }
         return failures
     }
 

@@ -45,7 +45,7 @@ extension ShardedStore {
         expiry: WallTime?, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         try check(key: key, valueByteCount: value.count)
-        guard compressor.isWorthTrying(byteCount: value.count) else {
+        guard compressor.isWorthTrying(byteCount: value.count) || KeySpace(of: key) != .zero else {
             // Apart from the other merges, so that the compiler leaves out what a raw value does not need.
             return try shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
                 try shard.merge(
@@ -85,6 +85,7 @@ extension ShardedStore {
     ) throws(StoreError) -> MergeOutcome? {
         try check(key: key, valueByteCount: newValue.count)
         let fingerprint = settings.fingerprint(of: key, in: slot)
+        defer { trimKeySpace(of: key, at: now) }
         return try compressor.withStoredForm(of: newValue) { (stored, encoding) throws(StoreError) in
             try shard(of: slot).withLock { (shard) throws(StoreError) in
                 let change = Self.change(
@@ -108,8 +109,9 @@ extension ShardedStore {
         at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let fingerprint = settings.fingerprint(of: key, in: slot)
+        defer { trimKeySpace(of: key, at: now) }
         return try shard(of: slot).withLock { (shard) throws(StoreError) in
-            try shard.merge(stored, metadata, forKey: key, fingerprint, at: now)
+            try shard.admit(stored, metadata, forKey: key, fingerprint, at: now)
         }
     }
 
@@ -154,10 +156,10 @@ extension Shard {
             return nil
         case .store(let version, let expiry):
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
-            return try merge(stored, metadata, forKey: key, fingerprint, at: now)
+            return try admit(stored, metadata, forKey: key, fingerprint, at: now)
         case .rewrite(let value, let version, let expiry):
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: .raw)
-            return try merge(value.span, metadata, forKey: key, fingerprint, at: now)
+            return try admit(value.span, metadata, forKey: key, fingerprint, at: now)
         case .changeExpiry(let version, let expiry):
             return try changeExpiry(to: expiry, version: version, forKey: key, fingerprint, at: now)
         case .delete(let version):

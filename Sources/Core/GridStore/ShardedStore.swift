@@ -20,6 +20,7 @@ package final class ShardedStore: Sendable {
     let horizon: DeletionHorizon
     let memory: MemoryPool
     let reserve: MemoryReserve
+    let keySpaces: KeySpaceLedger
     // What ``shards`` shows.
     private let directories: FixedTable<DirectoryParts>
     private let states: FixedTable<Locked<Shard>>
@@ -47,6 +48,7 @@ package final class ShardedStore: Sendable {
         let readers = ReaderRegistry()
         let horizon = DeletionHorizon()
         let reserve = MemoryReserve()
+        let keySpaces = KeySpaceLedger()
         // What cannot be divided evenly.
         reserve.add(configuration.memoryLimitInBytes % settings.shardCount)
         let states = FixedTable(count: settings.shardCount) { number in
@@ -55,7 +57,7 @@ package final class ShardedStore: Sendable {
             return Locked(
                 Shard(
                     settings, number: number, directory: directory, readers: readers, horizon: horizon,
-                    reserve: reserve))
+                    reserve: reserve, keySpaces: keySpaces))
         }
         shards = (0..<settings.shardCount).map { number in
             unsafe LockedShard(
@@ -66,6 +68,7 @@ package final class ShardedStore: Sendable {
         self.horizon = horizon
         self.memory = memory
         self.reserve = reserve
+        self.keySpaces = keySpaces
         self.states = states
     }
 

@@ -320,6 +320,10 @@ extension Setting {
             "How long values live that are stored without an expiry after SELECT; the others live as long as ttl says."
         ),
         Setting(
+            "resp.key_space_limits", \.resp.keySpaceLimits, .keySpaceLimits,
+            "How much of this node's memory the values of a key space may take; beyond that its own are evicted. Give all nodes the same."
+        ),
+        Setting(
             "resp.cluster", \.resp.isCluster, .boolean,
             "Whether clients of Redis Cluster are told which node owns which keys, so that they ask it at once."
         ),

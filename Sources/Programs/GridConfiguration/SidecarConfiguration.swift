@@ -150,7 +150,8 @@ extension SidecarConfiguration {
         package var maximumClientCount = 10_000
         /// The setting `resp.users_file`; empty when there is none.
         package var usersFile = ""
-        package var keySpaceLifetimes: [KeySpaceLifetime] = []
+        package var keySpaceLifetimes: [KeySpaceValue<Duration>] = []
+        package var keySpaceLimits: [KeySpaceValue<Int>] = []
         /// The setting `resp.memcached_addr`; `nil` when no clients of memcached are served.
         package var memcachedAddress: NodeAddress?
         /// The settings below `resp.tls`; empty when clients do not speak TLS.

@@ -56,7 +56,9 @@ struct ServerReport {
             Section(title: "Errorstats", lines: errorLines),
             Section(title: "Cluster", lines: [("cluster_enabled", snapshot.isCluster ? 1 : 0)]),
             Section(title: "Keyspace", lines: keyspaceLines),
-            Section(title: "GridCache", lines: clusterLines + replicationLines + memberLines),
+            Section(
+                title: "GridCache", lines: clusterLines + replicationLines + keySpaceMemoryLines + memberLines
+            ),
         ]
     }
 
@@ -179,8 +181,15 @@ struct ServerReport {
     ///
     /// Keys that expire are not counted apart.
     private var keyspaceLines: [Line] {
-        guard snapshot.store.liveEntryCount > 0 else { return [] }
-        return [("db0", "keys=\(snapshot.store.liveEntryCount),expires=0,avg_ttl=0")]
+        snapshot.keySpaces.enumerated().filter { $1.entryCount > 0 }.map {
+            ("db\($0)", "keys=\($1.entryCount),expires=0,avg_ttl=0")
+        }
+    }
+
+    private var keySpaceMemoryLines: [Line] {
+        snapshot.keySpaces.enumerated().filter { $1.entryCount > 0 }.map {
+            ("used_memory_db\($0)", $1.byteCount)
+        }
     }
 
     private var clusterLines: [Line] {

@@ -28,6 +28,8 @@ struct ServerSnapshot: Sendable {
     var trackedKeyCount = 0
     var scriptCount = 0
     var store: StoreStatistics
+    /// By their numbers.
+    var keySpaces: [KeySpaceUsage] = []
     var memoryLimitInBytes: Int
     var replica: ReplicaStatistics
     /// How many slots this node owns and knows completely.

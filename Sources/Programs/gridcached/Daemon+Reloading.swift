@@ -3,8 +3,11 @@ import GridCache
 import GridCommands
 import GridConfiguration
 import GridDriver
+import GridIdentity
+import GridNode
 import GridRuntime
 import GridSidecar
+import GridStore
 import GridTLS
 
 extension Daemon {
@@ -37,6 +40,7 @@ extension Daemon {
         }
         log.level = latest.log.level
         adoptClientCount(latest.resp.maximumClientCount)
+        adoptKeySpaceLimits(of: latest)
         let memoryLimit = latest.storage.memoryLimitInBytes
         if memoryLimit != cache.memoryLimitInBytes, (try? cache.setMemoryLimit(memoryLimit)) == nil {
             waiting.append("storage.max_memory_mb")
@@ -47,6 +51,13 @@ extension Daemon {
                     .with("value", Setting.text(of: setting, in: latest)).with("remedy", "restart the node"))
         }
         log.write(LogEvent(.info, "configuration.reloaded"))
+    }
+
+    func adoptKeySpaceLimits(of configuration: SidecarConfiguration) {
+        for space in KeySpace.others {
+            let limit = configuration.resp.keySpaceLimits.last { $0.keySpace == space.number }
+            node.replica.store.setMemoryLimit(limit?.value, of: space, at: SystemClock().wall)
+        }
     }
 
     /// Permits so many clients from now on, as far as the limit of open files does; those who are connected stay.
@@ -92,7 +103,8 @@ extension Daemon {
 extension SidecarConfiguration {
     /// The settings that are taken over while the node runs.
     private static let liveSettings: Set = [
-        "log.level", "resp.max_clients", "storage.max_memory_mb", "http.token_file", "http.host_names",
+        "log.level", "resp.max_clients", "resp.key_space_limits", "storage.max_memory_mb", "http.token_file",
+        "http.host_names",
         "http.h3.certificate_file", "http.h3.key_file", "otlp.headers_file",
     ]
 

@@ -127,6 +127,7 @@ struct Daemon {
             }
         }
         cache = GridCache(host: node, options: options)
+        adoptKeySpaceLimits(of: configuration)
     }
 
     private func start() async {

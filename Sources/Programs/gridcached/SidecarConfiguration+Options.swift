@@ -29,7 +29,8 @@ extension SidecarConfiguration {
             isCluster: resp.isCluster)
         session.redirects = resp.redirects
         session.keySpaceTimesToLive = Dictionary(
-            resp.keySpaceLifetimes.map { ($0.keySpace, $0.timeToLive) }, uniquingKeysWith: { $1 })
+            resp.keySpaceLifetimes.map { ($0.keySpace, $0.value == .zero ? nil : $0.value) },
+            uniquingKeysWith: { $1 })
         var server = RESPServerConfiguration(
             bindAddress: address, maximumClientCount: resp.maximumClientCount, session: session)
         server.memcachedAddress = resp.memcachedAddress

@@ -91,7 +91,7 @@ struct ServerReportTests {
     @Test("Clients of memcached find the same counters under their names")
     func memcachedNames() throws {
         var snapshot = try snapshot()
-        snapshot.store.liveEntryCount = 12
+        snapshot.keySpaces = [KeySpaceUsage(entryCount: 12, byteCount: 900)]
         snapshot.store.hitCount = 3
         snapshot.store.missCount = 4
 
@@ -106,7 +106,7 @@ struct ServerReportTests {
     @Test("Counters of the store appear under the names of Redis")
     func storeCounters() throws {
         var snapshot = try snapshot()
-        snapshot.store.liveEntryCount = 12
+        snapshot.keySpaces = [KeySpaceUsage(entryCount: 12, byteCount: 900)]
         snapshot.store.hitCount = 3
         snapshot.store.missCount = 4
         snapshot.store.evictionCount = 5

@@ -13,7 +13,7 @@ extension CommandTable {
     /// How often a key is drawn until it is one of the selected key space.
     private static let maximumDrawCount = 32
 
-    /// `DBSIZE`: the other key spaces are counted key by key; number 0 counts what the cluster holds.
+    /// `DBSIZE`: the other key spaces are counted key by key; of number 0 each member says how many it holds.
     static func countEntries(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         guard client.keySpace != .zero else {
             return .survey(.count) { findings, client in

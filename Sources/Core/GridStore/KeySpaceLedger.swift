@@ -1,0 +1,56 @@
+import GridIdentity
+import Synchronization
+
+/// What the values of a key space take in one store.
+package struct KeySpaceUsage: Hashable, Sendable {
+    package var entryCount: Int
+    /// Their places: headers, keys and values as stored.
+    package var byteCount: Int
+
+    package init(entryCount: Int, byteCount: Int) {
+        self.entryCount = entryCount
+        self.byteCount = byteCount
+    }
+}
+
+/// What each key space but number 0 takes and may take; all shards of a store share it.
+final class KeySpaceLedger: Sendable {
+    /// Where the eviction from a key space goes on.
+    struct Hand {
+        var shardIndex = 0
+        var position = ArenaPosition()
+    }
+
+    private struct Account: ~Copyable {
+        let entryCount = Atomic(0)
+        let byteCount = Atomic(0)
+        let limitInBytes = Atomic(Int.max)
+        let hand = Locked(Hand())
+    }
+
+    private let accounts = FixedTable(count: KeySpace.count) { _ in Account() }
+
+    func usage(of space: KeySpace) -> KeySpaceUsage {
+        KeySpaceUsage(
+            entryCount: accounts[Int(space.number)].entryCount.load(ordering: .relaxed),
+            byteCount: accounts[Int(space.number)].byteCount.load(ordering: .relaxed))
+    }
+
+    /// Adds entries, or takes them away.
+    func add(entryCount: Int, byteCount: Int, to space: KeySpace) {
+        accounts[Int(space.number)].entryCount.add(entryCount, ordering: .relaxed)
+        accounts[Int(space.number)].byteCount.add(byteCount, ordering: .relaxed)
+    }
+
+    subscript(limitOf space: KeySpace) -> Int {
+        get { accounts[Int(space.number)].limitInBytes.load(ordering: .relaxed) }
+        set { accounts[Int(space.number)].limitInBytes.store(newValue, ordering: .relaxed) }
+    }
+
+    func isOverLimit(_ space: KeySpace) -> Bool { usage(of: space).byteCount > self[limitOf: space] }
+
+    /// Calls `body` with the hand of a key space; whoever needs the lock of a shard as well takes that one second.
+    func withHand(of space: KeySpace, _ body: (inout Hand) -> Void) {
+        accounts[Int(space.number)].hand.withLock { body(&$0) }
+    }
+}

@@ -1,0 +1,73 @@
+import GridDeterminism
+import GridIdentity
+import GridVersioning
+
+/// What a shard does for the limits of key spaces.
+extension Shard {
+    /// Adds a value to the account of its key space, or takes it away.
+    mutating func adjustKeySpace(of entry: Entry, at reference: EntryReference, by sign: Int) {
+        let space = entry.keySpace
+        guard space != .zero, !entry.isTombstone else { return }
+        keySpaces.add(entryCount: sign, byteCount: sign * arena.placeByteCount(of: reference), to: space)
+        arena.pages[arena.pageNumber(of: reference)].keySpaces |= 1 << space.number
+    }
+
+    /// Takes all values from the accounts of their key spaces, because they are about to go.
+    mutating func leaveKeySpaces() {
+        for number in 0..<arena.pageCount where arena.pages[number].keySpaces != 0 {
+            var placeIndex = 0
+            while let reference = arena.nextEntry(inPage: number, from: &placeIndex) {
+                adjustKeySpace(of: arena.entry(at: reference), at: reference, by: -1)
+            }
+        }
+    }
+
+    /// Merges an entry, unless its key space could not hold it even if it held nothing else.
+    mutating func admit(
+        _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        let limit = keySpaces[limitOf: KeySpace(of: key)]
+        let byteCount = Entry.byteCount(
+            keyByteCount: key.count, storedByteCount: stored.count, encoding: metadata.encoding)
+        guard byteCount <= limit || metadata.isTombstone else {
+            noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
+            throw .valueTooLarge(byteCount: byteCount, maximumByteCount: limit)
+        }
+        return try merge(stored, metadata, forKey: key, fingerprint, at: now)
+    }
+
+    /// Evicts values of a key space from the next page that has some, as long as it takes too much.
+    ///
+    /// When it `isGentle`, those that were used only lose their marks.
+    ///
+    /// - Returns: `false` at the end of the shard.
+    mutating func trimPage(
+        of space: KeySpace, from position: inout ArenaPosition, sparing key: Span<UInt8>, isGentle: Bool,
+        at now: WallTime
+    ) -> Bool {
+        let (bit, pages) = (
+            UInt16(1) << space.number, min(position.pageNumber, arena.pageCount)..<arena.pageCount
+        )
+        guard let number = pages.first(where: { arena.pages[$0].keySpaces & bit != 0 }) else { return false }
+        if number != position.pageNumber { position = ArenaPosition(pageNumber: number) }
+        defer { reclaimIfDue() }
+        var mayKeepSome = position.placeIndex > 0
+        while let reference = arena.nextEntry(inPage: number, from: &position.placeIndex) {
+            let entry = arena.entry(at: reference)
+            guard entry.keySpace == space, !entry.isTombstone else { continue }
+            mayKeepSome = true
+            guard !entry.hasKey(key) else { continue }
+            if isGentle, entry.marks.contains(.used) {
+                entry.remove(.used)
+                continue
+            }
+            counters.evictionCount += 1
+            drop(reference, at: now)
+            guard keySpaces.isOverLimit(space) else { return true }
+        }
+        if !mayKeepSome { arena.pages[number].keySpaces &= ~bit }
+        position = ArenaPosition(pageNumber: number + 1)
+        return true
+    }
+}

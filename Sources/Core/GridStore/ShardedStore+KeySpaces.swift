@@ -1,0 +1,53 @@
+package import GridDeterminism
+package import GridIdentity
+
+/// Limits of key spaces: who writes beyond one evicts from the same key space, in whatever shard.
+///
+/// Each has a hand that goes round all shards and passes over the pages on which it has nothing; see <doc:0043-key-spaces>.
+extension ShardedStore {
+    /// What the values of a key space take; number 0 has all of the arena that the others do not have.
+    package func usage(of space: KeySpace) -> KeySpaceUsage {
+        guard space == .zero else { return keySpaces.usage(of: space) }
+        let total = statistics
+        return KeySpace.others.map(keySpaces.usage).reduce(
+            KeySpaceUsage(entryCount: total.liveEntryCount, byteCount: total.arenaByteCount)
+        ) { rest, other in
+            KeySpaceUsage(
+                entryCount: max(0, rest.entryCount - other.entryCount),
+                byteCount: max(0, rest.byteCount - other.byteCount))
+        }
+    }
+
+    /// Lets a key space take so many bytes of the store's limit at most, or any part of it, and evicts what is too much.
+    ///
+    /// - Precondition: it is not number 0.
+    package func setMemoryLimit(_ byteCount: Int?, of space: KeySpace, at now: WallTime) {
+        precondition(space != .zero, "key space 0 has no limit of its own")
+        keySpaces[limitOf: space] = byteCount ?? .max
+        trim(space, sparing: Span(), at: now)
+    }
+
+    /// Evicts from the key space of a key that was just written, if that takes too much now; no shard may be locked.
+    @inline(__always)
+    func trimKeySpace(of key: Span<UInt8>, at now: WallTime) {
+        let space = KeySpace(of: key)
+        if space != .zero, keySpaces.isOverLimit(space) { trim(space, sparing: key, at: now) }
+    }
+
+    @inline(never)
+    private func trim(_ space: KeySpace, sparing key: Span<UInt8>, at now: WallTime) {
+        keySpaces.withHand(of: space) { hand in
+            var passedShardCount = 0
+            // Readers may set marks of use as fast as they are taken away, so after a whole round they count no more.
+            while keySpaces.isOverLimit(space), passedShardCount <= 2 * shards.count + 1 {
+                let isGentle = passedShardCount <= shards.count
+                let hasMore = shards[hand.shardIndex].withLock {
+                    $0.trimPage(of: space, from: &hand.position, sparing: key, isGentle: isGentle, at: now)
+                }
+                guard !hasMore else { continue }
+                hand = KeySpaceLedger.Hand(shardIndex: (hand.shardIndex + 1) % shards.count)
+                passedShardCount += 1
+            }
+        }
+    }
+}

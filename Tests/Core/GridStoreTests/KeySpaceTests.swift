@@ -1,0 +1,67 @@
+import GridDeterminism
+import GridIdentity
+import GridStore
+import Testing
+
+@Suite("Limits of key spaces")
+struct KeySpaceTests {
+    private let store = makeStore()
+    private let (space, neighbour) = (KeySpace.others[0], KeySpace.others[1])
+    /// With header and key it takes a place of 1 KiB.
+    private let value = noise(byteCount: 985, seed: 1)
+
+    init() { store.setMemoryLimit(100 << 10, of: space, at: start) }
+
+    private func key(_ number: Int, in space: KeySpace) -> [UInt8] { space.name(of: bytes("\(number)")) }
+
+    @Test("A key space that is full evicts its own values, never the one just written, and none of others")
+    func limit() throws {
+        for number in 0..<1_000 {
+            for space in [.zero, space, neighbour] {
+                try store.put(value, key(number, in: space), version(1))
+            }
+            #expect(store.metadata(key(number, in: space)) != nil)
+        }
+
+        #expect(store.usage(of: space) == KeySpaceUsage(entryCount: 100, byteCount: 100 << 10))
+        #expect([KeySpace.zero, neighbour].map { store.usage(of: $0).entryCount } == [1_000, 1_000])
+        store.checkInvariants()
+    }
+
+    @Test("What is read again and again stays")
+    func use() throws {
+        for number in 0..<1_000 {
+            try store.put(value, key(number, in: space), version(1))
+            try #require(store.get(key(0, in: space)) == value)
+        }
+    }
+
+    @Test("A value that is larger than the limit is refused, and nothing is evicted for it")
+    func refusal() throws {
+        try store.put(value, key(0, in: space), version(1))
+
+        #expect(throws: StoreError.valueTooLarge(byteCount: 102_431, maximumByteCount: 102_400)) {
+            try store.put(noise(byteCount: 100 << 10, seed: 1), key(0, in: space), version(2))
+        }
+        #expect(store.get(key(0, in: space)) == value)
+    }
+
+    @Test("The account follows values that are replaced, deleted, expired, moved, evicted and forgotten")
+    func account() throws {
+        for number in 0..<1_000 {
+            try store.put(
+                value, key(number, in: neighbour), version(1),
+                expiry: number % 10 == 0 ? nil : start + .seconds(1))
+        }
+        try store.put(value, key(0, in: neighbour), version(2))
+        try store.delete(key(10, in: neighbour), version(2))
+        _ = store.sweep(budget: .max, at: start + .seconds(2))
+        #expect(store.usage(of: neighbour) == KeySpaceUsage(entryCount: 99, byteCount: 99 << 10))
+
+        store.setMemoryLimit(2 << 10, of: neighbour, at: start)
+        #expect(store.liveEntryCount == 2)
+
+        store.removeAll()
+        #expect(store.usage(of: neighbour) == KeySpaceUsage(entryCount: 0, byteCount: 0))
+    }
+}
