@@ -159,6 +159,9 @@ runs:
     seed: 800168
     cause: a former owner put an old value in place of one that was evicted, and its slot had to wait for its turn
   - scenario: random
+    seed: 800565
+    cause: the answer to a write was held back beyond its deadline
+  - scenario: random
     seed: 801273
     cause: the smaller side prevailed because it had been slower to miss the other one
   - scenario: random

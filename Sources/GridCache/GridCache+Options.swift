@@ -59,6 +59,8 @@ extension GridCache {
         /// How many copies each I/O thread brings up to date in a second because a read found them behind; 0 leaves all to
         /// the regular comparison of copies.
         public var readRepairsPerSecond = 1_000
+        /// How many bytes of slots and hints each I/O thread sends in a second, and how many of slots it pulls; 1 MiB to 64 GiB.
+        public var handOverBytesPerSecond = 64 << 20
         /// How many keys of other members this one keeps copies of, because it is asked for them again and again; 0 for
         /// none.
         ///

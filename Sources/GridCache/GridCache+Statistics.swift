@@ -65,6 +65,12 @@ extension GridCache {
         public var replicatedEntryCount: UInt64 = 0
         /// Entries of other members that were refused: too large, no memory, or a clock too far ahead.
         public var refusedEntryCount: UInt64 = 0
+        /// Writes whose answers were held back, because an owner was far behind.
+        public var slowedWriteCount: UInt64 = 0
+        /// Copies that an owner did not get from here, because too much waited for it.
+        public var abandonedCopyCount: UInt64 = 0
+        /// Entries in which this member found its copy to differ from that of another owner.
+        public var repairedEntryCount: UInt64 = 0
         /// Of 16,384 slots, how many this member owns.
         public var ownedSlotCount = 0
         /// How many of these it has received completely; fewer while others hand slots over to it.
@@ -83,6 +89,8 @@ extension GridCache {
         public var waitingCount = 0
         /// How many of them are slots, to be handed over or compared.
         public var waitingSlotCount = 0
+        /// How often so many changes waited that the slot of another one had to be compared instead.
+        public var overflowCount: UInt64 = 0
         /// How long half of the changes took from being accepted here to its confirmation; rounded up, zero without any.
         public var medianLag = Duration.zero
         /// The same for 99 of 100 changes.
@@ -139,6 +147,9 @@ extension GridCache {
         statistics.acceptedWriteCount = replica.acceptedWriteCount
         statistics.replicatedEntryCount = replica.appliedEntryCount
         statistics.refusedEntryCount = replica.refusedEntryCount + replica.refusedStampCount
+        statistics.slowedWriteCount = replica.slowedWriteCount
+        statistics.abandonedCopyCount = replica.abandonedCopyCount
+        statistics.repairedEntryCount = replica.repairedEntryCount
         statistics.ownedSlotCount = self.replica.ownedSlotCount
         statistics.settledSlotCount = self.replica.settledSlotCount
         for outbox in self.replica.ownership.outboxes {
@@ -160,7 +171,7 @@ extension GridCache {
 
     /// The keys that were read most in this member's own memory lately, the hottest first.
     ///
-    /// They are found in a sample of the reads; those that borrow a value are left out.
+    /// They are found in a sample of the reads.
     public func hottestKeys(limit: Int = 10) -> [HotKey] {
         replica.store.hotKeys(limit: max(0, limit)).map { hotKey in
             HotKey(key: hotKey.key, sharePerThousand: hotKey.sharePerThousand)
@@ -174,6 +185,7 @@ extension GridCache.PeerReplication {
         memberName = outbox.peer.name
         waitingCount = statistics.waitingKeyCount + statistics.waitingSlotCount
         waitingSlotCount = statistics.waitingSlotCount
+        overflowCount = statistics.overflowCount
         medianLag = statistics.lag.percentile(50)
         highLag = statistics.lag.percentile(99)
         greatestLag = statistics.lag.longest

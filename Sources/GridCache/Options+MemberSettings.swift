@@ -13,6 +13,7 @@ extension GridCache.Options {
             settings.readTimeout = readTimeout
             settings.writeTimeout = writeTimeout
             settings.batchThreshold = batchThreshold
+            settings.handOverBytesPerSecond = handOverBytesPerSecond
             settings.readRepairsPerSecond = readRepairsPerSecond
             settings.hotCacheCapacity = hotCacheCapacity
             settings.hotCacheLifetime = hotCacheLifetime
@@ -36,6 +37,7 @@ extension GridCache.Options {
             writeTimeout = newValue.writeTimeout
             batchThreshold = newValue.batchThreshold
             readRepairsPerSecond = newValue.readRepairsPerSecond
+            handOverBytesPerSecond = newValue.handOverBytesPerSecond
             hotCacheCapacity = newValue.hotCacheCapacity
             hotCacheLifetime = newValue.hotCacheLifetime
             batchWindow = newValue.batchWindow

@@ -72,6 +72,7 @@ extension GridCache.Options {
             1...1_000_000, contains: maximumConnectionCountPerAddress, "maximumConnectionCountPerAddress")
         problems.require(1...100_000, contains: batchThreshold, "batchThreshold")
         problems.require(0...1_000_000, contains: readRepairsPerSecond, "readRepairsPerSecond")
+        problems.require(1 << 20...64 << 30, contains: handOverBytesPerSecond, "handOverBytesPerSecond")
         problems.require(0...1_000_000, contains: hotCacheCapacity, "hotCacheCapacity")
         problems.require(
             1...StoreConfiguration.maximumValueByteCountLimit, contains: maximumValueByteCount,

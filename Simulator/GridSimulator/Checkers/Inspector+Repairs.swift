@@ -10,8 +10,7 @@ extension Inspector {
     func observeRepairs(_ world: World) {
         checkOutboxes(in: world)
         guard repairs.isDue(at: world.now) else { return }
-        let planes = world.core.flatMap(\.planes)
-        let repairedEntryCount = planes.reduce(0) { $0 + $1.plane.statistics.repairedEntryCount }
+        let repairedEntryCount = world.core.reduce(0) { $0 + $1.replica.statistics.repairedEntryCount }
         report(.repair, repairs.check(repairedEntryCount: repairedEntryCount), in: world)
         guard convergedAt == nil else { return }
         for key in 0..<keyCount { checkConvergence(of: key, in: world) }

@@ -18,6 +18,8 @@ extension World {
         marks.reach(.stampRefused, count: replica.refusedStampCount)
         marks.reach(.copyAbandoned, count: replica.abandonedCopyCount)
         marks.reach(.entrySuperseded, count: replica.supersededEntryCount)
+        marks.reach(.writeSlowed, count: replica.slowedWriteCount)
+        marks.reach(.entryRepaired, count: replica.repairedEntryCount)
         marks.reach(.entryRefused, count: replica.refusedEntryCount)
         let store = life.replica.store.statistics
         marks.reach(.entryEvicted, count: store.evictionCount)
@@ -32,10 +34,8 @@ extension World {
             marks.reach(.connectionDamaged, count: box.plane.links.statistics.damagedLinkCount)
             marks.reach(.batchRetried, count: box.plane.statistics.retriedBatchCount)
             marks.reach(.batchSentIndirectly, count: box.plane.statistics.indirectBatchCount)
-            marks.reach(.writeSlowed, count: box.plane.statistics.slowedWriteCount)
             marks.reach(.readRepaired, count: box.plane.statistics.repairedCopyCount)
             marks.reach(.slotsDiffered, count: box.plane.statistics.differingSlotCount)
-            marks.reach(.entryRepaired, count: box.plane.statistics.repairedEntryCount)
         }
     }
 

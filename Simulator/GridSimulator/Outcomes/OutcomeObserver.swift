@@ -97,8 +97,9 @@ final class OutcomeObserver {
         outcomes[.convergence] = world.inspector.convergedAt.map {
             Int($0.elapsed(since: world.inspector.settlingBeganAt).wholeNanoseconds)
         }
-        let planes = world.members.compactMap(\.life).flatMap(\.planes)
-        outcomes[.repairs] = planes.reduce(0) { $0 + Int($1.plane.statistics.repairedEntryCount) }
+        outcomes[.repairs] = world.members.compactMap(\.life).reduce(0) {
+            $0 + Int($1.replica.statistics.repairedEntryCount)
+        }
         outcomes[.movedSlots] = movedSlotCount
         let horizon = world.latestWall + .seconds(1)
         outcomes[.lostKeys] = losses.lostKeyCount(

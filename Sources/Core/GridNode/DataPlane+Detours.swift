@@ -42,7 +42,7 @@ extension DataPlane {
                 into: &effects)
         else {
             let receipt = isClockAcceptable ? ReplicationReceipt.unreachable : .clockTooFarAhead
-            return answerIndirectBatch(receipt, to: header.request, on: link, at: now)
+            return answerBatch(receipt, to: header.request, on: link, at: now)
         }
     }
 
@@ -65,10 +65,4 @@ extension DataPlane {
         return true
     }
 
-    /// Tells the source of a batch what has become of it.
-    mutating func answerIndirectBatch(
-        _ receipt: ReplicationReceipt, to request: UInt64, on link: LinkID, at now: Moment
-    ) {
-        reply(kind: DataKind.replicated, to: request, on: link, at: now) { $0.write(receipt.rawValue) }
-    }
 }

@@ -17,8 +17,8 @@ struct OutboxFlush: Sendable {
     var hintCount = 0
     /// When the last batch was sent.
     var sentAt = Instant.zero
-    /// Whether a deadline for the next attempt is set.
-    var isScheduled = false
+    /// When the next attempt is due.
+    var dueAt = Instant.distantFuture
     var comparison = OwnerComparison()
     var uncertain = UncertainSlots()
     /// Until when nothing is sent, because the owner refuses this node's stamps.
@@ -54,10 +54,18 @@ extension DataPlane {
             && now.instant.elapsed(since: flush.sentAt) >= configuration.batchWindow
     }
 
+    /// A deadline of an outbox is reached; an earlier one may have taken its place.
+    mutating func flushIfDue(_ number: UInt32, at now: Moment, into effects: inout DataPlaneEffects) {
+        guard let index = flushes.firstIndex(where: { $0.outbox.number == number }),
+            flushes[index].dueAt <= now.instant
+        else { return }
+        flushes[index].dueAt = .distantFuture
+        flush(number, at: now, into: &effects)
+    }
+
     /// Sends as many batches as may be in flight.
     mutating func flush(_ number: UInt32, at now: Moment, into effects: inout DataPlaneEffects) {
         guard let index = flushes.firstIndex(where: { $0.outbox.number == number }) else { return }
-        flushes[index].isScheduled = false
         let (outbox, pausedUntil) = (flushes[index].outbox, flushes[index].pausedUntil)
         guard pausedUntil <= now.instant else {
             return schedule(number, after: pausedUntil.elapsed(since: now.instant), at: now)
@@ -166,9 +174,9 @@ extension DataPlane {
 
     mutating func schedule(_ number: UInt32, after delay: Duration, at now: Moment) {
         guard let index = flushes.firstIndex(where: { $0.outbox.number == number }),
-            !flushes[index].isScheduled
+            now.instant + delay < flushes[index].dueAt
         else { return }
-        flushes[index].isScheduled = true
+        flushes[index].dueAt = now.instant + delay
         deadlines.insert(PlaneDeadline(instant: now.instant + delay, kind: .flush(outbox: number)))
     }
 
@@ -205,7 +213,7 @@ extension DataPlane {
         case .indirectBatch(let link, let request):
             requests.remove(key)
             forgetObsoleteDeadlines()
-            answerIndirectBatch(receipt, to: request, on: link, at: now)
+            answerBatch(receipt, isOwner: isOwner, pause: pause, to: request, on: link, at: now)
         case .operation, .comparison, .watermark, .survey:
             return
         }
@@ -225,7 +233,7 @@ extension DataPlane {
             batchFailed(key.rawValue, of: outbox, isIndirect: isIndirect, at: now)
         case .indirectBatch(let link, let request):
             requests.remove(key)
-            answerIndirectBatch(.unreachable, to: request, on: link, at: now)
+            answerBatch(.unreachable, to: request, on: link, at: now)
         case .comparison(let outbox):
             requests.remove(key)
             updateFlush(of: outbox) {

@@ -20,7 +20,7 @@ extension DataPlane {
         var isOwner = true
         var refilled = SlotSet()
         let replica = replica
-        let marks = try reader.readMarks()
+        let (marks, byteCount) = (try reader.readMarks(), reader.remainingByteCount)
         let slots = try reader.readBatch { key, metadata, stored in
             guard isClockAcceptable else { return }
             if replica.kinship.isOld(metadata.version, at: now.wall), !replica.kinship.trusts(marks) {
@@ -46,13 +46,21 @@ extension DataPlane {
         }
         effects.wokenOutboxes += relayed
         replica.ownership.markUrgent(refilled)
-        let pause = heed(try reader.readBatchRemarks(), at: now.instant)
+        let pause = heed(try reader.readBatchRemarks(batchByteCount: byteCount), at: now.instant)
         if receipt.isForNow {
             replica.refusedBatch(at: now.instant)
         } else {
             replica.receivedWhole(slots, at: now.instant)
         }
-        reply(kind: DataKind.replicated, to: header.request, on: link, at: now) {
+        answerBatch(receipt, isOwner: isOwner, pause: pause, to: header.request, on: link, at: now)
+    }
+
+    /// Tells the sender of a batch what has become of it, and after how long further slots are wanted.
+    mutating func answerBatch(
+        _ receipt: ReplicationReceipt, isOwner: Bool = true, pause: Duration = .zero, to request: UInt64,
+        on link: LinkID, at now: Moment
+    ) {
+        reply(kind: DataKind.replicated, to: request, on: link, at: now) {
             $0.write(receipt.rawValue)
             $0.write(ownerMark: isOwner)
             $0.write(pause: pause)

@@ -150,6 +150,7 @@ extension DataPlane {
     {
         statistics.remoteOperationCount += 1
         operation.kinshipRevision = replica.kinship.revision
+        operation.endsAt = now.instant + timeout
         let key = operations.insert(operation)
         traces.began(key)
         deadlines.insert(PlaneDeadline(instant: now.instant + timeout, kind: .operation(key)))
@@ -273,7 +274,8 @@ extension DataPlane {
         if case .found(let entry) = answer, operations.read(key, { $0.keepsCopy }) ?? false,
             let name = operations.read(key, { $0.key })
         {
-            replica.hotCache.keep(entry, forKey: name, at: now.wall)
+            replica.hotCache.keep(
+                entry, forKey: name, at: now.wall, within: replica.store.memoryLimitInBytes / 8)
         }
         complete(key, with: answer, at: now, into: &effects)
     }

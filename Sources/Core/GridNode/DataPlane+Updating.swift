@@ -184,6 +184,7 @@ extension DataPlane {
             effects.wokenOutboxes += try replica.replicate(write, key: key, to: nodes)
         } catch {
             // The replica has counted the copies that are abandoned.
+            effects.wokenOutboxes += replica.ownership.tellOfGap(in: write.slot)
         }
     }
 
@@ -250,10 +251,10 @@ extension DataPlane {
                 } ?? 0
             }
         guard pressure > 0 else { return effects.completed.append(completed) }
-        statistics.slowedWriteCount += 1
-        let pause = configuration.maximumWritePause * pressure / 100
-        deadlines.insert(
-            PlaneDeadline(instant: now.instant + pause, kind: .heldAnswer(heldAnswers.insert(completed))))
+        replica.counters.count(.writeSlowed)
+        let pause = min(configuration.maximumWritePause, configuration.writeTimeout) * pressure / 100
+        let end = min(now.instant + pause, operations.read(key) { $0.endsAt } ?? now.instant)
+        deadlines.insert(PlaneDeadline(instant: end, kind: .heldAnswer(heldAnswers.insert(completed))))
     }
 
     /// Forgets an operation and what was asked for it.

@@ -77,7 +77,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             case .batch(let request): expireRequest(request, at: now, into: &effects)
             case .heldAnswer(let key):
                 if let held = heldAnswers.remove(key) { effects.completed.append(held) }
-            case .flush(let number): flush(number, at: now, into: &effects)
+            case .flush(let number): flushIfDue(number, at: now, into: &effects)
             case .watermarks:
                 boundedReads.isScheduled = false
                 gatherWatermarks(at: now, into: &effects)
@@ -280,7 +280,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             case .batch(let outbox, let isIndirect):
                 batchFailed(key.rawValue, of: outbox, isIndirect: isIndirect, at: now)
             case .indirectBatch(let source, let request):
-                answerIndirectBatch(.unreachable, to: request, on: source, at: now)
+                answerBatch(.unreachable, to: request, on: source, at: now)
             case .comparison(let outbox):
                 comparisonFailed(with: outbox, at: now)
             case .watermark:
@@ -316,10 +316,6 @@ package struct DataPlaneStatistics: Hashable, Sendable {
     package var checkCount: UInt64 = 0
     /// Slots in which such a check found a difference.
     package var differingSlotCount: UInt64 = 0
-    /// Entries that one of two owners lacked or held an older version of; hand-overs to new owners do not count.
-    package var repairedEntryCount: UInt64 = 0
-    /// Writes whose answers were held back, because an owner was far behind.
-    package var slowedWriteCount: UInt64 = 0
 
     package init() {}
 }

@@ -16,6 +16,9 @@ package final class HotCache: Sendable {
         let key: [UInt8]
         let entry: FoundEntry
         let keptAt: WallTime
+
+        /// Each of the two arrays takes about 48 bytes beside its own.
+        var byteCount: Int { key.count + entry.value.count + 96 }
     }
 
     /// What is known of the keys that share a place.
@@ -34,6 +37,7 @@ package final class HotCache: Sendable {
     /// For how long a copy serves.
     private let lifetime: Duration
     private let placesPerSegment: Int
+    private let copiedByteCount = Atomic(0)
     private let segments: InlineArray<16, Mutex<[Place]>>
 
     /// Makes a cache of about `capacity` copies; none if it is zero.
@@ -45,6 +49,26 @@ package final class HotCache: Sendable {
     }
 
     package var isEnabled: Bool { placesPerSegment > 0 }
+
+    /// About how much memory the places and the copies take.
+    var byteCount: Int {
+        Self.segmentCount * placesPerSegment * MemoryLayout<Place>.stride
+            + copiedByteCount.load(ordering: .relaxed)
+    }
+
+    /// Gives the memory of copies back that serve no more.
+    ///
+    /// - Complexity: O(capacity) if there are any copies.
+    func removeOldCopies(at wall: WallTime) {
+        for segment in segments.indices where copiedByteCount.load(ordering: .relaxed) > 0 {
+            segments[segment].withLock { places in
+                for index in places.indices
+                where places[index].copy.map({ $0.keptAt + lifetime <= wall }) ?? false {
+                    put(nil, into: &places[index])
+                }
+            }
+        }
+    }
 
     /// The entry of `key`, if there is a copy that may still serve.
     package func entry(forKey key: Span<UInt8>, at wall: WallTime) -> FoundEntry? {
@@ -68,13 +92,14 @@ package final class HotCache: Sendable {
         }
     }
 
-    /// Keeps what an owner answered just now, unless there has been news of the key since.
-    func keep(_ entry: FoundEntry, forKey key: [UInt8], at wall: WallTime) {
+    /// Keeps what an owner answered just now, unless there has been news of the key since, or all copies would take too many bytes.
+    func keep(_ entry: FoundEntry, forKey key: [UInt8], at wall: WallTime, within limit: Int = .max) {
         guard isEnabled, entry.value.count <= Self.maximumValueByteCount else { return }
         let hash = Self.hash(of: key.span)
         withPlace(of: hash) { place in
             if let news = place.news, news.hash == hash, entry.version < news.version { return }
-            place.copy = Copy(key: key, entry: entry, keptAt: wall)
+            let copy = Copy(key: key, entry: entry, keptAt: wall)
+            put(copiedByteCount.load(ordering: .relaxed) + copy.byteCount <= limit ? copy : nil, into: &place)
         }
     }
 
@@ -92,7 +117,7 @@ package final class HotCache: Sendable {
             if let news = place.news, news.hash == hash, version < news.version { return }
             place.news = (hash, version)
             if let copy = place.copy, Self.hash(of: copy.key.span) == hash, copy.entry.version < version {
-                place.copy = nil
+                put(nil, into: &place)
             }
         }
     }
@@ -101,6 +126,11 @@ package final class HotCache: Sendable {
         var hash = StableHash()
         hash.combine(key)
         return hash.value
+    }
+
+    private func put(_ copy: Copy?, into place: inout Place) {
+        copiedByteCount.add((copy?.byteCount ?? 0) - (place.copy?.byteCount ?? 0), ordering: .relaxed)
+        place.copy = copy
     }
 
     private func withPlace<Result>(of hash: UInt64, _ body: (inout Place) -> Result) -> Result {

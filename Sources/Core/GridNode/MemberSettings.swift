@@ -23,6 +23,8 @@ package struct MemberSettings: Hashable, Sendable {
     package var maximumClockOffset: Duration = .milliseconds(500)
     /// In copies, for each thread that serves the network.
     package var readRepairsPerSecond = 1_000
+    /// In each direction, for each thread that serves the network.
+    package var handOverBytesPerSecond = 64 << 20
     /// How many copies of other members' keys the node keeps at most; 0 for none.
     package var hotCacheCapacity = 0
     package var hotCacheLifetime: Duration = .seconds(1)
@@ -50,6 +52,7 @@ extension MemberSettings {
         node.dataPlane.writeTimeout = writeTimeout
         node.dataPlane.hedgeDelay = readTimeout / 4
         node.dataPlane.readRepairsPerSecond = readRepairsPerSecond
+        node.dataPlane.handOverBytesPerSecond = handOverBytesPerSecond
         node.hotCacheCapacity = hotCacheCapacity
         node.hotCacheLifetime = hotCacheLifetime
         node.dataPlane.batchWindow = batchWindow

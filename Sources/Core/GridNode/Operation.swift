@@ -85,6 +85,8 @@ struct Operation: Sendable {
     var keepsCopy = false
     /// The ``Kinship/revision`` when the operation began.
     var kinshipRevision: UInt32 = 0
+    /// When its time is over.
+    var endsAt = Instant.distantFuture
     /// What ends when every owner has confirmed a write or has it in its outbox.
     var directWrite: UInt64?
     /// The requests to peers that have not been answered.

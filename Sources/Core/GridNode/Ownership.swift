@@ -93,6 +93,15 @@ package final class Ownership: Sendable {
         }
     }
 
+    /// Tells the owners of a slot that one of them does not get a change from here.
+    ///
+    /// - Returns: the outboxes whose flusher must be woken.
+    func tellOfGap(in slot: KeySlot) -> [Outbox] {
+        table.owners(of: slot).compactMap { outboxes[Int($0)] }.filter {
+            $0.enqueue(gapIn: slot) == .wakesFlusher
+        }
+    }
+
     /// Has each member compare its share, and get what it lacks, if need be when others have had time to hand it over.
     ///
     /// - Returns: the outboxes whose flusher must be woken.

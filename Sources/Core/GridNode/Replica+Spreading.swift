@@ -58,16 +58,11 @@ extension Replica {
             }
             // Once the entry is in the outboxes of an ownership, whoever publishes the next one takes care of it.
         } while latest !== ownership
-        if full != nil {
-            for owner in latest.otherOwners(of: write.slot) {
-                latest.outboxes[Int(owner)]?.noteGap(in: write.slot)
-            }
-        }
         if takenCount == 0, let full {
             throw .overloaded(
                 pending: full.statistics.carriedByteCount, maximum: full.limits.carriedByteCount)
         }
-        return woken
+        return full == nil ? woken : woken + latest.tellOfGap(in: write.slot)
     }
 
     /// The owners that are named as they are known to `ownership`, and those who own the key only there.

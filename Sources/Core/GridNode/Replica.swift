@@ -109,7 +109,7 @@ package final class Replica: Sendable {
 
     /// Removes what has expired, and deletions that need not be remembered, as ``GridStore/ShardedStore/sweep(budget:at:)`` does.
     ///
-    /// After each round the store makes room for what waits in the outboxes.
+    /// After each round the store makes room for what waits in the outboxes, and for copies of hot keys.
     package func sweep(budget: Int, at now: Moment) -> SweepResult {
         // Before it takes part, a node does not know what time it is for others.
         let wall = ownership.localIndex == nil ? now.wall : followClock(at: now)
@@ -117,7 +117,10 @@ package final class Replica: Sendable {
         let result = store.sweep(
             budget: budget, at: wall, extendingGraceBy: awaitsOffers ? kinship.oldAge : .zero)
         if result.didCompleteRound {
-            store.setAside(byteCount: ownership.outboxes.reduce(0) { $0 + ($1?.byteCount ?? 0) }, at: wall)
+            hotCache.removeOldCopies(at: now.wall)
+            let outboxes = ownership.outboxes.compactMap { $0 }
+            for outbox in outboxes { outbox.expireCarried(at: wall) }
+            store.setAside(byteCount: outboxes.reduce(hotCache.byteCount) { $0 + $1.byteCount }, at: wall)
         }
         return result
     }

@@ -14,6 +14,10 @@ package struct ReplicaStatistics: Hashable, Sendable {
     package var refusedStampCount: UInt64 = 0
     /// Copies that an owner misses because its outbox was full of entries that this node does not own.
     package var abandonedCopyCount: UInt64 = 0
+    /// Writes whose answers were held back, because an owner was far behind.
+    package var slowedWriteCount: UInt64 = 0
+    /// Entries that one of two owners lacked or held an older version of, as this node found; hand-overs to new owners do not count.
+    package var repairedEntryCount: UInt64 = 0
 
     package init() {}
 }
@@ -27,6 +31,8 @@ final class ReplicaCounters: Sendable {
         case entryRefused
         case clockRefused
         case copyAbandoned
+        case writeSlowed
+        case repaired(entryCount: Int)
     }
 
     private let accepted = Atomic<UInt64>(0)
@@ -35,7 +41,10 @@ final class ReplicaCounters: Sendable {
     private let entryRefused = Atomic<UInt64>(0)
     private let clockRefused = Atomic<UInt64>(0)
     private let copyAbandoned = Atomic<UInt64>(0)
+    private let writeSlowed = Atomic<UInt64>(0)
+    private let repaired = Atomic<UInt64>(0)
 
+    @inline(__always)
     func count(_ event: Event) {
         switch event {
         case .accepted: accepted.wrappingAdd(1, ordering: .relaxed)
@@ -44,6 +53,8 @@ final class ReplicaCounters: Sendable {
         case .entryRefused: entryRefused.wrappingAdd(1, ordering: .relaxed)
         case .clockRefused: clockRefused.wrappingAdd(1, ordering: .relaxed)
         case .copyAbandoned: copyAbandoned.wrappingAdd(1, ordering: .relaxed)
+        case .writeSlowed: writeSlowed.wrappingAdd(1, ordering: .relaxed)
+        case .repaired(let entryCount): repaired.wrappingAdd(UInt64(entryCount), ordering: .relaxed)
         }
     }
 
@@ -55,6 +66,8 @@ final class ReplicaCounters: Sendable {
         statistics.refusedEntryCount = entryRefused.load(ordering: .relaxed)
         statistics.refusedStampCount = clockRefused.load(ordering: .relaxed)
         statistics.abandonedCopyCount = copyAbandoned.load(ordering: .relaxed)
+        statistics.slowedWriteCount = writeSlowed.load(ordering: .relaxed)
+        statistics.repairedEntryCount = repaired.load(ordering: .relaxed)
         return statistics
     }
 }

@@ -8,7 +8,7 @@ package import GridWire
 package struct BatchContent: Hashable, Sendable {
     /// How many keys were taken that had waited one by one.
     package fileprivate(set) var keyCount = 0
-    package internal(set) var remarks = BatchRemarks()
+    package fileprivate(set) var remarks = BatchRemarks()
 }
 
 /// Gathers what waits in an outbox into one batch of bounded size.
@@ -70,6 +70,8 @@ struct BatchComposer {
             content.remarks.slotByteCount += entries.bytes.count - start
         case .complete(let slots):
             finishedSlots.formUnion(slots)
+        case .gaps(let slots):
+            content.remarks.gaps.formUnion(slots)
         }
     }
 

@@ -21,10 +21,10 @@ extension WireWriter {
 
 extension WireReader {
     @_lifetime(self: copy self)
-    package mutating func readBatchRemarks() throws(WireError) -> BatchRemarks {
+    package mutating func readBatchRemarks(batchByteCount: Int) throws(WireError) -> BatchRemarks {
         var remarks = BatchRemarks()
         guard remainingByteCount > 0 else { return remarks }
-        remarks.slotByteCount = try readCount(of: "bytes of slots", maximum: Int(UInt32.max))
+        remarks.slotByteCount = try readCount(of: "bytes of slots", maximum: batchByteCount)
         remarks.gaps = try readSlotSet()
         return remarks
     }

@@ -12,6 +12,8 @@ struct ComparedSlots: Sendable {
     var doubts = SlotSet()
     /// If these differ at the next check, evictions may not be the only reason.
     var urgent = SlotSet()
+    /// Those that were urgent when a check began, and no check has been answered since.
+    var checkedUrgent = SlotSet()
     /// Whether it is time to ask the owner whether anything differs at all.
     var isCheckDue = false
     /// The slots that are being compared.

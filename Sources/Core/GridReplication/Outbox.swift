@@ -133,8 +133,13 @@ package final class Outbox: Sendable {
         state.withLock { $0.enqueue(news) }
     }
 
-    /// Has the next batch tell that a change in this slot does not get from here to all its owners.
-    package func noteGap(in slot: KeySlot) { state.withLock { _ = $0.gaps.insert(slot) } }
+    /// Remembers that a change in this slot does not get from here to all its owners.
+    package func enqueue(gapIn slot: KeySlot) -> Admission {
+        state.withLock { state in
+            state.gaps.insert(slot)
+            return state.wake()
+        }
+    }
 
     /// Removes and returns the news that waits.
     package func takeNews() -> [ChangeNews] {
@@ -161,11 +166,13 @@ package final class Outbox: Sendable {
     /// Has these slots compared if the next check finds that they differ, even if entries were evicted from them.
     package func markUrgent(_ slots: SlotSet) { state.withLock { $0.slots.urgent.formUnion(slots) } }
 
-    package var hasUrgentSlots: Bool { state.withLock { !$0.slots.urgent.isEmpty } }
+    package var hasUrgentSlots: Bool {
+        state.withLock { !$0.slots.urgent.isEmpty || !$0.slots.checkedUrgent.isEmpty }
+    }
 
-    /// Removes and returns the slots that were marked as urgent.
+    /// Removes and returns the slots that were marked as urgent before the latest check began.
     package func takeUrgentSlots() -> SlotSet {
-        state.withLock { exchange(&$0.slots.urgent, with: SlotSet()) }
+        state.withLock { exchange(&$0.slots.checkedUrgent, with: SlotSet()) }
     }
 
     /// Returns the next slots to compare with the owner's copies, or `nil` when there are none.
@@ -213,10 +220,8 @@ package final class Outbox: Sendable {
         }
         guard !composer.isEmpty else { return nil }
         composer.write(settledSlots: settled(composer.finishedSlots), into: &writer)
-        var content = composer.content
-        content.remarks.gaps.formUnion(
-            state.withLock { $0.composed(batch, oldestChange: composer.oldestChange, rest: composer.scan) })
-        return content
+        state.withLock { $0.composed(batch, oldestChange: composer.oldestChange, rest: composer.scan) }
+        return composer.content
     }
 
     /// The owner confirmed a batch.
@@ -299,6 +304,11 @@ package final class Outbox: Sendable {
             return admission
         }
     }
+
+    /// Keeps only the versions of carried entries that have expired: the owner may hold older values, which have to go.
+    ///
+    /// - Complexity: O(keys that wait) if there are such entries.
+    package func expireCarried(at wall: WallTime) { state.withLock { $0.expireCarried(at: wall) } }
 
     /// About how much memory the keys and entries take that wait.
     package var byteCount: Int { state.withLock { $0.byteCount } }

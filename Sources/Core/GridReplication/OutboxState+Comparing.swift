@@ -13,6 +13,7 @@ extension OutboxState {
 
     mutating func takeCheck() -> Bool {
         defer { slots.isCheckDue = false }
+        if slots.isCheckDue { slots.checkedUrgent.formUnion(exchange(&slots.urgent, with: SlotSet())) }
         return slots.isCheckDue
     }
 

@@ -4,26 +4,6 @@ import GridIdentity
 import GridStore
 import GridVersioning
 
-/// One thing to send.
-enum OutboxItem: Hashable, Sendable {
-    /// The entry that the store holds under a key.
-    case held(key: [UInt8], KeySlot, isRepetition: Bool)
-    /// An entry that this node does not own.
-    case carried(key: [UInt8], KeySlot, StoredForm, isRepetition: Bool)
-    /// What the owner lacks of a slot.
-    case slot(SlotDelivery, from: ScanCursor)
-    /// The news that the owner lacks nothing of these slots, which were handed over to it.
-    case complete(SlotSet)
-}
-
-/// What an owner lacks of one slot.
-struct SlotDelivery: Hashable, Sendable {
-    let slot: KeySlot
-    let selection: SlotSelection
-    /// Whether the owner holds all of the slot afterwards, and is to be told so.
-    let isHandOver: Bool
-}
-
 /// The queue behind an ``Outbox``, without the lock.
 struct OutboxState: Sendable {
     struct Flight: Sendable {
@@ -33,13 +13,12 @@ struct OutboxState: Sendable {
         let firstNumber: UInt64
         /// The stamp of its oldest change.
         var oldestChange: HybridTimestamp?
-        var gaps = SlotSet()
 
         var hasSlots: Bool {
             items.contains { item in
                 switch item {
                 case .held, .carried: false
-                case .slot, .complete: true
+                case .slot, .complete, .gaps: true
                 }
             }
         }
@@ -48,13 +27,15 @@ struct OutboxState: Sendable {
     private let limits: Outbox.Limits
     private var keys = OrderedKeyMap<Waiting>()
     private var carriedByteCount = 0
+    /// No entry that is carried expires earlier.
+    private var firstExpiry = WallTime.maximum
     private var keyByteCount = 0
     var slots = ComparedSlots()
     /// What comparisons found that the owner lacks, or what it asked for.
     var deliveries = Deliveries()
     /// The slots that were handed over, and of which the owner lacks nothing; it does not know yet.
     var complete = SlotSet()
-    /// The gaps that the next batch tells of; see ``BatchRemarks``.
+    /// The gaps of which the owner has yet to hear; see ``BatchRemarks``.
     var gaps = SlotSet()
     /// When the owner last confirmed a batch.
     private(set) var confirmedAt = WallTime(milliseconds: 0)
@@ -79,7 +60,7 @@ struct OutboxState: Sendable {
 
     /// How much can be sent at once; slots have to be compared first.
     var waitingCount: Int {
-        keys.count + slotCountToSend + (complete.isEmpty ? 0 : 1)
+        keys.count + slotCountToSend + (complete.isEmpty ? 0 : 1) + (gaps.isEmpty ? 0 : 1)
     }
 
     /// Of how many slots entries wait to be sent, the one that was sent in part included.
@@ -120,7 +101,7 @@ struct OutboxState: Sendable {
             switch item {
             case .held, .carried: missing.keyCount += 1
             case .slot: missing.slotCount += 1
-            case .complete: break
+            case .complete, .gaps: break
             }
         }
         return missing
@@ -133,7 +114,7 @@ struct OutboxState: Sendable {
                 flight.items.contains { item in
                     switch item {
                     case .held(let sent, _, _), .carried(let sent, _, _, _): sent == key
-                    case .slot, .complete: false
+                    case .slot, .complete, .gaps: false
                     }
                 }
             }
@@ -185,6 +166,7 @@ struct OutboxState: Sendable {
         carriedByteCount +=
             waiting.carriedByteCount(forKey: key) - (former?.carriedByteCount(forKey: key) ?? 0)
         var waiting = waiting
+        if let expiry = waiting.carried?.metadata.expiry { firstExpiry = min(firstExpiry, expiry) }
         if former == nil {
             waiting.number = mark
             mark += 1
@@ -287,6 +269,7 @@ struct OutboxState: Sendable {
             return .carried(key: key, waiting.slot, form, isRepetition: isRepetition)
         }
         takenNumber = .max
+        if !gaps.isEmpty { return .gaps(exchange(&gaps, with: SlotSet())) }
         guard includingSlots else { return nil }
         if let item = scan {
             scan = nil
@@ -327,21 +310,29 @@ struct OutboxState: Sendable {
         return carried
     }
 
+    mutating func expireCarried(at wall: WallTime) {
+        guard firstExpiry <= wall else { return }
+        firstExpiry = .maximum
+        for (key, waiting) in keys.elements {
+            guard let metadata = waiting.carried?.metadata, let expiry = metadata.expiry else { continue }
+            var rest = waiting
+            if expiry <= wall {
+                rest.carried = StoredForm(metadata: .tombstone(version: metadata.version), bytes: [])
+            }
+            replace(waiting, by: rest, forKey: key)
+        }
+    }
+
     // MARK: In flight
 
     /// A batch is written; if it had room for a part of a slot only, the next one goes on at `rest`.
-    ///
-    /// - Returns: the gaps that go with it.
-    mutating func composed(_ batch: UInt64, oldestChange: HybridTimestamp?, rest: OutboxItem?) -> SlotSet {
+    mutating func composed(_ batch: UInt64, oldestChange: HybridTimestamp?, rest: OutboxItem?) {
         // What waited may have gone to other owners meanwhile, this batch included.
-        guard let last = flights.indices.last, flights[last].batch == batch else { return SlotSet() }
+        guard let last = flights.indices.last, flights[last].batch == batch else { return }
         flights[last].oldestChange = oldestChange
-        swap(&flights[last].gaps, &gaps)
-        if let rest {
-            precondition(scan == nil, "two slots are sent in part at once")
-            scan = rest
-        }
-        return flights[last].gaps
+        guard let rest else { return }
+        precondition(scan == nil, "two slots are sent in part at once")
+        scan = rest
     }
 
     mutating func confirm(_ batch: UInt64, at wall: WallTime) {
@@ -353,7 +344,6 @@ struct OutboxState: Sendable {
 
     mutating func retry(_ batch: UInt64) {
         guard let index = flights.firstIndex(where: { $0.batch == batch }) else { return }
-        gaps.formUnion(flights[index].gaps)
         let items = flights.remove(at: index).items
         if PlantedDefect.lostHint.isPlanted { return }
         for item in items { putBack(item) }
@@ -377,6 +367,8 @@ struct OutboxState: Sendable {
                 slots.repairs.insert(delivery.slot)
             }
             _ = wake()
+        case .gaps(let slots):
+            gaps.formUnion(slots)
         case .complete(let finished):
             _ = enqueue(handingOver: finished)
         }

@@ -138,7 +138,7 @@ package struct ReadOperation: Sendable {
                 return .finished(.newest(newest, stale: staleNodes(below: newest.metadata.version)))
             }
             if floor != nil, let step = askRemainingOwners() { return step }
-            if isSettled { return .finished(newest == nil ? .nothing : .outdated) }
+            if isSettled { return .finished(outcomeWithoutEntry) }
             return askNextHolder()
         }
         let missing = required - answered.count - waitingFor.count
@@ -150,6 +150,9 @@ package struct ReadOperation: Sendable {
         guard waitingFor.isEmpty, answered.count + strangers.count < required else { return .wait }
         return .finished(.unreachable(answered: answered.count, required: required, nodes: unreachable))
     }
+
+    /// What comes of a read that has found nothing new enough: only an older value is worth telling.
+    private var outcomeWithoutEntry: Outcome { newest?.metadata.isTombstone == false ? .outdated : .nothing }
 
     private func isNewEnough(_ form: StoredForm) -> Bool { floor.map { $0 <= form.metadata.version } ?? true }
 
@@ -177,7 +180,7 @@ package struct ReadOperation: Sendable {
         } else if !others.isEmpty {
             next = others.removeFirst()
         } else if unreachable.isEmpty {
-            return .finished(newest == nil ? .nothing : .outdated)
+            return .finished(outcomeWithoutEntry)
         } else {
             return .finished(.unreachable(answered: answered.count, required: required, nodes: unreachable))
         }

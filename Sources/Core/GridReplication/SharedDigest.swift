@@ -5,19 +5,21 @@ package import GridWire
 
 /// What two owners compare regularly: one number for all slots that they share, and a short one for each of them.
 package struct SharedDigest: Hashable, Sendable {
-    /// Tells whether two owners mean the same by it: the same slots.
+    /// Tells whether two owners mean the same by it: the same slots, and marks of the same form.
     package let basis: UInt32
     /// Equal when the copies are the same.
     package let root: UInt64
     /// For each shared slot, ascending: 15 bits of its digest, and in the lowest bit whether entries were evicted from it.
     package let marks: [UInt16]
 
+    /// Another number whenever marks get another meaning: members that differ in it compare nothing.
+    private static let form: UInt64 = 1
     /// How far ahead of the clock versions must last to be compared: more than clocks differ and messages take.
     package static let margin: Duration = .seconds(5)
 
     /// `placement`: the fingerprint of the placement, from which the shared slots follow.
     package init(of slots: [KeySlot], _ digests: SlotDigests, asOf cutoff: WallTime, placement: UInt64) {
-        let seed = StableHash.mix(placement)
+        let seed = StableHash.mix(placement &+ Self.form)
         basis = UInt32(truncatingIfNeeded: seed)
         // Two bytes are easily equal by chance; with another salt each time the next check notices it.
         let salt = StableHash.mix(cutoff.milliseconds)

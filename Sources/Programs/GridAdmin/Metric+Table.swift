@@ -98,6 +98,18 @@ extension Metric {
             "Entries of other nodes that were refused: too large, no memory, or a clock too far ahead."
         ) { .count($0.cache.refusedEntryCount) },
         Metric(
+            .counter, "gridcache_slowed_writes_total",
+            "Writes whose answers were held back, because an owner was far behind."
+        ) { .count($0.cache.slowedWriteCount) },
+        Metric(
+            .counter, "gridcache_abandoned_copies_total",
+            "Copies that an owner did not get from here, because too much waited for it."
+        ) { .count($0.cache.abandonedCopyCount) },
+        Metric(
+            .counter, "gridcache_repaired_entries_total",
+            "Entries in which this node found its copy to differ from that of another owner."
+        ) { .count($0.cache.repairedEntryCount) },
+        Metric(
             .gauge, "gridcache_replication_queue_length", by: "peer",
             "Changes, and slots to be handed over or compared, that wait for another node."
         ) { $0.cache.peers.map { ($0.memberName, .count($0.waitingCount)) } },

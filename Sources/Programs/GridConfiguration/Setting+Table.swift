@@ -107,6 +107,10 @@ extension Setting {
             .duration(in: .milliseconds(1)...(.seconds(3_600))),
             "How far the clock of a peer may be ahead before its changes are refused."),
         Setting(
+            "hand_over_mb_per_sec", \.replication.handOverMebibytesPerSecond, .count(in: 1...65_536),
+            "How many mebibytes of slots and hints each I/O thread sends in a second, and how many of slots it pulls from all other nodes together."
+        ),
+        Setting(
             "read_repair_rate_limit_per_sec", \.replication.readRepairsPerSecond, .count(in: 0...1_000_000),
             "How many copies each I/O thread brings up to date in a second because a read found them behind; 0 leaves "
                 + "all to the regular comparison."),

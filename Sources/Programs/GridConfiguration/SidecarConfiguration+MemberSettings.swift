@@ -13,6 +13,7 @@ extension SidecarConfiguration {
         settings.writeTimeout = replication.writeTimeout
         settings.batchThreshold = replication.batchThreshold
         settings.readRepairsPerSecond = replication.readRepairsPerSecond
+        settings.handOverBytesPerSecond = replication.handOverMebibytesPerSecond << 20
         settings.hotCacheCapacity = replication.hotCacheCapacity
         settings.hotCacheLifetime = replication.hotCacheLifetime
         settings.batchWindow = replication.batchWindow

@@ -64,6 +64,7 @@ extension SidecarConfiguration {
         package var maximumClockOffset: Duration = .milliseconds(500)
         /// In copies, for each thread that serves the network.
         package var readRepairsPerSecond = 1_000
+        package var handOverMebibytesPerSecond = 64
         /// How many copies of other members' keys the node keeps at most; 0 for none.
         package var hotCacheCapacity = 0
         package var hotCacheLifetime: Duration = .seconds(1)

@@ -197,7 +197,5 @@ extension DataPlaneStatistics {
         repairedCopyCount += other.repairedCopyCount
         checkCount += other.checkCount
         differingSlotCount += other.differingSlotCount
-        repairedEntryCount += other.repairedEntryCount
-        slowedWriteCount += other.slowedWriteCount
     }
 }

@@ -29,9 +29,6 @@ struct OwnWrites {
             for case (.update(let update), .updated(let result)) in zip(transaction.steps, answers) {
                 note(update.key, result, holds)
             }
-        case (.read(let key, _, _), .failed(.outdated)):
-            // The write may be lost. The client is told once, and is not kept from the key for ever.
-            writes.removeAll { $0.key == key }
         case (.read, _), (.boundedRead, _), (.update, _), (.transaction, _): return
         }
     }
@@ -54,4 +51,9 @@ struct OwnWrites {
         let floor = writes.lazy.filter { $0.key == key }.map(\.version).max()
         return .read(key: key, level: level, floor: floor)
     }
+}
+
+extension CacheAnswer {
+    /// The answer for a client that did not ask for a floor itself: a miss has it write the key anew, where an error would come again.
+    var forClient: CacheAnswer { if case .failed(.outdated) = self { .missing } else { self } }
 }

@@ -115,7 +115,7 @@ final class RESPConnection: @unchecked Sendable {
 
     private func resumeSession(with answer: CacheAnswer) {
         guard !isClosed else { return }
-        session.resume(with: answer)
+        session.resume(with: answer.forClient)
         advance()
     }
 
@@ -259,7 +259,7 @@ final class RESPConnection: @unchecked Sendable {
         } else if let answer = node.performLocally(request, at: now) {
             return session.resume(with: answer)
         }
-        guard request.isUpdate || isTracking || !ownWrites.isEmpty else {
+        guard request.isUpdate || isTracking else {
             return plane.perform(request, resume)
         }
         plane.perform(request) { [self] answer in
@@ -274,7 +274,7 @@ final class RESPConnection: @unchecked Sendable {
         RequestGroup.perform(requests, on: plane, of: node, at: now) { [self] answers in
             guard !isClosed else { return }
             for (request, answer) in zip(requests, answers) { note(request, answer) }
-            session.resume(with: answers)
+            session.resume(with: answers.map(\.forClient))
             advance()
         }
     }

@@ -233,7 +233,10 @@ struct ServerReport {
             ("received_messages", snapshot.planes.receivedMessageCount),
             ("sent_batches", snapshot.planes.sentBatchCount),
             ("retried_batches", snapshot.planes.retriedBatchCount),
-            ("slowed_writes", snapshot.planes.slowedWriteCount),
+            ("slowed_writes", snapshot.replica.slowedWriteCount),
+            ("checks", snapshot.planes.checkCount),
+            ("differing_slots", snapshot.planes.differingSlotCount),
+            ("repaired_entries", snapshot.replica.repairedEntryCount),
             ("repaired_copies", snapshot.planes.repairedCopyCount),
             ("abandoned_copies", snapshot.replica.abandonedCopyCount),
         ]

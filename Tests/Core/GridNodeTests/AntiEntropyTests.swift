@@ -64,7 +64,7 @@ struct AntiEntropyTests {
         }
         #expect(cluster.held(bytes("only here"), at: 1) == "mine")
         #expect(cluster.held(bytes("only there"), at: 0) == "theirs")
-        #expect(cluster.wire.stations[0].machine.statistics.repairedEntryCount == 74)
+        #expect(cluster.replicas[0].statistics.repairedEntryCount == 74)
         #expect(cluster.leftovers == [0, 0])
 
         let count = messageCount(cluster)

@@ -65,4 +65,27 @@ struct BackPressureTests {
 
         #expect(cluster.answer(to: write(cluster.key(ownedBy: [0, 1])), at: 0) == applied)
     }
+
+    @Test(
+        "What waits for an owner takes no memory for its value once it has expired, and still ends the older value"
+    )
+    func expiry() throws {
+        let key = cluster.key(ownedBy: [1, 2])
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
+        cluster.plant("old", key, at: 1, age: .seconds(1))
+        for member in 1...2 { cluster.wire.stations[member].isDown = true }
+        let update = EntryUpdate(
+            key: key, value: .store([UInt8](repeating: 1, count: 5_000)),
+            expiry: .at(cluster.wire.moment(of: 0).wall + .seconds(1)))
+        _ = cluster.ask(.update(update, concern: .local), at: 0)
+        #expect(outbox.statistics.carriedByteCount > 5_000)
+
+        cluster.wire.advance(by: .seconds(2))
+        _ = cluster.replicas[0].sweep(budget: .max, at: cluster.wire.moment(of: 0))
+        #expect(outbox.statistics.carriedByteCount < 100)
+
+        cluster.wire.stations[1].isDown = false
+        cluster.wire.advance(by: .seconds(10))
+        #expect(cluster.held(key, at: 1) == nil)
+    }
 }

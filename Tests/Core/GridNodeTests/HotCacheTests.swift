@@ -125,4 +125,19 @@ struct HotCacheTests {
         let copy = cache.entry(forKey: key.span, at: wall)
         #expect(copy == nil)
     }
+
+    @Test("Copies take no more memory than they may, and give it back when they serve no more")
+    func memory() {
+        let (cache, wall) = (HotCache(capacity: 1_024), WallTime(milliseconds: 1_000))
+        let emptyByteCount = cache.byteCount
+        let entry = FoundEntry(
+            value: [UInt8](repeating: 1, count: 10_000),
+            version: Version(timestamp: .zero, origin: OriginTag(rawValue: 1)), expiry: nil)
+
+        for number in 0..<100 { cache.keep(entry, forKey: bytes("\(number)"), at: wall, within: 100_000) }
+        #expect((80_000...100_000).contains(cache.byteCount - emptyByteCount))
+
+        cache.removeOldCopies(at: wall + .seconds(1))
+        #expect(cache.byteCount == emptyByteCount)
+    }
 }

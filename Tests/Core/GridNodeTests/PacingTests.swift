@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridReplication
@@ -115,6 +116,7 @@ struct PacingTests {
             cluster.wire.advance(by: .milliseconds(1))
         }
 
+        #expect(cluster.wire.stations[0].machine.deadlines.count < 10)
         // A second that was saved up, two that have passed, and a batch.
         #expect((48...64).contains(cluster.replicas[1].store.liveEntryCount))
     }

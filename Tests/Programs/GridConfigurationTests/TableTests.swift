@@ -11,7 +11,7 @@ struct TableTests {
         "failure_timeout": "900ms",
         "suspect_timeout": "5s", "replica_count": "5", "virtual_nodes": "128", "batch_threshold": "32",
         "batch_window": "2ms", "maximum_clock_offset": "1s",
-        "read_repair_rate_limit_per_sec": "50", "hot_cache_size": "500",
+        "hand_over_mb_per_sec": "8", "read_repair_rate_limit_per_sec": "50", "hot_cache_size": "500",
         "hot_read_cache_ttl": "2s", "ttl": "1h30m", "write_concern": "quorum",
         "read_level": "all", "read_timeout": "400ms", "write_timeout": "2s",
         "membership.profile": "wan", "membership.min_probe_timeout": "50ms",

@@ -1,0 +1,24 @@
+import GridIdentity
+import GridStore
+
+/// One thing to send.
+enum OutboxItem: Hashable, Sendable {
+    /// The entry that the store holds under a key.
+    case held(key: [UInt8], KeySlot, isRepetition: Bool)
+    /// An entry that this node does not own.
+    case carried(key: [UInt8], KeySlot, StoredForm, isRepetition: Bool)
+    /// What the owner lacks of a slot.
+    case slot(SlotDelivery, from: ScanCursor)
+    /// The news that the owner lacks nothing of these slots, which were handed over to it.
+    case complete(SlotSet)
+    /// The news that there are gaps in these slots.
+    case gaps(SlotSet)
+}
+
+/// What an owner lacks of one slot.
+struct SlotDelivery: Hashable, Sendable {
+    let slot: KeySlot
+    let selection: SlotSelection
+    /// Whether the owner holds all of the slot afterwards, and is to be told so.
+    let isHandOver: Bool
+}
