@@ -20,6 +20,7 @@ struct run {
     size_t next_look;
     // Since the last look at a clock.
     size_t step_count;
+    size_t instruction_count;
     int outcome;
     // Whether the script has chosen version 3 of the protocol, where nothing is `nil` and not `false`.
     int speaks_three;

@@ -100,6 +100,11 @@ void take_steps(lua_State *lua, size_t count) {
 
 static void look(lua_State *lua, lua_Debug *activation) {
     (void)activation;
+    struct run *run = run_of(lua);
+    run->instruction_count += INSTRUCTIONS_PER_LOOK;
+    if (run->instruction_count > CGRID_LUA_INSTRUCTION_LIMIT && run->outcome == CGRID_LUA_REPLIED) {
+        run->outcome = CGRID_LUA_TOO_BUSY;
+    }
     take_steps(lua, STEPS_PER_LOOK);
 }
 
@@ -203,6 +208,15 @@ static int run_protected(lua_State *lua) {
     return 0;
 }
 
+// Makes the limit that has ended a script its reply.
+static void name_limit(struct run *run, int limit, const char *unit) {
+    char text[80];
+    int count = snprintf(text, sizeof text, "the script used more than %d %s", limit, unit);
+    run->reply->count = 0;
+    // Without memory for that, the reply is empty.
+    cgrid_lua_append(run->reply, text, (size_t)count);
+}
+
 // Has `body` do its work in a new state of Lua; returns how that ended, and appends the reason if it was a limit.
 static int run_limited(struct run *run, lua_CFunction body) {
     lua_State *lua = lua_newstate(allocate, run);
@@ -210,17 +224,9 @@ static int run_limited(struct run *run, lua_CFunction body) {
     if (has_failed && run->outcome == CGRID_LUA_REPLIED) run->outcome = CGRID_LUA_TOO_BIG;
     if (lua) lua_close(lua);
     cgrid_lua_free(&run->answer);
-    int is_too_long = run->outcome == CGRID_LUA_TOO_LONG;
-    if (is_too_long || run->outcome == CGRID_LUA_TOO_BIG) {
-        char text[80];
-        int count = snprintf(
-            text, sizeof text, "the script used more than %d %s",
-            is_too_long ? CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS : CGRID_LUA_MEMORY_LIMIT,
-            is_too_long ? "milliseconds" : "bytes of memory");
-        run->reply->count = 0;
-        // Without memory for that, the reply is empty.
-        cgrid_lua_append(run->reply, text, (size_t)count);
-    }
+    if (run->outcome == CGRID_LUA_TOO_LONG) name_limit(run, CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS, "milliseconds");
+    if (run->outcome == CGRID_LUA_TOO_BIG) name_limit(run, CGRID_LUA_MEMORY_LIMIT, "bytes of memory");
+    if (run->outcome == CGRID_LUA_TOO_BUSY) name_limit(run, CGRID_LUA_INSTRUCTION_LIMIT, "instructions");
     return run->outcome;
 }
 

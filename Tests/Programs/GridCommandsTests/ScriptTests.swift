@@ -133,6 +133,7 @@ struct ScriptTests {
 
         #expect(
             reply == "-ERR the script used more than 100 milliseconds\r\n"
+                || reply == "-ERR the script used more than 5000000 instructions\r\n"
                 || reply == "-ERR the script used more than 67108864 bytes of memory\r\n")
         #expect(harness.command("EXISTS a") == ":0\r\n")
     }
@@ -171,10 +172,20 @@ struct ScriptTests {
         #expect(evaluate(script, "0") == "-ERR the script used more than 100 milliseconds\r\n")
     }
 
+    @Test("A script may take five million instructions")
+    func instructions() {
+        #expect(evaluate("for i = 1, 4999000 do end return 1", "0") == ":1\r\n")
+        #expect(
+            evaluate("for i = 1, 5001000 do end return 1", "0")
+                == "-ERR the script used more than 5000000 instructions\r\n")
+    }
+
     @Test("The scripts of a transaction have the time of one script together")
     func timeInTransactions() {
         harness.command("MULTI")
-        for script in ["while true do end", "return redis.call('get',KEYS[1])"] {
+        for script in [
+            "local s = ('x'):rep(1000000) while true do s:upper() end", "return redis.call('get',KEYS[1])",
+        ] {
             #expect(evaluate(script, "1", "a") == "+QUEUED\r\n")
         }
         let error = "-ERR the script used more than 100 milliseconds\r\n"

@@ -45,6 +45,8 @@ typedef struct {
 } cgrid_lua_task;
 
 enum {
+    // How many instructions of the machine of Lua one run of a script may take: the same on every computer.
+    CGRID_LUA_INSTRUCTION_LIMIT = 5000000,
     // How much processor time a command may take for scripts: meanwhile the other clients of its loop wait.
     CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS = 100,
     // How much memory a script may take, its reply included.
@@ -58,6 +60,7 @@ enum {
     // A limit has; the reply says so.
     CGRID_LUA_TOO_LONG,
     CGRID_LUA_TOO_BIG,
+    CGRID_LUA_TOO_BUSY,
 };
 
 // Runs a script in a state of its own and appends its reply, or its error, to `reply`. Adds the nanoseconds that it took to
