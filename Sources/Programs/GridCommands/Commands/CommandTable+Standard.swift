@@ -123,9 +123,9 @@ extension CommandTable {
 
     private static let objectSubcommands: [CommandSpecification] = [
         .init("object|encoding", arity: 3, .readsOnly, .keyspace, keys: .second, tellEncoding),
-        .init("object|freq", arity: 3, .readsOnly, .keyspace, keys: .second, tellUsage),
+        .init("object|freq", arity: 3, .readsOnly, .keyspace, keys: .second, tellFrequency),
         .init("object|help", arity: 2, [.whileLoading, .whileStale], .keyspace, listSubcommands),
-        .init("object|idletime", arity: 3, .readsOnly, .keyspace, keys: .second, tellUsage),
+        .init("object|idletime", arity: 3, .readsOnly, .keyspace, keys: .second, tellIdleTime),
         .init("object|refcount", arity: 3, .readsOnly, .keyspace, keys: .second, countReferences),
     ]
 

@@ -1,5 +1,7 @@
 private import GridCollections
+private import GridDeterminism
 private import GridReplication
+private import GridVersioning
 
 // Commands that tell how a value is kept.
 extension CommandTable {
@@ -20,11 +22,18 @@ extension CommandTable {
         describe(request, client) { _, reply in reply.writeInteger(1) }
     }
 
-    /// `OBJECT FREQ key` and `OBJECT IDLETIME key`.
-    static func tellUsage(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
+    /// `OBJECT IDLETIME key`: the seconds since the last write, because reads, which any owner answers, leave no time.
+    static func tellIdleTime(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
+        describe(request, client) { [now = client.now] entry, reply in
+            reply.writeInteger(now.elapsed(since: entry.version.timestamp.wall).components.seconds)
+        }
+    }
+
+    /// `OBJECT FREQ key`: an error, as from a Redis that evicts what was not used lately.
+    static func tellFrequency(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         describe(request, client) { _, reply in
             reply.writeError(
-                Array("ERR how long or how often a key was used is not known of each key".utf8))
+                Array("ERR An LFU maxmemory policy is not selected, access frequency not tracked.".utf8))
         }
     }
 
