@@ -240,6 +240,7 @@ extension Shard {
     mutating func drop(_ reference: EntryReference, at now: WallTime) {
         let entry = arena.entry(at: reference)
         noteEviction(of: entry, at: now)
+        tell(entry.isExpired(at: now) ? .expired : .evicted, of: entry)
         remove(reference)
     }
 

@@ -217,6 +217,7 @@ extension Shard {
         let entry = arena.entry(at: place)
         entry.write(
             key: key, slotIndex: fingerprint.slotIndex, metadata: metadata, stored: stored, marks: marks)
+        if location?.entry.isTombstone ?? true { tell(.added, of: entry) }
         if let location {
             replace(location, with: entry, at: place)
         } else {

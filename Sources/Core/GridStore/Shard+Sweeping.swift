@@ -91,6 +91,7 @@ extension Shard {
             return remove(reference)
         }
         result.expiredCount += 1
+        tell(.expired, of: entry)
         counters.expirationCount += 1
         if isPastGrace(entry.version, at: now) {
             remove(reference)

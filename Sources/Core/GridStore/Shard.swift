@@ -92,6 +92,7 @@ struct Shard: ~Copyable {
     var counters = ShardCounters()
     var digests: DigestLedger
     var probation = Probation()
+    var observer: EntryEvent.Observer?
     /// What time it was at the last sweep, if there was one.
     var sweptAt: WallTime?
     /// The page at which eviction goes on.

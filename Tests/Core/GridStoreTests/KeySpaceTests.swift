@@ -6,7 +6,8 @@ import Testing
 @Suite("Limits of key spaces")
 struct KeySpaceTests {
     private let store = makeStore()
-    private let (space, neighbour) = (KeySpace.others[0], KeySpace.others[1])
+    private let space = KeySpace.others[0]
+    private let neighbour = KeySpace.others[1]
     /// With header and key it takes a place of 1 KiB.
     private let value = noise(byteCount: 985, seed: 1)
 

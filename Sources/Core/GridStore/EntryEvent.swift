@@ -1,0 +1,26 @@
+/// What happens to the value of a key in a store, beside what its writer knows.
+package enum EntryEvent: Hashable, Sendable {
+    /// The key had none.
+    case added
+    /// It was removed after its time had ended.
+    case expired
+    case evicted
+
+    /// Is called within the lock of a shard, so it must be brief and must not call the store.
+    package typealias Observer = @Sendable (EntryEvent, _ key: Span<UInt8>) -> Void
+}
+
+extension ShardedStore {
+    /// From now on `observer` hears of events, in place of whoever did before.
+    package func observeEntries(_ observer: @escaping EntryEvent.Observer) {
+        for shard in shards { shard.withLock { $0.observer = observer } }
+    }
+}
+
+extension Shard {
+    func tell(_ event: EntryEvent, of entry: Entry) {
+        guard let observer, !entry.isTombstone else { return }
+        // The key stays in place while the shard is locked.
+        observer(event, unsafe entry.keyBytes.span)
+    }
+}
