@@ -16,9 +16,16 @@ package struct LatencyCounts: Hashable, Sendable {
         longest = max(longest, nanoseconds)
     }
 
-    /// The time in which so many of 1,000 answers came, in nanoseconds, rounded up; 0 without any.
-    package func percentile(perThousand: Int) -> UInt64 {
-        var remaining = (count * perThousand + 999) / 1_000
+    /// Adds what was counted elsewhere.
+    package mutating func add(_ other: LatencyCounts) {
+        for index in counts.indices { counts[index] += other.counts[index] }
+        count += other.count
+        longest = max(longest, other.longest)
+    }
+
+    /// The time in which so many of a million answers came, in nanoseconds, rounded up; 0 without any.
+    package func percentile(perMillion: Int) -> UInt64 {
+        var remaining = max(1, (count * perMillion + 999_999) / 1_000_000)
         for index in counts.indices {
             remaining -= counts[index]
             if remaining <= 0, count > 0 { return min(Self.upperBound(of: index), longest) }

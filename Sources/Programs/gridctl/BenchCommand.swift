@@ -110,9 +110,9 @@ struct BenchCommand {
         for (name, counts) in [("Reads", reads), ("Writes", writes)] where counts.count > 0 {
             let rate = UInt64(counts.count) * 1_000 / max(1, time.wholeMilliseconds)
             table.append(
-                name, "\(counts.count)", "\(rate)", Self.text(counts.percentile(perThousand: 500)),
-                Self.text(counts.percentile(perThousand: 990)),
-                Self.text(counts.percentile(perThousand: 999)),
+                name, "\(counts.count)", "\(rate)", Self.text(counts.percentile(perMillion: 500_000)),
+                Self.text(counts.percentile(perMillion: 990_000)),
+                Self.text(counts.percentile(perMillion: 999_000)),
                 Self.text(counts.longest))
         }
         return table.text()
@@ -125,9 +125,9 @@ struct BenchCommand {
         func numbers(_ counts: LatencyCounts) -> DocumentValue {
             .map([
                 .init("count", .number(counts.count)),
-                .init("median_ns", .number(counts.percentile(perThousand: 500))),
-                .init("p99_ns", .number(counts.percentile(perThousand: 990))),
-                .init("p999_ns", .number(counts.percentile(perThousand: 999))),
+                .init("median_ns", .number(counts.percentile(perMillion: 500_000))),
+                .init("p99_ns", .number(counts.percentile(perMillion: 990_000))),
+                .init("p999_ns", .number(counts.percentile(perMillion: 999_000))),
                 .init("longest_ns", .number(counts.longest)),
             ])
         }

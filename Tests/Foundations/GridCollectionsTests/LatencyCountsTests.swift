@@ -12,7 +12,7 @@ struct LatencyCountsTests {
         // The longest bounds every answer, so the other one must be longer.
         counts.add(nanoseconds: .max)
 
-        let found = counts.percentile(perThousand: 500)
+        let found = counts.percentile(perMillion: 500_000)
 
         #expect(found >= nanoseconds && found <= nanoseconds + nanoseconds / 16 + 1)
     }
@@ -20,12 +20,12 @@ struct LatencyCountsTests {
     @Test("So many of a thousand answers came within a percentile")
     func percentiles() {
         var counts = LatencyCounts()
-        #expect(counts.percentile(perThousand: 500) == 0)
+        #expect(counts.percentile(perMillion: 500_000) == 0)
         for number in 1...1_000 { counts.add(nanoseconds: UInt64(number < 990 ? 10 : 5_000)) }
 
-        #expect(counts.percentile(perThousand: 500) == 10)
-        #expect(counts.percentile(perThousand: 989) == 10)
-        #expect(counts.percentile(perThousand: 990) == 5_000)
+        #expect(counts.percentile(perMillion: 500_000) == 10)
+        #expect(counts.percentile(perMillion: 989_000) == 10)
+        #expect(counts.percentile(perMillion: 990_000) == 5_000)
         #expect(counts.longest == 5_000)
     }
 }
