@@ -116,7 +116,8 @@ struct PacingTests {
             cluster.wire.advance(by: .milliseconds(1))
         }
 
-        #expect(cluster.wire.stations[0].machine.deadlines.count < 10)
+        var deadlines = cluster.wire.stations[0].machine.deadlines
+        #expect(AnyIterator { deadlines.popFirst() }.count { $0.kind == .flush(outbox: 1) } == 1)
         // A second that was saved up, two that have passed, and a batch.
         #expect((48...64).contains(cluster.replicas[1].store.liveEntryCount))
     }
