@@ -87,6 +87,11 @@ batch_window: 1ms
 # Permitted: a duration from 1ms to 1h.
 maximum_clock_offset: 500ms
 
+# How many mebibytes of slots and hints each I/O thread sends in a second, and how many of slots it
+# pulls from all other nodes together.
+# Permitted: an integer from 1 to 65536.
+hand_over_mb_per_sec: 64
+
 # How many copies each I/O thread brings up to date in a second because a read found them behind; 0
 # leaves all to the regular comparison.
 # Permitted: an integer from 0 to 1000000.
@@ -317,6 +322,17 @@ resp:
   # Permitted: a list of up to 15 elements, each a number from 1 to 15 and a duration, such as
   # '1:10m', or 0 for none.
   key_space_ttls: []
+
+  # How much of this node's memory the values of a key space may take; beyond that its own are
+  # evicted. Give all nodes the same.
+  # Permitted: a list of up to 15 elements, each a number from 1 to 15 and a size of 64KiB or more,
+  # such as '1:100MiB'.
+  key_space_limits: []
+
+  # Which events of keys are published, as by notify-keyspace-events of Redis. Give all nodes the
+  # same.
+  # Permitted: some of the letters KEAg$xenm, such as 'Ex'.
+  key_events: ""
 
   # Whether clients of Redis Cluster are told which node owns which keys, so that they ask it at
   # once.

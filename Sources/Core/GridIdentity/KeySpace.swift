@@ -34,7 +34,11 @@ package struct KeySpace: Hashable, Sendable {
 
     /// The key that is kept under `name`; `nil` when it is one of another key space.
     package func key(named name: [UInt8]) -> [UInt8]? {
-        KeySpace(of: name.span) == self ? Array(name.dropFirst(prefix.count)) : nil
+        KeySpace(of: name.span) == self ? Self.key(named: name) : nil
     }
 
+    /// The key that is kept under `name`, in whatever key space.
+    package static func key(named name: [UInt8]) -> [UInt8] {
+        Array(name.dropFirst(KeySpace(of: name.span).prefix.count))
+    }
 }

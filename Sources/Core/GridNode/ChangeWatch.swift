@@ -1,12 +1,15 @@
+private import GridCollections
 private import Synchronization
 
 /// Tells somebody which keys change, as far as this node hears of it.
 ///
 /// It hears of every change of a key that it owns. Of a key that it has read from an owner it hears for some seconds, unless that
-/// news is lost on the way; see ``CopyHolders``. A key is named by its hash.
+/// news is lost on the way; see ``CopyHolders``.
 package final class ChangeWatch: Sendable {
     package enum Change: Hashable, Sendable {
-        case key(hash: UInt64)
+        case key([UInt8])
+        /// A key of other owners, who name it by its hash.
+        case copiedKey(hash: UInt64)
         /// From now on this node owns other slots, or it has forgotten everything.
         case everything
     }
@@ -26,7 +29,7 @@ package final class ChangeWatch: Sendable {
     package func end() { isActive.store(false, ordering: .releasing) }
 
     func noteChange(ofKey key: Span<UInt8>) {
-        if isWatching { pass(.key(hash: Self.hash(of: key))) }
+        if isWatching { pass(.key([UInt8](copying: key))) }
     }
 
     func note(_ change: Change) {

@@ -179,7 +179,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case DataKind.news:
             for news in try reader.readChangeNews() {
                 replica.hotCache.hearNews(of: news.keyHash, news.version)
-                replica.changeWatch.note(.key(hash: news.keyHash))
+                replica.changeWatch.note(.copiedKey(hash: news.keyHash))
             }
         case DataKind.watermark:
             try receiveWatermarkRequest(&reader, header, on: link, at: now, into: &effects)

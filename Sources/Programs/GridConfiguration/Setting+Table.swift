@@ -325,7 +325,11 @@ extension Setting {
         ),
         Setting(
             "resp.key_space_limits", \.resp.keySpaceLimits, .keySpaceLimits,
-            "How much of this node's memory the values of a key space may take; beyond that its own are evicted. Give all nodes the same."
+            "How much of this node's memory the values of a key space may take before its own are evicted; give all nodes the same."
+        ),
+        Setting(
+            "resp.key_events", \.resp.keyEvents, .keyEvents,
+            "Which events of keys are published, as by notify-keyspace-events of Redis; give all nodes the same."
         ),
         Setting(
             "resp.cluster", \.resp.isCluster, .boolean,

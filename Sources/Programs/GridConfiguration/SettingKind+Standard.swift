@@ -9,6 +9,14 @@ extension SettingKind where Value == String {
             format: \.self)
     }
 
+    /// The letters by which Redis selects events of keys.
+    static var keyEvents: SettingKind {
+        SettingKind(
+            "LETTERS",
+            .matching("some of the letters KEAg$xenm, such as 'Ex'") { $0.allSatisfy("KEAg$xenm".contains) },
+            format: \.self)
+    }
+
     /// A name, or nothing.
     static var optionalName: SettingKind {
         SettingKind(

@@ -153,6 +153,7 @@ extension SidecarConfiguration {
         package var usersFile = ""
         package var keySpaceLifetimes: [KeySpaceValue<Duration>] = []
         package var keySpaceLimits: [KeySpaceValue<Int>] = []
+        package var keyEvents = ""
         /// The setting `resp.memcached_addr`; `nil` when no clients of memcached are served.
         package var memcachedAddress: NodeAddress?
         /// The settings below `resp.tls`; empty when clients do not speak TLS.

@@ -20,6 +20,9 @@ struct Administration: Sendable {
     /// One for each plane.
     let rosters: [ConnectionRoster]
     let startedAt = SystemClock().monotonic
+    /// After how long a client is cut off that asks nothing and listens to nothing; 0 for never.
+    let idleTimeoutInSeconds = Guarded(0)
+    let percentiles = Guarded(Percentile.standard)
     private let baseline = StatisticsBaseline()
     private let pace = ServerPace(since: SystemClock().monotonic)
 
@@ -41,8 +44,11 @@ struct Administration: Sendable {
         case .removeAllEntries:
             completion(removeAllEntries())
         case .listSettings(let patterns):
-            completion(
-                .settings(settings.filter { setting in patterns.contains { $0.matches(setting.name) } }))
+            let matching = settings.filter { setting in patterns.contains { $0.matches(setting.name) } }
+            completion(.settings(matching.map { .init(name: $0.name, value: $0.value) }))
+        case .trackPrefixes(let prefixes):
+            trackedKeys.broadcast(prefixes, to: clientID)
+            completion(.done)
         case .changeSettings(let changes):
             completion(change(changes))
         case .listClients(let selection):
@@ -180,7 +186,8 @@ struct Administration: Sendable {
             keySpaces: ([.zero] + KeySpace.others).map(node.replica.store.usage),
             memoryLimitInBytes: node.replica.store.memoryLimitInBytes,
             replica: node.replica.statistics, settledSlotCount: node.replica.settledSlotCount,
-            planes: planes, commands: commands, overview: node.overview)
+            planes: planes, commands: commands, percentiles: percentiles.withLock { $0 },
+            overview: node.overview)
     }
 }
 

@@ -10,16 +10,6 @@ import GridVersioning
 // What a node answers by itself, without its data plane: most of what a client asks.
 
 extension NodeDriver {
-    /// Reads the value of a live entry that this node owns, without copying it; `body` must be brief.
-    ///
-    /// Where the answer is elsewhere, the data plane has to be asked.
-    func readLocally(
-        _ key: [UInt8], at wall: WallTime, _ body: (_ value: Span<UInt8>, _ metadata: EntryMetadata) -> Void
-    ) -> Replica.LocalVisit {
-        guard canAnswer(key) else { return .elsewhere }
-        return replica.visitLocalEntry(forKey: key.span, at: wall, body)
-    }
-
     /// Carries a request out, if no other node has a part in it.
     ///
     /// - Returns: `nil`, having done nothing, when the data plane has to do it.

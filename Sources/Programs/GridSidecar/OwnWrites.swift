@@ -9,40 +9,43 @@ struct OwnWrites {
     /// How many changes are remembered; by the time of so many more the copies have arrived.
     private static let capacity = 64
 
-    private var writes: [(key: [UInt8], version: Version)] = []
-    private var nextIndex = 0
+    /// The oldest first.
+    private var writes: [(key: [UInt8], version: Version, isOwned: Bool)] = []
+    /// Whether some are of keys that this node owns: until they are here, no read may go to its copies unseen.
+    private(set) var awaitsCopies = false
 
-    /// Whether every read may be answered by this node's copies.
-    var isEmpty: Bool { writes.isEmpty }
+    /// Forgets the changes that this node has by now.
+    mutating func forgetCopies(thatArrived holds: ([UInt8], Version) -> Bool) {
+        writes.removeAll { $0.isOwned && holds($0.key, $0.version) }
+        awaitsCopies = writes.contains(where: \.isOwned)
+    }
 
-    /// Takes note of a change; `ownsBlindly` tells whether this node has made it itself if it could, and `holds` whether it has the
+    /// Takes note of a change; `owns` tells whether this node owns a slot, and `holds` whether it has the
     /// entry of a key in this version or a later one.
     mutating func note(
-        _ request: CacheRequest, _ answer: CacheAnswer, ownsBlindly: (KeySlot) -> Bool,
+        _ request: CacheRequest, _ answer: CacheAnswer, owns: (KeySlot) -> Bool,
         holds: ([UInt8], Version) -> Bool
     ) {
         switch (request, answer) {
         case (.update(let update, _), .updated(let result)):
-            guard !update.isBlind || !ownsBlindly(KeySlot(of: update.key.span)) else { return }
-            note(update.key, result, holds)
+            guard !update.isBlind || !owns(KeySlot(of: update.key.span)) else { return }
+            note(update.key, result, owns, holds)
         case (.transaction(let transaction, _), .decided(let answers?)):
             for case (.update(let update), .updated(let result)) in zip(transaction.steps, answers) {
-                note(update.key, result, holds)
+                note(update.key, result, owns, holds)
             }
         case (.read, _), (.boundedRead, _), (.update, _), (.transaction, _): return
         }
     }
 
     private mutating func note(
-        _ key: [UInt8], _ result: UpdateResult, _ holds: ([UInt8], Version) -> Bool
+        _ key: [UInt8], _ result: UpdateResult, _ owns: (KeySlot) -> Bool, _ holds: ([UInt8], Version) -> Bool
     ) {
         guard let version = result.version, !holds(key, version) else { return }
-        if writes.count < Self.capacity {
-            writes.append((key, version))
-        } else {
-            writes[nextIndex] = (key, version)
-            nextIndex = (nextIndex + 1) % Self.capacity
-        }
+        if writes.count == Self.capacity { writes.removeFirst() }
+        let isOwned = owns(KeySlot(of: key.span))
+        writes.append((key, version, isOwned))
+        if isOwned { awaitsCopies = true }
     }
 
     /// The same request; a read of a key that was changed wants nothing older than that.

@@ -39,8 +39,6 @@ final class RESPConnection: @unchecked Sendable {
     private let inputHighWaterByteCount: Int
     private let clock = SystemClock()
     @safe @exclusivity(unchecked) private var session: CommandSession
-    /// What the plane calls with the answer of a single request: made once, because most commands use it.
-    private var resume: (CacheAnswer) -> Void = { _ in }
     @safe @exclusivity(unchecked) private var ownWrites = OwnWrites()
     private var isAdvancing = false
     @safe @exclusivity(unchecked) private var isAwaitingDrain = false
@@ -48,6 +46,7 @@ final class RESPConnection: @unchecked Sendable {
     private var isClosed = false
     /// Whether the client has ever kept a key in its own memory.
     private var isTracking = false
+    private var isMonitoring = false
     /// Whether the client asked for its own end.
     private var endsAfterReply = false
     /// How much had been received when the connection was looked at last, if it was behind then.
@@ -73,7 +72,7 @@ final class RESPConnection: @unchecked Sendable {
             counters: counters, onOccurrence: onOccurrence)
         roster.insert(connection)
         // From here on the stream keeps the connection alive, and lets go of it when it ends.
-        connection.resume = { answer in connection.resumeSession(with: answer) }
+        connection.listenForInvalidations()
         stream.onRead = { bytes in connection.receive(bytes) }
         stream.onDrained = { connection.outputDrained() }
         stream.onClosed = { _ in connection.closed() }
@@ -103,7 +102,8 @@ final class RESPConnection: @unchecked Sendable {
     private func receive(_ bytes: Span<UInt8>) {
         receivedByteCount += bytes.count
         totalReceivedByteCount += bytes.count
-        guard ownWrites.isEmpty, !isAwaitingDrain else {
+        guard !ownWrites.awaitsCopies, !isAwaitingDrain else {
+            ownWrites.forgetCopies(thatArrived: replica.holds)
             session.receive(bytes)
             return advance()
         }
@@ -111,12 +111,6 @@ final class RESPConnection: @unchecked Sendable {
         deliverOutput(atOnce: true)
         if !session.wokenOutboxes.isEmpty { wakeOutboxes() }
         count()
-    }
-
-    private func resumeSession(with answer: CacheAnswer) {
-        guard !isClosed else { return }
-        session.resume(with: answer.forClient)
-        advance()
     }
 
     private func outputDrained() {
@@ -133,7 +127,6 @@ final class RESPConnection: @unchecked Sendable {
         isClosed = true
         roster.remove(self)
         stopListening()
-        resume = { _ in }
         count()
         counters.clientLeft()
     }
@@ -151,11 +144,13 @@ final class RESPConnection: @unchecked Sendable {
 
     func description(at now: WallTime) -> String { session.description(at: now) }
 
-    /// Cuts the client off if it was behind at the last look already, and has not come forward.
+    /// Cuts the client off if it was behind at the last look already, and has not come forward, or if it has been idle for too long.
     ///
     /// Behind is who has begun a request and sends hardly anything of the rest, and who has to authenticate and does not. A client
     /// that has replies to read first is not.
     func look() {
+        let timeout = Duration.seconds(administration.idleTimeoutInSeconds.withLock { $0 })
+        if timeout > .zero, !isMonitoring, session.idleTime(at: clock.wall) > timeout { return cutOff() }
         guard !isClosed, (session.isWithinRequest && !isAwaitingDrain) || session.isAnonymous else {
             byteCountWhenBehind = nil
             return
@@ -188,7 +183,7 @@ final class RESPConnection: @unchecked Sendable {
         let now = clock.wall
         var needsNothing = false
         while !needsNothing, !isAwaitingDrain, !session.isAwaitingAnswer {
-            let step = session.next(at: now, using: ownWrites.isEmpty ? replica : nil)
+            let step = session.next(at: now, using: ownWrites.awaitsCopies ? nil : replica)
             // A client that loses its connection finds another node; an error it may pass on to its user.
             if step.asksCluster, !replica.acceptsRequests { return end() }
             switch step {
@@ -231,7 +226,6 @@ final class RESPConnection: @unchecked Sendable {
         isClosed = true
         roster.remove(self)
         stopListening()
-        resume = { _ in }
         count()
         LingeringEnd.begin(stream, after: reply) { [counters] in counters.clientLeft() }
     }
@@ -239,38 +233,43 @@ final class RESPConnection: @unchecked Sendable {
     /// Cuts off a client that speaks HTTP, as Redis does: whatever it sent may not come from its user.
     private func abort() {
         onOccurrence(.crossProtocolRequest(remoteAddress: stream.remoteAddress?.description ?? "?"))
-        stream.close()
-        // No callback follows.
-        closed()
+        cutOff()
     }
 
     private func perform(_ request: CacheRequest, at now: WallTime) {
-        let node = administration.node
-        let request = ownWrites.raised(request)
+        let request = prepared(request, at: now)
+        var answer: CacheAnswer?
         if case .read(let key, .one, nil) = request {
-            let read = node.readLocally(key, at: now) { value, metadata in
-                session.resume(withValue: value, expiry: metadata.expiry)
+            // Many commands want only a part of a value, or none of it, so it is not copied.
+            let visit = replica.visitLocalEntry(forKey: key.span, at: now) {
+                session.resume(withValue: $0, expiry: $1.expiry)
             }
-            switch read {
-            case .visited: return
-            case .missing: return session.resume(with: .missing)
-            case .elsewhere: break
-            }
-        } else if let answer = node.performLocally(request, at: now) {
-            return session.resume(with: answer)
+            guard visit != .visited else { return }
+            if visit == .missing { answer = .missing }
+        } else {
+            answer = administration.node.performLocally(request, at: now)
         }
-        guard request.isUpdate || isTracking else {
-            return plane.perform(request, resume)
+        if let answer {
+            note(request, answer)
+            return session.resume(with: answer)
         }
         plane.perform(request) { [self] answer in
             note(request, answer)
-            resume(answer)
+            guard !isClosed else { return }
+            session.resume(with: answer.forClient)
+            advance()
         }
+    }
+
+    /// What is asked of the cache for a request of the session.
+    private func prepared(_ request: CacheRequest, at now: WallTime) -> CacheRequest {
+        administration.trackedKeys.noteRead(by: request, at: now)
+        return ownWrites.raised(request)
     }
 
     private func performAll(_ requests: [CacheRequest], at now: WallTime) {
         let node = administration.node
-        let requests = requests.map(ownWrites.raised)
+        let requests = requests.map { prepared($0, at: now) }
         RequestGroup.perform(requests, on: plane, of: node, at: now) { [self] answers in
             guard !isClosed else { return }
             for (request, answer) in zip(requests, answers) { note(request, answer) }
@@ -280,8 +279,12 @@ final class RESPConnection: @unchecked Sendable {
     }
 
     private func note(_ request: CacheRequest, _ answer: CacheAnswer) {
-        ownWrites.note(request, answer, ownsBlindly: replica.owns, holds: replica.holds)
-        guard isTracking, case .found(let entry) = answer, let expiry = entry.expiry else { return }
+        ownWrites.note(request, answer, owns: replica.owns, holds: replica.holds)
+        let keyEvents = administration.facilities.keyEvents
+        if keyEvents.watchesRequests { keyEvents.note(request, answer) }
+        guard isTracking || administration.trackedKeys.hasPrefixes, case .found(let entry) = answer,
+            let expiry = entry.expiry
+        else { return }
         administration.trackedKeys.shorten(request.key, until: expiry)
     }
 
@@ -305,20 +308,31 @@ final class RESPConnection: @unchecked Sendable {
         let changes = session.stopListening()
         if !changes.isEmpty { resubscribe(changes) }
         administration.trackedKeys.removeClient(id)
+        administration.facilities.trackers[id] = nil
         administration.facilities.monitor.remove(id)
     }
 
     private func track(_ keys: [TrackedKey], at now: WallTime) {
         isTracking = true
-        let loop = plane.loop
-        let refused = administration.trackedKeys.insert(keys, of: id, at: now) { [weak self] keys in
-            guard let connection = self else { return }
-            loop.submit { connection.deliver { $0.invalidate(keys) } }
+        let refused = administration.trackedKeys.insert(keys, of: id, at: now)
+        if !refused.isEmpty { session.push(Invalidation(of: refused)) }
+    }
+
+    /// Any connection may be named as the one that is told for another one.
+    private func listenForInvalidations() {
+        administration.facilities.trackers[id] = { [self, loop = plane.loop] invalidation in
+            loop.submit { self.hear(invalidation) }
         }
-        if !refused.isEmpty { session.invalidate(refused) }
+    }
+
+    private func hear(_ invalidation: Invalidation) {
+        let trackedKeys = administration.trackedKeys
+        if trackedKeys.hasPrefixes, !session.tracksPrefixes { trackedKeys.broadcast([], to: id) }
+        deliver { $0.push(invalidation) }
     }
 
     private func monitor() {
+        isMonitoring = true
         let loop = plane.loop
         administration.facilities.monitor.insert(id) { [weak self] line in
             guard let connection = self else { return }

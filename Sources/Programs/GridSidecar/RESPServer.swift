@@ -77,12 +77,15 @@ package final class RESPServer: Sendable {
     ///
     /// `completion` runs on the node's first loop.
     package func start(on node: NodeDriver, completion: @escaping @Sendable (SocketError?) -> Void) {
+        let facilities = ClientFacilities(users: users, replica: node.replica)
         let administration = Administration(
             node: node, configuration: configuration, boundAddress: boundAddress, counters: counters,
-            channels: channels, trackedKeys: TrackedKeys(of: node.replica, on: node.loops[0]),
-            facilities: ClientFacilities(users: users, replica: node.replica),
+            channels: channels,
+            trackedKeys: TrackedKeys(of: node.replica, on: node.loops[0], telling: facilities.trackers),
+            facilities: facilities,
             rosters: node.planes.map { ConnectionRoster(on: $0.loop) })
         node.replica.clientAddress = announcedAddress(of: node)
+        administration.observeKeys()
         node.observeChannels { [channels] message in channels.deliver(message) }
         let loop = node.loops[0]
         let isTaken = loop.submit { [self] in

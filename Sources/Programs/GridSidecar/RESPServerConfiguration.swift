@@ -11,6 +11,8 @@ package struct RESPServerConfiguration: Hashable, Sendable {
     package var maximumClientCount: Int
     /// What holds for all connections.
     package var session: SessionConfiguration
+    /// What is published of keys until a client changes that.
+    package var keyEvents: KeyEventSelection = []
     /// How many received bytes of a client may wait behind a request that is being carried out.
     package var inputHighWaterByteCount = 256 << 10
 

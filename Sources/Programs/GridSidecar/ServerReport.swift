@@ -1,3 +1,4 @@
+import GridCollections
 import GridCommands
 import GridDeterminism
 import GridDriver
@@ -54,6 +55,7 @@ struct ServerReport {
             Section(title: "CPU", lines: processorLines),
             Section(title: "Commandstats", isUsual: false, lines: commandLines),
             Section(title: "Errorstats", lines: errorLines),
+            Section(title: "Latencystats", isUsual: false, lines: latencyLines),
             Section(title: "Cluster", lines: [("cluster_enabled", snapshot.isCluster ? 1 : 0)]),
             Section(title: "Keyspace", lines: keyspaceLines),
             Section(
@@ -104,7 +106,7 @@ struct ServerReport {
             ("number_of_cached_scripts", snapshot.scriptCount),
             ("maxmemory", snapshot.memoryLimitInBytes),
             ("maxmemory_human", Self.binaryUnits(snapshot.memoryLimitInBytes)),
-            ("maxmemory_policy", "allkeys-lfu"),
+            ("maxmemory_policy", "allkeys-lru"),
             ("mem_fragmentation_ratio", fragmentationRatio),
         ]
     }
@@ -168,6 +170,15 @@ struct ServerReport {
                     + "usec_per_call=\(Self.quotient(microseconds, by: counts.callCount)),"
                     + "rejected_calls=\(counts.rejectedCount),failed_calls=\(counts.failedCount)"
             )
+        }
+    }
+
+    private var latencyLines: [Line] {
+        snapshot.commands.latencies.sorted { $0.key < $1.key }.map { name, counts in
+            let figures = snapshot.percentiles.map {
+                "p\($0)=\(Self.quotient(counts.percentile(perMillion: $0.perMillion), by: 1_000))"
+            }
+            return ("latency_percentiles_usec_\(name)", figures.joined(separator: ","))
         }
     }
 

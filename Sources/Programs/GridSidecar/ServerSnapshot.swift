@@ -36,5 +36,6 @@ struct ServerSnapshot: Sendable {
     var settledSlotCount: Int
     var planes: DataPlaneStatistics
     var commands = CommandStatistics()
+    var percentiles = Percentile.standard
     var overview: NodeOverview
 }

@@ -1,7 +1,9 @@
+import GridCollections
 import GridCommands
 import GridDeterminism
 import GridIdentity
 import GridNode
+import GridReplication
 import GridRuntime
 import GridStore
 import Synchronization
@@ -10,10 +12,9 @@ import Synchronization
 ///
 /// They are told once when a key changes or expires, and track it again when they read it again. Of keys that other nodes own news
 /// may be lost, so those are given up after a while.
+///
+/// Who tracks prefixes is told of every change of keys that this node owns, and tracks what any client reads of others through it.
 final class TrackedKeys: Sendable {
-    /// Takes the keys that a client must forget, on any thread; `nil` stands for all.
-    typealias Receiver = @Sendable ([[UInt8]]?) -> Void
-
     private struct Registration {
         let client: Int64
         let key: [UInt8]
@@ -22,7 +23,9 @@ final class TrackedKeys: Sendable {
     }
 
     private struct Clients {
-        var receivers: [Int64: Receiver] = [:]
+        var ids: Set<Int64> = []
+        /// Those who have to forget everything at the next sweep.
+        var overtaxed: Set<Int64> = []
         /// Whether a timer looks for expired keys.
         var isSwept = false
     }
@@ -37,25 +40,68 @@ final class TrackedKeys: Sendable {
 
     private let replica: Replica
     private let loop: EventLoop
+    private let directory: TrackerDirectory
+    private let prefixes = Mutex<[Int64: [[UInt8]]]>([:])
+    private let isBroadcasting = Atomic(false)
     private let clients = Mutex(Clients())
     private let segments = InlineArray<16, Mutex<[UInt64: [Registration]]>> { _ in Mutex([:]) }
 
     /// Expired keys are looked for on `loop`.
-    init(of replica: Replica, on loop: EventLoop) {
+    init(of replica: Replica, on loop: EventLoop, telling directory: TrackerDirectory) {
+        self.directory = directory
         self.replica = replica
         self.loop = loop
     }
 
-    /// Has `receiver` told when one of the keys changes; returns those that cannot be tracked.
-    func insert(
-        _ keys: [TrackedKey], of client: Int64, at now: WallTime, _ receiver: @escaping Receiver
-    ) -> [[UInt8]] {
+    /// Has a client told when one of the keys changes; returns those that cannot be tracked.
+    func insert(_ keys: [TrackedKey], of client: Int64, at now: WallTime) -> [[UInt8]] {
+        admit(client)
+        return keys.filter { !insert($0, of: client, at: now) }.map(\.key)
+    }
+
+    /// Has a client told of changes of all keys that begin with one of the prefixes, in place of those before.
+    func broadcast(_ latest: [[UInt8]], to client: Int64) {
+        if !latest.isEmpty { admit(client) }
+        prefixes.withLock { prefixes in
+            prefixes[client] = latest.isEmpty ? nil : latest
+            isBroadcasting.store(!prefixes.isEmpty, ordering: .relaxed)
+        }
+    }
+
+    /// Whether anybody tracks prefixes.
+    var hasPrefixes: Bool { isBroadcasting.load(ordering: .relaxed) }
+
+    /// Tells those who track a prefix of a key that it has changed; it takes no lock under which the store is called.
+    func broadcastChange(of name: Span<UInt8>) {
+        guard hasPrefixes else { return }
+        let key = KeySpace.key(named: [UInt8](copying: name))
+        for client in clients(withPrefixOf: key) { directory[client]?(Invalidation(of: [key])) }
+    }
+
+    /// Somebody is about to ask for keys: if others own them, those who track their prefixes track them from now on.
+    func noteRead(by request: CacheRequest, at now: WallTime) {
+        guard hasPrefixes, !request.isUpdate else { return }
+        for name in request.keys where !replica.owns(KeySlot(of: name.span)) {
+            let tracked = TrackedKey(name: name)
+            for client in clients(withPrefixOf: tracked.key) where !insert(tracked, of: client, at: now) {
+                // There is no room to remember it, and to be told now would be before the reply.
+                clients.withLock { _ = $0.overtaxed.insert(client) }
+            }
+        }
+    }
+
+    private func clients(withPrefixOf key: [UInt8]) -> [Int64] {
+        prefixes.withLock {
+            $0.compactMap { client, prefixes in prefixes.contains { key.starts(with: $0) } ? client : nil }
+        }
+    }
+
+    private func admit(_ client: Int64) {
         clients.withLock { clients in
-            if clients.receivers.isEmpty { watchChanges() }
-            clients.receivers[client] = receiver
+            if clients.ids.isEmpty { watchChanges() }
+            clients.ids.insert(client)
             if !clients.isSwept { clients.isSwept = beginSweeping() }
         }
-        return keys.filter { !insert($0, of: client, at: now) }.map(\.key)
     }
 
     private func insert(_ tracked: TrackedKey, of client: Int64, at now: WallTime) -> Bool {
@@ -89,7 +135,7 @@ final class TrackedKeys: Sendable {
     }
 
     /// How many clients keep keys.
-    var clientCount: Int { clients.withLock { $0.receivers.count } }
+    var clientCount: Int { clients.withLock { $0.ids.count } }
 
     /// How many keys they keep.
     var keyCount: Int {
@@ -98,16 +144,20 @@ final class TrackedKeys: Sendable {
 
     /// The client is gone; what it kept is forgotten at the next opportunity.
     func removeClient(_ client: Int64) {
+        if hasPrefixes { broadcast([], to: client) }
         clients.withLock { clients in
-            guard clients.receivers.removeValue(forKey: client) != nil else { return }
-            if clients.receivers.isEmpty { replica.changeWatch.end() }
+            guard clients.ids.remove(client) != nil else { return }
+            if clients.ids.isEmpty { replica.changeWatch.end() }
         }
     }
 
     private func watchChanges() {
         replica.changeWatch.begin { [weak self] change in
             switch change {
-            case .key(let hash): self?.changed(hash)
+            case .key(let name):
+                self?.changed(ChangeWatch.hash(of: name.span))
+                self?.broadcastChange(of: name.span)
+            case .copiedKey(let hash): self?.changed(hash)
             case .everything: self?.forgetEverything()
             }
         }
@@ -131,14 +181,17 @@ final class TrackedKeys: Sendable {
 
     private func forgetEverything() {
         for index in segments.indices { segments[index].withLock { $0.removeAll() } }
-        for receiver in clients.withLock({ Array($0.receivers.values) }) { receiver(nil) }
+        for client in clients.withLock({ $0.ids }) { directory[client]?(Invalidation(of: nil)) }
     }
 
     /// Ends what has expired, and itself when nobody tracks anything any more.
     private func sweep(_ timer: LoopTimer) {
         let known = clients.withLock { clients in
-            clients.isSwept = !clients.receivers.isEmpty
-            return Set(clients.receivers.keys)
+            clients.isSwept = !clients.ids.isEmpty
+            return clients.ids
+        }
+        for client in clients.withLock({ exchange(&$0.overtaxed, with: []) }) {
+            directory[client]?(Invalidation(of: nil))
         }
         let now = SystemClock().wall
         for index in segments.indices {
@@ -162,7 +215,7 @@ final class TrackedKeys: Sendable {
 
     private func tell(_ registrations: [Registration]) {
         for registration in registrations {
-            clients.withLock { $0.receivers[registration.client] }?([registration.key])
+            directory[registration.client]?(Invalidation(of: [registration.key]))
         }
     }
 }

@@ -36,7 +36,7 @@ struct ChangeWatchTests {
         "A change is told whether it was accepted, decided or merged here, but not what is older than the entry"
     )
     func keys() throws {
-        let change = ChangeWatch.Change.key(hash: ChangeWatch.hash(of: key.span))
+        let change = ChangeWatch.Change.key(key)
         let update = EntryUpdate(key: key, value: .store(key))
 
         #expect(try changes { _ = try replica.accept(update, at: start) } == [change])

@@ -70,14 +70,14 @@ struct CommandTallyTests {
     }
 
     @Test(
-        "Commands of a transaction count when they are queued, and their errors are those of EXEC",
+        "Commands of a transaction count when they are queued, and their errors are their own",
         arguments: ["SET a y", "COPY a {a}c", "SET b y"])
     func transactions(other: String) {
         let harness = harness()
         for line in ["SET a x", "MULTI", "INCR a", "INCR a", other, "EXEC"] { harness.command(line) }
 
-        #expect(counts("incr", in: harness) == CommandCounts(callCount: 2))
-        #expect(counts("exec", in: harness) == CommandCounts(callCount: 1, failedCount: 1))
+        #expect(counts("incr", in: harness) == CommandCounts(callCount: 2, failedCount: 2))
+        #expect(counts("exec", in: harness) == CommandCounts(callCount: 1))
         #expect(harness.session.tally.statistics.errors == ["ERR": 2])
     }
 

@@ -44,32 +44,66 @@ struct TrackingTests {
     func keySpaces() {
         for command in ["CLIENT TRACKING ON", "SELECT 3", "GET a"] { harness.command(command) }
 
-        #expect(harness.trackedKeys == [TrackedKey(name: [0xFF, 3, 0x61], key: [0x61])])
+        #expect(harness.trackedKeys == [TrackedKey(name: [0xFF, 3, 0x61])])
+        #expect(harness.trackedKeys.map(\.key) == [[0x61]])
     }
 
     @Test("What changes while a command waits is told after its reply, which may be older")
     func order() {
         harness.command("CLIENT TRACKING ON")
         harness.command("SET a 1")
-        harness.interference = { [harness] _ in harness.session.invalidate([Array("a".utf8)]) }
+        harness.interference = { [harness] _ in harness.session.push(Invalidation(of: [Array("a".utf8)])) }
 
         #expect(harness.command("GET a") == "$1\r\n1\r\n" + invalidation(of: "a"))
     }
 
     @Test("A client that keeps nothing, or cannot tell a message from a reply, is told nothing")
     func silence() {
-        harness.session.invalidate([Array("a".utf8)])
+        harness.session.push(Invalidation(of: [Array("a".utf8)]))
         #expect(harness.command("PING") == "+PONG\r\n")
         for command in ["CLIENT TRACKING ON", "HELLO 2"] { harness.command(command) }
-        harness.session.invalidate(nil)
+        harness.session.push(Invalidation(of: nil))
         #expect(harness.command("PING") == "+PONG\r\n")
     }
 
     @Test("When everything may have changed, all is to be forgotten")
     func everythingChanged() {
         harness.command("CLIENT TRACKING ON")
-        harness.session.invalidate(nil)
+        harness.session.push(Invalidation(of: nil))
 
         #expect(harness.command("PING") == ">2\r\n$10\r\ninvalidate\r\n_\r\n+PONG\r\n")
+    }
+
+    @Test("Prefixes add up, and the server is told all of them")
+    func prefixes() {
+        #expect(
+            tracked(by: "CLIENT TRACKING ON BCAST PREFIX a", "CLIENT TRACKING ON BCAST PREFIX b", "GET a")
+                == [])
+
+        #expect(harness.administrativeRequests.last == .trackPrefixes([[0x61], [0x62]]))
+    }
+
+    @Test(
+        "Options that do not go together are refused as by Redis",
+        arguments: [
+            ("PREFIX a", "PREFIX option requires BCAST"),
+            ("BCAST OPTIN", "OPTIN and OPTOUT are not compatible"), ("BCAST PREFIX", "syntax"),
+            ("BCAST PREFIX a PREFIX ab", "Prefix 'ab' overlaps"), ("REDIRECT 99", "The client ID you want"),
+        ])
+    func mistakes(options: String, error: String) {
+        #expect(harness.command("CLIENT TRACKING ON \(options)").hasPrefix("-ERR \(error)"))
+        #expect(harness.command("CLIENT GETREDIR") == ":-1\r\n")
+    }
+
+    @Test("A client hears that the connection is gone which was to be told for it")
+    func brokenRedirection() {
+        let trackers = harness.session.client.facilities.trackers
+        trackers[9] = { _ in }
+        harness.command("CLIENT TRACKING ON REDIRECT 9")
+        trackers[9] = nil
+
+        harness.session.push(Invalidation(of: nil))
+
+        #expect(harness.command("PING") == ">2\r\n$21\r\ntracking-redir-broken\r\n:9\r\n+PONG\r\n")
     }
 }

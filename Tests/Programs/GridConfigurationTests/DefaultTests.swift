@@ -57,7 +57,7 @@ struct DefaultTests {
                 "storage.tombstone_grace 1d",
                 "log.level info", "log.format text", "resp.bind_addr 127.0.0.1:6379",
                 "resp.memcached_addr off", "resp.max_clients 10000", "resp.users_file ",
-                "resp.key_space_ttls ", "resp.key_space_limits ", "resp.cluster false",
+                "resp.key_space_ttls ", "resp.key_space_limits ", "resp.key_events ", "resp.cluster false",
                 "resp.cluster_redirect false",
                 "resp.tls.certificate_file ", "resp.tls.key_file ", "resp.tls.ca_file ",
                 "http.bind_addr 127.0.0.1:7980", "http.token_file ", "http.host_names ",

@@ -17,7 +17,7 @@ struct OwnWritesTests {
         held: Version? = nil
     ) {
         let answer = CacheAnswer.updated(UpdateResult(version: version))
-        writes.note(.update(update, concern: .one), answer, ownsBlindly: { _ in isOwner }) { _, version in
+        writes.note(.update(update, concern: .one), answer, owns: { _ in isOwner }) { _, version in
             held.map { $0 >= version } ?? false
         }
     }
@@ -52,7 +52,9 @@ struct OwnWritesTests {
         let sum = EntryUpdate(key: key, value: .edit(.add(1)), expiry: .keep)
         note(sum, version(5), in: &writes, held: version(held))
 
-        #expect(writes.isEmpty == (held >= 5))
+        #expect(writes.awaitsCopies == (held < 5))
+        writes.forgetCopies { _, _ in true }
+        #expect(!writes.awaitsCopies)
     }
 
     @Test("Only the latest changes are remembered")

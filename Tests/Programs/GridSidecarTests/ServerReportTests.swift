@@ -33,7 +33,9 @@ struct ServerReportTests {
         let titles = text.split(separator: "\r\n").filter { $0.hasPrefix("# ") }.map { $0.dropFirst(2) }
         #expect(
             titles == ["Server", "Clients", "Memory", "Persistence", "Stats", "Replication", "CPU"]
-                + (hasCommands ? ["Commandstats"] : []) + ["Errorstats", "Cluster", "Keyspace", "GridCache"])
+                + (hasCommands ? ["Commandstats", "Errorstats", "Latencystats"] : ["Errorstats"]) + [
+                    "Cluster", "Keyspace", "GridCache",
+                ])
     }
 
     @Test("Exporters find how often commands were called and which errors there were, in the form of Redis")
@@ -91,7 +93,7 @@ struct ServerReportTests {
     @Test("Clients of memcached find the same counters under their names")
     func memcachedNames() throws {
         var snapshot = try snapshot()
-        snapshot.keySpaces = [KeySpaceUsage(entryCount: 12, byteCount: 900)]
+        snapshot.store.liveEntryCount = 12
         snapshot.store.hitCount = 3
         snapshot.store.missCount = 4
 

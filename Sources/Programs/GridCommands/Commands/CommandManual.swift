@@ -62,7 +62,7 @@ struct CommandManual {
         object: How a value is kept.
         object|encoding key: Tells how Redis would keep the value.
         object|freq key: An error, because uses are not counted for each key.
-        object|idletime key: An error, because no time of use is kept for each key.
+        object|idletime key: Tells the seconds since a key was written.
         object|refcount key: Always one.
         persist key: Lets a value live for ever.
         pexpire key milliseconds [NX | XX | GT | LT]: Lets a value live for so many milliseconds.
@@ -93,7 +93,7 @@ struct CommandManual {
         client|reply (ON | OFF | SKIP): Says whether commands are answered.
         client|setinfo (LIB-NAME name | LIB-VER version): Names the library of the client.
         client|setname name: Names this connection.
-        client|tracking (ON | OFF) [OPTIN] [OPTOUT] [NOLOOP]: Asks to be told when keys change that were read.
+        client|tracking (ON | OFF) [REDIRECT id] [BCAST] [PREFIX prefix] [OPTIN] [OPTOUT] [NOLOOP]: Asks to be told when keys change that were read.
         client|trackinginfo: Tells how keys are tracked.
         client|unblock id [TIMEOUT | ERROR]: Says 0, because no command blocks.
         client|unpause: Ends a pause.

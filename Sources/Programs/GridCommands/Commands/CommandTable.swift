@@ -50,6 +50,13 @@ package struct CommandTable: Sendable {
         }
     }
 
+    /// Where the command is that `request` asks for.
+    func place(of request: RESPRequest) -> CommandPlace { place(of: specification(of: request)) }
+
+    private func place(of command: CommandSpecification?) -> CommandPlace {
+        rows.firstIndex { $0 === command }.map { CommandPlace(row: $0) } ?? CommandPlace()
+    }
+
     /// The command that an argument of a client names, in any case of letters.
     func command(named name: Span<UInt8>) -> CommandSpecification? {
         guard let index = index(of: name) else { return nil }
@@ -75,7 +82,7 @@ package struct CommandTable: Sendable {
         guard let subcommand = command.subcommand(named: request.span(at: 1)) else {
             throw .unknownSubcommand(request, of: command.name)
         }
-        place = rows.firstIndex { $0 === subcommand }.map { CommandPlace(row: $0) } ?? CommandPlace()
+        place = self.place(of: subcommand)
         return try Self.checkedHandler(of: subcommand, request)
     }
 

@@ -108,11 +108,19 @@ extension ScriptCall {
         return try Rehearsal(of: named) { workspace, client throws(CommandError) in
             var trial = client
             trial.reply.version = .two
+            let monitor = client.facilities.monitor
+            var monitored: [RESPRequest] = []
             let outcome = run(for: &client) { arguments in
-                carryOut(RESPRequest(arguments: arguments), on: &workspace, &trial)
+                let request = RESPRequest(arguments: arguments)
+                if monitor.isWatched { monitored.append(request) }
+                return carryOut(request, on: &workspace, &trial)
             }
             switch outcome {
-            case .replied(let reply): client.reply.append(reply)
+            case .replied(let reply):
+                client.reply.append(reply)
+                for request in monitored where CommandTable.standard.isToldToMonitors(request) {
+                    monitor.tell(request, of: client, isScripted: true)
+                }
             case .interrupted: break
             case .refused(let reason): throw CommandError(message: Array("ERR ".utf8) + reason)
             }

@@ -31,7 +31,7 @@ extension CommandTable {
             throw CommandError("EXECABORT Transaction discarded because of previous errors.")
         }
         switch TransactionForm(transaction, client) {
-        case .steps(let plan): return plan.begin(watching: transaction.watchedKeys, client)
+        case .steps(let plan): return plan.begin(transaction, client)
         case .rehearsal(let keys):
             return try transaction.rehearsal(of: keys).begin(&client)
         case .separate: break

@@ -6,6 +6,13 @@ package enum RESPVersion: UInt8, Hashable, Sendable {
     case three = 3
 }
 
+/// An error that a client got, as it is counted.
+struct WrittenError: Sendable {
+    let kind: String
+    /// Whose it is, if not that of the latest command.
+    var command: CommandPlace?
+}
+
 /// Appends replies to a buffer that is reused.
 ///
 /// Types that version 2 does not have are written as what Redis sends in their place.
@@ -20,15 +27,15 @@ package struct RESPWriter: Sendable {
     private var heldOffset: Int?
     /// Whether nobody wants what is held back.
     private(set) var isMuted = false
-    /// The kinds of the errors that were written and not yet taken.
-    private var errorKinds: [String] = []
+    /// The errors that were written and not yet taken.
+    private var errors: [WrittenError] = []
 
     package init(version: RESPVersion = .two) {
         self.version = version
     }
 
     /// A copy of everything written and not yet taken.
-    package var bytes: [UInt8] { [UInt8](copying: buffer.span) }
+    package var bytes: [UInt8] { Array(buffer.bytes) }
 
     /// How many bytes can be taken.
     package var byteCount: Int { heldOffset ?? buffer.count }
@@ -55,8 +62,8 @@ package struct RESPWriter: Sendable {
 
     /// Adds what another writer wrote.
     mutating func append(_ other: RESPWriter) {
-        buffer.append(contentsOf: other.bytes)
-        errorKinds += other.errorKinds
+        buffer.append(contentsOf: other.buffer.bytes)
+        errors += other.errors
     }
 
     /// Adds a whole reply that was written elsewhere.
@@ -93,26 +100,29 @@ package struct RESPWriter: Sendable {
 
     // MARK: Errors
 
-    /// Whether errors were written whose kinds nobody has taken.
-    var hasErrors: Bool { !errorKinds.isEmpty }
+    /// Whether errors were written that nobody has taken.
+    var hasErrors: Bool { !errors.isEmpty }
 
-    /// Takes the kinds of the errors, one for each.
-    mutating func takeErrorKinds() -> [String] {
-        defer { errorKinds = [] }
-        return errorKinds
+    mutating func takeErrors() -> [WrittenError] { exchange(&errors, with: []) }
+
+    /// The errors that were written since the last call are those of this command of a transaction.
+    mutating func attributeErrors(to request: RESPRequest) {
+        for index in errors.indices.reversed().prefix(while: { errors[$0].command == nil }) {
+            errors[index].command = CommandTable.standard.place(of: request)
+        }
     }
 
     /// Remembers the kind of an error: its first word, or `ERR` when that is long or all that there is.
     mutating func noteError(_ message: some Collection<UInt8>) {
         let beginning = message.prefix(32)
         let word = beginning.prefix { $0 != UInt8(ascii: " ") }
-        guard word.count < beginning.count else { return errorKinds.append("ERR") }
+        guard word.count < beginning.count else { return errors.append(WrittenError(kind: "ERR")) }
         // In a line of `INFO` some characters have a meaning.
         let safe = word.map { byte in
             (0x21...0x7E).contains(byte) && byte != UInt8(ascii: ":") && byte != UInt8(ascii: "#")
                 ? byte : UInt8(ascii: "_")
         }
-        errorKinds.append(String(decoding: safe, as: UTF8.self))
+        errors.append(WrittenError(kind: String(decoding: safe, as: UTF8.self)))
     }
 
     // MARK: Replies

@@ -24,6 +24,8 @@ struct ReplyBuffer: Sendable {
         }
     }
 
+    var bytes: ArraySlice<UInt8> { storage[..<count] }
+
     mutating func append(_ byte: UInt8) { append(contentsOf: CollectionOfOne(byte)) }
 
     mutating func append(contentsOf bytes: some Collection<UInt8>) {

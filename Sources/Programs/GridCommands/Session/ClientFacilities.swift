@@ -1,14 +1,17 @@
 package import GridNode
 
 /// What the clients of one node have in common.
-package struct ClientFacilities: Sendable {
+package final class ClientFacilities: Sendable {
     /// The scripts that they have sent.
     package let scripts = ScriptLibrary()
     /// The commands that took long.
-    package let slowLog = SlowLog()
+    package let slowLog: SlowLog
     package let latencies = LatencyLog()
-    package let monitor = CommandMonitor()
-    let pause = ClientPause()
+    package let monitor: CommandMonitor
+    package let keyEvents: KeyEvents
+    package let trackers = TrackerDirectory()
+    let pause: ClientPause
+    let supervision = Supervision()
     /// Who they may be; without it, everybody may do everything.
     let users: UserDirectory?
     /// The node, which knows what it can change together; without it, that is what is in one slot.
@@ -17,5 +20,9 @@ package struct ClientFacilities: Sendable {
     package init(users: UserDirectory? = nil, replica: Replica? = nil) {
         self.users = users
         self.replica = replica
+        slowLog = SlowLog(supervision)
+        monitor = CommandMonitor(supervision)
+        keyEvents = KeyEvents(supervision)
+        pause = ClientPause(supervision)
     }
 }

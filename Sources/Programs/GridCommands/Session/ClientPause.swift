@@ -10,16 +10,18 @@ final class ClientPause: Sendable {
     }
 
     private let order = Mutex<Order?>(nil)
-    private let isGiven = Atomic(false)
+    private let supervision: Supervision
 
-    /// Whether anybody may have to wait: mostly nobody has to, and a command then pays for one look.
-    var mayHold: Bool { isGiven.load(ordering: .relaxed) }
+    init(_ supervision: Supervision) { self.supervision = supervision }
+
+    /// Whether anybody may have to wait.
+    var mayHold: Bool { supervision[.pause] }
 
     /// Has clients wait; of two pauses at a time the later end holds, and for all clients if one of them is.
     func begin(until end: WallTime, isForWrites: Bool, at now: WallTime) {
         order.withLock { order in
             let former = order.flatMap { $0.end > now ? $0 : nil }
-            isGiven.store(true, ordering: .relaxed)
+            supervision[.pause] = true
             order = Order(
                 end: max(end, former?.end ?? end), isForWrites: isForWrites && former?.isForWrites ?? true)
         }
@@ -28,7 +30,7 @@ final class ClientPause: Sendable {
     func end() {
         order.withLock { order in
             order = nil
-            isGiven.store(false, ordering: .relaxed)
+            supervision[.pause] = false
         }
     }
 
@@ -38,7 +40,7 @@ final class ClientPause: Sendable {
             guard let current = order else { return nil }
             guard current.end > now else {
                 order = nil
-                isGiven.store(false, ordering: .relaxed)
+                supervision[.pause] = false
                 return nil
             }
             return isWrite || !current.isForWrites ? current.end : nil

@@ -83,7 +83,7 @@ struct ClientState: Sendable {
     var actsPlainly: Bool {
         !isRestricted && keySpace == .zero && tracking.mode == nil && !transaction.isQueueing
             && subscriptions.isEmpty && configuration.dialect == .redis && mutedCommandCount == 0
-            && !facilities.monitor.isWatched && !facilities.slowLog.takesEverything
+            && facilities.supervision.isIdle
     }
 
     private var defaultTimeToLive: Duration? {

@@ -8,29 +8,31 @@ package final class CommandMonitor: Sendable {
     package typealias Receiver = @Sendable (String) -> Void
 
     private let receivers = Mutex<[Int64: Receiver]>([:])
-    private let isUsed = Atomic(false)
+    private let supervision: Supervision
 
-    /// Whether anybody wants to be told: mostly nobody does, and a command then pays for one look.
-    var isWatched: Bool { isUsed.load(ordering: .relaxed) }
+    init(_ supervision: Supervision) { self.supervision = supervision }
+
+    /// Whether anybody wants to be told.
+    var isWatched: Bool { supervision[.monitor] }
 
     package func insert(_ client: Int64, _ receiver: @escaping Receiver) {
         receivers.withLock { $0[client] = receiver }
-        isUsed.store(true, ordering: .relaxed)
+        supervision[.monitor] = true
     }
 
     package func remove(_ client: Int64) {
         receivers.withLock { receivers in
             receivers[client] = nil
-            if receivers.isEmpty { isUsed.store(false, ordering: .relaxed) }
+            if receivers.isEmpty { supervision[.monitor] = false }
         }
     }
 
-    func tell(_ request: RESPRequest, of client: ClientState) {
+    func tell(_ request: RESPRequest, of client: ClientState, isScripted: Bool = false) {
         let milliseconds = client.now.milliseconds
         let fraction = String(milliseconds % 1_000 + 1_000).dropFirst()
         let arguments = (0..<request.count).map { Self.quoted(request.publicBytes(at: $0)) }
         let line =
-            "\(milliseconds / 1_000).\(fraction)000 [\(client.keySpace.number) \(client.connection.remoteAddress)] "
+            "\(milliseconds / 1_000).\(fraction)000 [\(client.keySpace.number) \(isScripted ? "lua" : client.connection.remoteAddress)] "
             + arguments.joined(separator: " ")
         for receiver in receivers.withLock({ Array($0.values) }) { receiver(line) }
     }

@@ -1,4 +1,4 @@
-import GridDeterminism
+package import GridDeterminism
 
 /// What is remembered of commands that have ended.
 extension CommandSession {
@@ -11,8 +11,9 @@ extension CommandSession {
 
     /// Counts the errors that were written since the last time.
     mutating func countErrors(isRejected: Bool) {
-        let kinds = client.reply.takeErrorKinds()
-        if !kinds.isEmpty { tally.countErrors(kinds, of: client.latestCommand, isRejected: isRejected) }
+        for error in client.reply.takeErrors() {
+            tally.countError(error.kind, of: error.command ?? client.latestCommand, isRejected: isRejected)
+        }
     }
 
     /// Remembers the command that has ended, if it took long.
@@ -21,5 +22,11 @@ extension CommandSession {
         guard now > client.now || client.facilities.slowLog.takesEverything else { return }
         client.facilities.slowLog.note(client.transaction.current ?? parser.request, of: client, at: now)
         client.facilities.latencies.note(now.elapsed(since: client.now), at: now)
+    }
+
+    /// For how long the client has asked nothing; zero while it waits for a reply or listens to channels.
+    package func idleTime(at now: WallTime) -> Duration {
+        isWithinCommand || isPostponed || !client.subscriptions.isEmpty
+            ? .zero : now.elapsed(since: client.now)
     }
 }

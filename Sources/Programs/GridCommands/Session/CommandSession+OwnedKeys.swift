@@ -53,7 +53,7 @@ extension CommandSession {
     ) -> Int {
         var first = PlainRequest()
         guard first.read(bytes, at: start), first.end &- start <= parser.limits.plainRequestByteCount,
-            client.actsPlainly, !client.facilities.pause.mayHold
+            client.actsPlainly
         else { return start }
         guard first.end == bytes.count else {
             return answerInGroups(bytes, from: start, by: replica, at: now)

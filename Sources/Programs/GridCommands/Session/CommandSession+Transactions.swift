@@ -13,6 +13,7 @@ extension CommandSession {
             client.transaction.decide()
             client.reply.release()
         }
+        if let done = client.transaction.current { client.reply.attributeErrors(to: done) }
         guard let request = client.transaction.next() else {
             client.reply.release()
             endTransaction()

@@ -55,8 +55,8 @@ package struct CommandSession: ~Copyable {
     private var followUp: CommandOutcome?
     /// Messages that came between the replies of a transaction.
     var waitingMessages: [(ChannelMessage, pattern: GlobPattern?)] = []
-    /// Keys that changed while a command was carried out; `nil` stands for all.
-    var invalidations: [[[UInt8]]?] = []
+    /// Keys that changed while a command was carried out.
+    var invalidations: [Invalidation] = []
 
     /// The outboxes that have something to send since they were looked at last.
     package var wokenOutboxes: [Outbox] = []

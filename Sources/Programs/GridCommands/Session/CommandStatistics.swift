@@ -1,3 +1,5 @@
+package import GridCollections
+
 /// What clients have asked, command by command, and which errors they got.
 package struct CommandStatistics: Hashable, Sendable {
     /// So many kinds of errors are told apart in one place, as by Redis, because scripts can make up any number.
@@ -9,6 +11,8 @@ package struct CommandStatistics: Hashable, Sendable {
     package private(set) var commands: [String: CommandCounts] = [:]
     /// How often there was an error, by its first word.
     package private(set) var errors: [String: UInt64] = [:]
+    /// How long calls took, by the full name of the command.
+    package var latencies: [String: LatencyCounts] = [:]
 
     package init() {}
 
@@ -19,6 +23,7 @@ package struct CommandStatistics: Hashable, Sendable {
     package mutating func add(_ other: CommandStatistics) {
         for (name, counts) in other.commands { add(counts, of: name) }
         errors.merge(other.errors, uniquingKeysWith: +)
+        for (name, counts) in other.latencies { latencies[name, default: LatencyCounts()].add(counts) }
     }
 
     package mutating func add(_ counts: CommandCounts, of command: String) {

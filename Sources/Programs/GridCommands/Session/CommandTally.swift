@@ -1,3 +1,4 @@
+import GridCollections
 package import GridDeterminism
 private import Synchronization
 
@@ -28,6 +29,9 @@ package final class CommandTally: Sendable {
     private let rows = InlineArray<256, Row> { _ in Row() }
     /// The errors; nothing is known of the commands here.
     private let errors = Mutex(CommandStatistics())
+    /// How long the calls took that were measured, like ``rows``.
+    private let latencies = Mutex([LatencyCounts?](repeating: nil, count: 256))
+    private let isTrackingLatencies = Atomic(true)
 
     /// Begins to count; `clock` tells how long calls take, and without one they take no time.
     package init(for dialect: ClientDialect, clock: @escaping @Sendable () -> Instant = { .zero }) {
@@ -52,6 +56,7 @@ package final class CommandTally: Sendable {
         if let start {
             let duration = clock().elapsed(since: start).wholeNanoseconds / count
             rows[Int(command.number)].sampleInNanoseconds.store(duration, ordering: .relaxed)
+            note(duration, of: command)
         }
         let sample = rows[Int(command.number)].sampleInNanoseconds.load(ordering: .relaxed)
         rows[Int(command.number)].nanoseconds.increase(by: sample * count)
@@ -62,22 +67,21 @@ package final class CommandTally: Sendable {
     func countCall(of command: CommandPlace, since start: Instant) {
         let duration = clock().elapsed(since: start).wholeNanoseconds
         rows[Int(command.number)].nanoseconds.increase(by: duration)
+        note(duration, of: command)
         rows[Int(command.number)].callCount.increase(by: 1)
     }
 
     /// Counts a call that is carried out later, as a part of another one.
     func countQueuedCall(of command: CommandPlace) { rows[Int(command.number)].callCount.increase(by: 1) }
 
-    /// Counts the errors with which a command was answered; `isRejected` when it had not even begun.
-    func countErrors(_ kinds: [String], of command: CommandPlace, isRejected: Bool) {
+    /// Counts an error with which a command was answered; `isRejected` when it had not even begun.
+    func countError(_ kind: String, of command: CommandPlace, isRejected: Bool) {
         if isRejected {
             rows[Int(command.number)].rejectedCount.increase(by: 1)
         } else {
             rows[Int(command.number)].failedCount.increase(by: 1)
         }
-        errors.withLock { errors in
-            for kind in kinds { errors.addErrors(1, of: kind) }
-        }
+        errors.withLock { $0.addErrors(1, of: kind) }
     }
 
     /// Begins from zero.
@@ -89,9 +93,35 @@ package final class CommandTally: Sendable {
             rows[index].failedCount.store(0, ordering: .relaxed)
         }
         errors.withLock { $0 = CommandStatistics() }
+        latencies.withLock { $0 = $0.map { _ in nil } }
+        sampleAnew()
+    }
+
+    @inline(never)
+    private func note(_ nanoseconds: UInt64, of command: CommandPlace) {
+        guard tracksLatencies else { return }
+        latencies.withLock { latencies in
+            var counts = latencies[Int(command.number)].take() ?? LatencyCounts()
+            counts.add(nanoseconds: nanoseconds)
+            latencies[Int(command.number)] = counts
+        }
     }
 
     // MARK: Any thread
+
+    /// Whether it is kept how the times of calls are distributed.
+    package var tracksLatencies: Bool {
+        get { isTrackingLatencies.load(ordering: .relaxed) }
+        set {
+            isTrackingLatencies.store(newValue, ordering: .relaxed)
+            sampleAnew()
+        }
+    }
+
+    /// Has the next plain call of each command measured.
+    private func sampleAnew() {
+        for index in rows.indices { rows[index].sampledAt.store(0, ordering: .relaxed) }
+    }
 
     /// Everything that was counted since the beginning, or since the last ``reset()``.
     package var statistics: CommandStatistics {
@@ -104,6 +134,7 @@ package final class CommandTally: Sendable {
                 rejectedCount: rows[number].rejectedCount.load(ordering: .relaxed),
                 failedCount: rows[number].failedCount.load(ordering: .relaxed))
             statistics.add(counts, of: command.name)
+            statistics.latencies[command.name] = latencies.withLock { $0[number] }
         }
         return statistics
     }

@@ -1,5 +1,5 @@
 import GridIdentity
-import GridReplication
+package import GridReplication
 import GridStore
 
 // How failures of the cluster are told to clients.
@@ -119,7 +119,7 @@ extension [CacheRequest] {
 
 extension CacheRequest {
     /// All keys that the request is about; some may be there twice.
-    var keys: [[UInt8]] {
+    package var keys: [[UInt8]] {
         switch self {
         case .read, .boundedRead, .update: [key]
         case .transaction(let transaction, _): transaction.keys

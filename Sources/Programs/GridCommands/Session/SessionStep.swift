@@ -72,6 +72,8 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case endClients(ClientSelection)
     /// Let all connections look whether they still have to wait; answered by ``AdministrativeAnswer/done``.
     case resumeClients
+    /// From now on tell the client of changes of keys that begin so; answered by ``AdministrativeAnswer/done``.
+    case trackPrefixes([[UInt8]])
     /// The settings whose names match any of the patterns; answered by ``AdministrativeAnswer/settings(_:)``.
     case listSettings(matching: [GlobPattern])
 }

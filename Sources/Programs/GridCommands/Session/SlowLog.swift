@@ -25,10 +25,16 @@ package final class SlowLog: Sendable {
     private let state = Mutex(State())
     /// From how many microseconds on a command took long; negative when none does.
     private let threshold = Atomic<Int64>(10_000)
+    private let supervision: Supervision
+
+    init(_ supervision: Supervision) { self.supervision = supervision }
 
     package var thresholdInMicroseconds: Int64 {
         get { threshold.load(ordering: .relaxed) }
-        set { threshold.store(newValue, ordering: .relaxed) }
+        set {
+            threshold.store(newValue, ordering: .relaxed)
+            supervision[.slowLog] = newValue == 0
+        }
     }
 
     /// Whether every command counts as one that took long.

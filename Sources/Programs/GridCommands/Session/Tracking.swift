@@ -10,10 +10,15 @@ struct Tracking: Hashable, Sendable {
         case optIn = "optin"
         /// All but what is read right after `CLIENT CACHING NO`.
         case optOut = "optout"
+        /// All that begin with one of some prefixes, whoever reads them.
+        case broadcast = "bcast"
     }
 
     /// `nil` when the client keeps nothing.
     var mode: Mode?
+    var prefixes: [[UInt8]] = []
+    /// The number of the connection that is told in place of this one.
+    var redirection: Int64?
     /// Whether the client asked not to be told of its own changes; it is told all the same, which does no harm.
     var excludesOwnChanges = false
     /// Whether the client has made the exception of its mode for the next command that reads.
@@ -23,12 +28,15 @@ struct Tracking: Hashable, Sendable {
     mutating func takeDecision() -> Bool {
         defer { isException = false }
         switch mode {
-        case nil: return false
+        case nil, .broadcast: return false
         case .everything: return true
         case .optIn: return isException
         case .optOut: return !isException
         }
     }
+
+    /// Which connection is told: 0 for this one, −1 when the client keeps nothing.
+    var toldConnection: Int64 { mode == nil ? -1 : redirection ?? 0 }
 
     /// The words of `CLIENT TRACKINGINFO`.
     var flags: [String] {
@@ -44,17 +52,19 @@ package struct TrackedKey: Hashable, Sendable {
     /// The name under which the cluster keeps it.
     package let name: [UInt8]
     /// The key as the client names it.
-    package let key: [UInt8]
+    package var key: [UInt8] { KeySpace.key(named: name) }
+
+    package init(name: [UInt8]) { self.name = name }
 }
 
 extension ClientState {
     /// The keys that `request` reads and the client keeps from now on.
     mutating func keysToTrack(of request: RESPRequest) -> [TrackedKey] {
-        guard tracking.mode != nil, reply.version == .three else { return [] }
+        guard tracking.mode != nil, reply.version == .three || tracking.redirection != nil else { return [] }
         let isExecution = transaction.isQueueing && request.isKeyword("EXEC", at: 0)
         let keys = (isExecution ? transaction.queue : [request]).flatMap { request in
             CommandTable.standard.keysRead(by: request).map {
-                TrackedKey(name: keySpace.name(of: $0), key: $0)
+                TrackedKey(name: keySpace.name(of: $0))
             }
         }
         guard !keys.isEmpty, tracking.takeDecision() else { return [] }
@@ -73,27 +83,50 @@ extension CommandTable {
 
 /// What clients are told of the keys that they keep.
 extension CommandSession {
-    /// Tells the client that keys have changed which it keeps; `nil` stands for all.
+    /// Whether the client wants to hear of all keys with some prefixes.
+    package var tracksPrefixes: Bool { client.tracking.mode == .broadcast }
+
+    /// Tells the client that keys have changed which it keeps.
     ///
     /// What it hears while a command is carried out comes after the reply, which may be older than the change.
-    package mutating func invalidate(_ keys: [[UInt8]]?) {
-        invalidations.append(keys)
+    package mutating func push(_ invalidation: Invalidation) {
+        invalidations.append(invalidation)
         if !isWithinCommand { writeInvalidations() }
     }
 
     /// Writes what waited for the end of a command.
     mutating func writeInvalidations() {
-        defer { invalidations = [] }
-        guard client.tracking.mode != nil, client.reply.version == .three else { return }
-        for keys in invalidations {
-            client.reply.beginPush(count: 2)
-            client.reply.writeBulk("invalidate")
-            guard let keys else {
-                client.reply.writeNull()
-                continue
-            }
-            client.reply.beginArray(count: keys.count)
-            for key in keys { client.reply.writeBulk(key) }
+        for invalidation in exchange(&invalidations, with: []) {
+            if invalidation.isRedirected { client.write(invalidation) } else { client.hear(invalidation) }
         }
+    }
+}
+
+extension ClientState {
+    /// Tells of keys that this connection tracks, here or where it has asked for that.
+    fileprivate mutating func hear(_ invalidation: Invalidation) {
+        // A prefix may cover keys whose names are not for this user.
+        var told = Invalidation(of: invalidation.keys?.filter { user?.mayUse(key: $0) ?? false })
+        guard tracking.mode != nil, told.keys != [] else { return }
+        guard let target = tracking.redirection else { return write(told) }
+        told.isRedirected = true
+        if let receiver = facilities.trackers[target] {
+            receiver(told)
+        } else if reply.version == .three {
+            reply.beginPush(count: 2)
+            reply.writeBulk("tracking-redir-broken")
+            reply.writeInteger(target)
+        }
+    }
+
+    /// In version 2 of the protocol it is a message, which only a connection that listens can tell from a reply.
+    fileprivate mutating func write(_ invalidation: Invalidation) {
+        guard reply.version == .three || invalidation.isRedirected && isListeningOnly else { return }
+        let words = reply.version == .three ? ["invalidate"] : ["message", "__redis__:invalidate"]
+        reply.beginPush(count: words.count + 1)
+        for word in words { reply.writeBulk(word) }
+        guard let keys = invalidation.keys else { return reply.writeNull() }
+        reply.beginArray(count: keys.count)
+        for key in keys { reply.writeBulk(key) }
     }
 }

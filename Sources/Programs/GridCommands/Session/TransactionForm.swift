@@ -111,12 +111,14 @@ struct TransactionPlan: Sendable {
     /// Has an owner take the steps, unless a watched key has changed.
     ///
     /// - Precondition: there are steps.
-    func begin(watching watchedKeys: [Transaction.WatchedKey], _ client: ClientState) -> CommandOutcome {
-        let requirements = watchedKeys.map { SlotTransaction.Requirement(key: $0.key, version: $0.version) }
+    func begin(_ queued: Transaction, _ client: ClientState) -> CommandOutcome {
+        let requirements = queued.watchedKeys.map {
+            SlotTransaction.Requirement(key: $0.key, version: $0.version)
+        }
         let transaction = SlotTransaction(requiring: requirements, steps: steps)
         return .proceed([client.decide(transaction)]) { answers, client in
             if let answers = answers[0].steps {
-                write(answers, &client)
+                write(answers, to: queued.queue, &client)
             } else {
                 client.reply.writeNullArray()
             }
@@ -124,10 +126,11 @@ struct TransactionPlan: Sendable {
         }
     }
 
-    private func write(_ answers: [CacheAnswer], _ client: inout ClientState) {
+    private func write(_ answers: [CacheAnswer], to requests: [RESPRequest], _ client: inout ClientState) {
         client.reply.beginArray(count: parts.count)
         var rest = answers[...]
-        for part in parts {
+        for (part, request) in zip(parts, requests) {
+            defer { client.reply.attributeErrors(to: request) }
             switch part {
             case .written(let reply): client.reply.append(reply)
             case .one(let reply): client.write(reply, rest.removeFirst())
@@ -149,6 +152,7 @@ extension Transaction {
             }
             client.reply.beginArray(count: queue.count)
             for request in queue {
+                defer { client.reply.attributeErrors(to: request) }
                 do throws(CommandError) {
                     let outcome = try CommandTable.standard.begin(request, &client)
                     // What is missing of one command is found out together with what is of the next ones.

@@ -1,0 +1,40 @@
+/// Which events of keys are published, and to which channels: the letters of `notify-keyspace-events`.
+///
+/// Source: redis.io, "Redis keyspace notifications".
+package struct KeyEventSelection: OptionSet, Hashable, Sendable, LosslessStringConvertible {
+    /// In the order of the bits, which is that in which Redis writes them.
+    ///
+    /// Those of lists, sets and so on are taken, and never happen.
+    private static let letters = Array("g$lshzxetdnKEm")
+
+    static let generic = Self(rawValue: 1 << 0)
+    static let string = Self(rawValue: 1 << 1)
+    static let expired = Self(rawValue: 1 << 6)
+    static let evicted = Self(rawValue: 1 << 7)
+    static let added = Self(rawValue: 1 << 10)
+    /// To the channel that has the name of the key.
+    static let byKey = Self(rawValue: 1 << 11)
+    /// To the channel that has the name of the event.
+    static let byEvent = Self(rawValue: 1 << 12)
+    static let missed = Self(rawValue: 1 << 13)
+    /// What `A` stands for.
+    private static let usual = Self(rawValue: 1 << 10 - 1)
+
+    package let rawValue: UInt16
+
+    package init(rawValue: UInt16) { self.rawValue = rawValue }
+
+    package init?(_ text: String) {
+        self = text.contains("A") ? .usual : []
+        for letter in text where letter != "A" {
+            guard let bit = Self.letters.firstIndex(of: letter) else { return nil }
+            insert(Self(rawValue: 1 << bit))
+        }
+    }
+
+    package var description: String {
+        let rest = contains(.usual) ? subtracting(.usual) : self
+        let letters = Self.letters.enumerated().filter { rest.rawValue >> $0.offset & 1 == 1 }.map(\.element)
+        return (contains(.usual) ? "A" : "") + String(letters)
+    }
+}

@@ -1,0 +1,127 @@
+import GridCollections
+import GridDeterminism
+package import GridIdentity
+package import GridReplication
+package import GridStore
+import GridVersioning
+private import Synchronization
+
+/// Gathers what happens to keys, until it is published; from any thread.
+///
+/// What a client does is told by the node that it asked, and what a store does by the first owner of the key: so a cluster tells
+/// each event once.
+package final class KeyEvents: Sendable {
+    private struct Event {
+        let word: String
+        let name: [UInt8]
+        let isOfStore: Bool
+    }
+
+    private struct State {
+        var events: [Event] = []
+        var byteCount = 0
+        var wake: (@Sendable () -> Void)?
+    }
+
+    /// So much waits; further events are lost, as any message may be.
+    private static let maximumByteCount = 8 << 20
+
+    private let state = Mutex(State())
+    private let selected = Atomic<UInt16>(0)
+    private let supervision: Supervision
+
+    init(_ supervision: Supervision) { self.supervision = supervision }
+
+    /// Whether anything that clients do is an event.
+    package var watchesRequests: Bool { supervision[.keyEvents] }
+
+    package var selection: KeyEventSelection {
+        get { KeyEventSelection(rawValue: selected.load(ordering: .relaxed)) }
+        set {
+            selected.store(newValue.rawValue, ordering: .relaxed)
+            // What a store does needs no look at commands.
+            supervision[.keyEvents] = !newValue.isDisjoint(with: [.generic, .string, .missed])
+        }
+    }
+
+    /// Has `wake` called when there are messages and there were none; it must be brief and must not call the store.
+    package func observe(_ wake: @escaping @Sendable () -> Void) { state.withLock { $0.wake = wake } }
+
+    /// Removes and returns what is to be published; `speaksFor` tells whether that includes what the store did in a slot.
+    package func takeMessages(speaksFor: (KeySlot) -> Bool) -> [ChannelMessage] {
+        let events = state.withLock { state in
+            state.byteCount = 0
+            return exchange(&state.events, with: [])
+        }
+        return events.filter { !$0.isOfStore || speaksFor(KeySlot(of: $0.name.span)) }.flatMap(messages)
+    }
+
+    package func note(_ event: EntryEvent, ofKey name: Span<UInt8>) {
+        switch event {
+        case .added: add("new", .added, name, isOfStore: true)
+        case .expired: add("expired", .expired, name, isOfStore: true)
+        case .evicted: add("evicted", .evicted, name, isOfStore: true)
+        }
+    }
+
+    /// Notes what came of the request of a client.
+    package func note(_ request: CacheRequest, _ answer: CacheAnswer) {
+        switch (request, answer) {
+        case (.read(let name, _, _), .missing): add("keymiss", .missed, name.span)
+        case (.update(let update, _), .updated(let result)): note(update, result)
+        case (.transaction(let transaction, _), .decided(let answers?)):
+            for case (.update(let update), .updated(let result)) in zip(transaction.steps, answers) {
+                note(update, result)
+            }
+        case (.read, _), (.boundedRead, _), (.update, _), (.transaction, _): break
+        }
+    }
+
+    private func note(_ update: EntryUpdate, _ result: UpdateResult) {
+        guard let version = result.version else { return }
+        let name = update.key
+        if case .at(let expiry) = update.expiry, expiry <= version.timestamp.wall {
+            return add("del", .generic, name.span)
+        }
+        switch update.value {
+        case .store: add("set", .string, name.span)
+        case .delete: add("del", .generic, name.span)
+        case .keep:
+            if update.expiry == .never, result.previous?.expiry != nil { add("persist", .generic, name.span) }
+        case .edit(let edit): add(edit.eventWord, .string, name.span)
+        }
+        if case .at = update.expiry { add("expire", .generic, name.span) }
+    }
+
+    private func add(_ word: String, _ kind: KeyEventSelection, _ name: Span<UInt8>, isOfStore: Bool = false)
+    {
+        guard selection.contains(kind) else { return }
+        let event = Event(word: word, name: [UInt8](copying: name), isOfStore: isOfStore)
+        let wake: (@Sendable () -> Void)? = state.withLock { state in
+            guard state.byteCount < Self.maximumByteCount else { return nil }
+            state.byteCount += event.name.count + 2 * MemoryLayout<Event>.stride
+            state.events.append(event)
+            return state.events.count == 1 ? state.wake : nil
+        }
+        wake?()
+    }
+
+    private func messages(of event: Event) -> [ChannelMessage] {
+        let space = KeySpace(of: event.name.span)
+        let (key, word) = (KeySpace.key(named: event.name), Array(event.word.utf8))
+        let byKey = ChannelMessage(channel: "__keyspace@\(space.number)__:".utf8 + key, content: word)
+        let byEvent = ChannelMessage(channel: "__keyevent@\(space.number)__:".utf8 + word, content: key)
+        return (selection.contains(.byKey) ? [byKey] : []) + (selection.contains(.byEvent) ? [byEvent] : [])
+    }
+}
+
+extension ValueEdit {
+    fileprivate var eventWord: String {
+        switch self {
+        case .add: "incrby"
+        case .addDecimal: "incrbyfloat"
+        case .append: "append"
+        case .overwrite: "setrange"
+        }
+    }
+}

@@ -1,0 +1,26 @@
+private import Synchronization
+
+/// Who wants to see every command of a node's clients: mostly nobody does, and a command then pays for one look.
+final class Supervision: Sendable {
+    enum Reason: UInt8 {
+        case monitor
+        case slowLog
+        case pause
+        case keyEvents
+    }
+
+    private let reasons = Atomic<UInt8>(0)
+
+    var isIdle: Bool { reasons.load(ordering: .relaxed) == 0 }
+
+    subscript(reason: Reason) -> Bool {
+        get { reasons.load(ordering: .relaxed) & 1 << reason.rawValue != 0 }
+        set {
+            if newValue {
+                reasons.bitwiseOr(1 << reason.rawValue, ordering: .relaxed)
+            } else {
+                reasons.bitwiseAnd(~(1 << reason.rawValue), ordering: .relaxed)
+            }
+        }
+    }
+}

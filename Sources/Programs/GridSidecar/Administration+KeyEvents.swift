@@ -1,0 +1,32 @@
+import GridCommands
+import GridDriver
+import GridNode
+import GridPlacement
+import GridRuntime
+import GridStore
+
+extension Administration {
+    /// From now on publishes the events of keys that are selected, and tells those who track prefixes what the store removes.
+    func observeKeys() {
+        let (keyEvents, channels, plane) = (facilities.keyEvents, channels, node.planes[0])
+        keyEvents.selection = configuration.keyEvents
+        node.replica.store.observeEntries { [weak trackedKeys] event, name in
+            keyEvents.note(event, ofKey: name)
+            if event != .added { trackedKeys?.broadcastChange(of: name) }
+        }
+        keyEvents.observe { [weak keyEvents, weak plane, weak replica = node.replica] in
+            guard let keyEvents, let plane, let replica else { return }
+            plane.loop.submit {
+                let ownership = replica.ownership
+                // What is being handed over is new to this node only.
+                let messages = keyEvents.takeMessages {
+                    ownership.table.primary(of: $0) == ownership.localIndex && replica.isSettled($0)
+                }
+                for message in messages {
+                    plane.publish(message)
+                    channels.deliver(message)
+                }
+            }
+        }
+    }
+}
