@@ -24,6 +24,7 @@ enum Command {
     case scraping(ScrapingCommand)
     case clients(ClientsCommand)
     case sessions(SessionsCommand)
+    case compression(CompressionCommand)
     case flooding(FloodingCommand)
     case tearing(TearingCommand)
     case embedded(EmbeddedCommand)
@@ -51,6 +52,8 @@ enum Command {
             in each round.
         gridbench embedded
             Times the calls of the library for keys that its own member holds.
+        gridbench compression < FILE
+            Stores each line as a value, and tells what compression saves and costs, also with a dictionary.
         gridbench flooding
             Times a store whose keys were chosen to collide.
         gridbench tearing [--reads N]
@@ -83,7 +86,7 @@ enum Command {
         """
 
     private static let names =
-        "simulator, reconciliation, placement, replication, receiving, store, embedded, flooding, tearing, eviction, memory, expiry, cluster, transport, scraping, clients and sessions"
+        "simulator, reconciliation, placement, replication, receiving, store, embedded, compression, flooding, tearing, eviction, memory, expiry, cluster, transport, scraping, clients and sessions"
 
     init(arguments: [String]) throws(CommandProblem) {
         guard let name = arguments.first else {
@@ -108,6 +111,7 @@ enum Command {
         case "eviction": self = .eviction(try EvictionCommand(arguments.dropFirst()))
         case "memory": self = .memory(try MemoryCommand(arguments.dropFirst()))
         case "expiry": self = .expiry(try ExpiryCommand(arguments.dropFirst()))
+        case "compression": self = .compression(try CompressionCommand(arguments.dropFirst()))
         case "flooding": self = .flooding(try FloodingCommand(arguments.dropFirst()))
         case "tearing": self = .tearing(try TearingCommand(arguments.dropFirst()))
         case "embedded": self = .embedded(try EmbeddedCommand(arguments.dropFirst()))
@@ -132,6 +136,7 @@ enum Command {
         case .scraping(let command): try await command.run()
         case .clients(let command): try command.run()
         case .sessions(let command): try command.run()
+        case .compression(let command): try command.run()
         case .flooding(let command): try command.run()
         case .tearing(let command): try await command.run()
         case .embedded(let command): try await command.run()

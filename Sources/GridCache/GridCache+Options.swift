@@ -87,6 +87,10 @@ extension GridCache {
         public var maximumValueByteCount = 16 << 20
         /// Values of at least this size are compressed when that saves an eighth; `nil` compresses none.
         public var compressionThresholdInBytes: Int? = 512
+        /// Whether values of 32 to 1,023 bytes are compressed with a dictionary that the member learns from the first ones.
+        ///
+        /// Records that resemble each other take about half the memory, and longer to be written and read; see <doc:MemoryAndEviction>.
+        public var trainsCompressionDictionary = false
         /// How long entries live that do not say otherwise; `nil` for ever.
         public var defaultTimeToLive: Duration?
         /// How long a deletion is remembered while a member is missing that may not have heard of it: from 30 seconds to a year.

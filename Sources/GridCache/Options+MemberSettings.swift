@@ -24,6 +24,7 @@ extension GridCache.Options {
             settings.shardCount = shardCount
             settings.maximumValueByteCount = maximumValueByteCount
             settings.compressionThresholdInBytes = compressionThresholdInBytes
+            settings.trainsDictionary = trainsCompressionDictionary
             settings.tombstoneGracePeriod = tombstoneGracePeriod
             return settings
         }
@@ -47,6 +48,7 @@ extension GridCache.Options {
             shardCount = newValue.shardCount
             maximumValueByteCount = newValue.maximumValueByteCount
             compressionThresholdInBytes = newValue.compressionThresholdInBytes
+            trainsCompressionDictionary = newValue.trainsDictionary
             tombstoneGracePeriod = newValue.tombstoneGracePeriod
         }
     }

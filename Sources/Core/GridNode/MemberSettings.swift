@@ -35,6 +35,7 @@ package struct MemberSettings: Hashable, Sendable {
     package var maximumValueByteCount = 16 << 20
     /// `nil` compresses nothing.
     package var compressionThresholdInBytes: Int? = 512
+    package var trainsDictionary = false
     package var tombstoneGracePeriod: Duration = .seconds(86_400)
 
     package init() {}
@@ -68,7 +69,7 @@ extension MemberSettings {
     package func storeConfiguration(hashSeed: UInt64) -> StoreConfiguration {
         StoreConfiguration(
             shardCount: effectiveShardCount, memoryLimitInBytes: memoryLimitInBytes,
-            compressionThresholdInBytes: compressionThresholdInBytes,
+            compressionThresholdInBytes: compressionThresholdInBytes, trainsDictionary: trainsDictionary,
             maximumValueByteCount: maximumValueByteCount, tombstoneGracePeriod: tombstoneGracePeriod,
             hashSeed: hashSeed)
     }

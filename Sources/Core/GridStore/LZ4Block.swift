@@ -2,11 +2,24 @@ private import CLZ4
 
 /// Compresses values before they are stored.
 struct ValueCompressor: Sendable {
-    /// Smaller values stay as they are; `nil` when all do.
-    let thresholdInBytes: Int?
+    /// Smaller values stay as they are, unless the dictionary covers them.
+    private let thresholdInBytes: Int
+    private let small: DictionaryCompressor?
+    let dictionary: LZ4Dictionary
+
+    init(_ configuration: StoreConfiguration) {
+        thresholdInBytes = configuration.compressionThresholdInBytes ?? .max
+        small =
+            configuration.trainsDictionary && configuration.compressionThresholdInBytes != nil
+            ? DictionaryCompressor() : nil
+        dictionary = small?.dictionary ?? .none
+    }
 
     /// Whether a value is long enough.
-    func isWorthTrying(byteCount: Int) -> Bool { thresholdInBytes.map { byteCount >= $0 } ?? false }
+    @inline(__always)
+    func isWorthTrying(byteCount: Int) -> Bool {
+        byteCount >= thresholdInBytes || dictionary.covers(byteCount: byteCount)
+    }
 
     /// Calls `body` with `value` as it is to be stored: compressed when that saves at least an eighth.
     func withStoredForm<R, E: Error>(
@@ -18,8 +31,11 @@ struct ValueCompressor: Sendable {
         return unsafe try withUnsafeTemporaryAllocation(of: UInt8.self, capacity: capacity) {
             (target) throws(E) -> R in
             let byteCount = unsafe value.withUnsafeBufferPointer { source in
+                if dictionary.covers(byteCount: source.count), let small {
+                    return unsafe small.compress(UnsafeRawBufferPointer(source), into: target)
+                }
                 // LZ4 reads `source.count` bytes and writes at most `capacity`; zero means they did not suffice.
-                unsafe LZ4_compress_default(
+                return unsafe LZ4_compress_default(
                     UnsafeRawPointer(source.baseAddress.unsafelyUnwrapped).assumingMemoryBound(
                         to: CChar.self),
                     UnsafeMutableRawPointer(target.baseAddress.unsafelyUnwrapped)
@@ -38,18 +54,19 @@ struct ValueCompressor: Sendable {
 ///
 /// The expansion never writes more than that, so the caller bounds what a forged block may cost.
 func withExpandedLZ4<R, E: Error>(
-    _ block: Span<UInt8>, uncompressedByteCount: Int, _ body: (Span<UInt8>?) throws(E) -> R
+    _ block: Span<UInt8>, uncompressedByteCount: Int, dictionary: LZ4Dictionary = .none,
+    _ body: (Span<UInt8>?) throws(E) -> R
 ) throws(E) -> R {
     guard !block.isEmpty, uncompressedByteCount > 0 else { return try body(nil) }
     return unsafe try withUnsafeTemporaryAllocation(of: UInt8.self, capacity: uncompressedByteCount) {
         (target) throws(E) -> R in
         let byteCount = unsafe block.withUnsafeBufferPointer { source in
             // The safe variant checks every read and write against the two counts.
-            unsafe LZ4_decompress_safe(
+            unsafe LZ4_decompress_safe_usingDict(
                 UnsafeRawPointer(source.baseAddress.unsafelyUnwrapped).assumingMemoryBound(to: CChar.self),
                 UnsafeMutableRawPointer(target.baseAddress.unsafelyUnwrapped)
                     .assumingMemoryBound(to: CChar.self),
-                Int32(source.count), Int32(uncompressedByteCount))
+                Int32(source.count), Int32(uncompressedByteCount), dictionary.start, dictionary.byteCount)
         }
         guard Int(byteCount) == uncompressedByteCount else { return try body(nil) }
         return try body(unsafe UnsafeBufferPointer(target).span)
@@ -58,14 +75,15 @@ func withExpandedLZ4<R, E: Error>(
 
 /// Expands the beginning of `block`, as much as fits into `target`; returns how many bytes that is.
 @unsafe func expandLZ4(
-    _ block: UnsafeBufferPointer<UInt8>, into target: UnsafeMutableBufferPointer<UInt8>
+    _ block: UnsafeBufferPointer<UInt8>, dictionary: LZ4Dictionary,
+    into target: UnsafeMutableBufferPointer<UInt8>
 ) -> Int {
     guard let source = block.baseAddress, let start = target.baseAddress, !target.isEmpty else { return 0 }
     let capacity = Int32(clamping: target.count)
     // Reads and writes are checked against the counts; a negative result means that the block is not sound.
     return Int(
-        unsafe LZ4_decompress_safe_partial(
+        unsafe LZ4_decompress_safe_partial_usingDict(
             UnsafeRawPointer(source).assumingMemoryBound(to: CChar.self),
             UnsafeMutableRawPointer(start).assumingMemoryBound(to: CChar.self),
-            Int32(block.count), capacity, capacity))
+            Int32(block.count), capacity, capacity, dictionary.start, dictionary.byteCount))
 }

@@ -12,8 +12,9 @@ struct ShardSettings: Sendable {
     let maximumValueByteCount: Int
     let gracePeriodInMilliseconds: UInt64
     let shardCount: Int
+    let dictionary: LZ4Dictionary
 
-    init(_ configuration: StoreConfiguration) {
+    init(_ configuration: StoreConfiguration, dictionary: LZ4Dictionary = .none) {
         let shardCount = configuration.effectiveShardCount
         hasher = KeyHasher(seed: configuration.hashSeed)
         equalShareInBytes = configuration.memoryLimitInBytes / shardCount
@@ -21,6 +22,7 @@ struct ShardSettings: Sendable {
         maximumValueByteCount = configuration.maximumValueByteCount
         gracePeriodInMilliseconds = configuration.tombstoneGracePeriod.wholeMilliseconds
         self.shardCount = shardCount
+        self.dictionary = dictionary
     }
 
     /// The largest entry that is taken, header and key included: index and tables need the rest of the share.

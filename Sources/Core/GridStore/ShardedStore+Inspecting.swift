@@ -11,7 +11,7 @@ extension ShardedStore {
         return shard(of: slot).withLock { shard in shard.entry(key, fingerprint)?.metadata }
     }
 
-    /// Calls `body` with the entry of `key` as it is stored and replicated; returns `nil` when there is none.
+    /// Calls `body` with the entry of `key` as it is replicated; returns `nil` when there is none.
     ///
     /// Tombstones and expired entries are included. With the time `readAt` the call counts as a read at that time, and a live
     /// entry as used.
@@ -32,12 +32,12 @@ extension ShardedStore {
             }
             guard let reference = location?.reference else { return }
             let entry = shard.storedEntry(at: reference)
-            result = try body(entry.metadata, entry.stored)
+            result = try entry.withPortableForm(body)
         }
         return result
     }
 
-    /// Calls `body` with each entry of `slot` as it is stored, tombstones and expired entries included.
+    /// Calls `body` with each entry of `slot` as it is replicated, tombstones and expired entries included.
     ///
     /// Entries that are there from the first call to the last are reported at least once, even while others
     /// are written; an entry may be reported twice. One call stops when `limit` entries were reported, but not within
@@ -55,7 +55,7 @@ extension ShardedStore {
             let next = shard.scan(slotIndex: slot.index, from: cursor, limit: limit, into: &references)
             for reference in references {
                 let entry = shard.storedEntry(at: reference)
-                body(entry.key, entry.metadata, entry.stored)
+                entry.withPortableForm { body(entry.key, $0, $1) }
             }
             return next
         }

@@ -17,7 +17,9 @@ extension ShardedStore {
     ) -> Bool {
         // The entry stays in place during the visit.
         visitLikelyEntry(of: key, fingerprint, hasPassed) { body(unsafe $0.storedBytes.span) }
-            || visitEntry(of: key, fingerprint, hasPassed) { $0.withStoredEntry { $0.withValue(body) } }
+            || visitEntry(of: key, fingerprint, hasPassed) {
+                $0.withStoredEntry(settings.dictionary) { $0.withValue(body) }
+            }
     }
 
     /// The same, with what else is known of the entry.
@@ -26,13 +28,15 @@ extension ShardedStore {
         _ body: (Span<UInt8>, EntryMetadata) -> Void
     ) -> Bool {
         visitEntry(of: key, fingerprint, { $0 <= now }) { entry in
-            entry.withStoredEntry { stored in stored.withValue { value in body(value, stored.metadata) } }
+            entry.withStoredEntry(settings.dictionary) { stored in
+                stored.withValue { value in body(value, stored.metadata) }
+            }
         }
     }
 
     /// A copy of the value of a live entry, or `nil` when there is none.
     package func value(forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime) -> [UInt8]? {
-        read(key, fingerprint, at: now) { $0.valueCopy }
+        read(key, fingerprint, at: now) { $0.valueCopy(settings.dictionary) }
     }
 
     /// Copies the value of a live entry to the beginning of `buffer`, as far as it fits.
@@ -42,7 +46,7 @@ extension ShardedStore {
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime,
         into buffer: inout MutableSpan<UInt8>
     ) -> Int? {
-        read(key, fingerprint, at: now) { $0.copyValue(into: &buffer) }
+        read(key, fingerprint, at: now) { $0.copyValue(settings.dictionary, into: &buffer) }
     }
 
     /// Whether reads without a lock are counted and sampled for hot keys; a benchmark turns it off to see what that costs.

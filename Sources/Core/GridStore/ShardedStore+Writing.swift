@@ -21,6 +21,13 @@ extension ShardedStore {
             try check(block: stored, claimedByteCount: claimedByteCount)
         }
         do throws(StoreError) {
+            if settings.dictionary.covers(byteCount: stored.count), metadata.encoding == .raw,
+                !metadata.isTombstone
+            {
+                return try store(
+                    stored, forKey: key, in: slot, version: metadata.version, expiry: metadata.expiry, at: now
+                )
+            }
             return try mergeChecked(stored, forKey: key, in: slot, metadata: metadata, at: now)
         } catch {
             let fingerprint = settings.fingerprint(of: key, in: slot)

@@ -35,12 +35,12 @@ package final class ShardedStore: Sendable {
 
     /// Makes an empty store, which takes memory only as it is filled.
     package init(_ configuration: StoreConfiguration) {
-        let settings = ShardSettings(configuration)
+        compressor = ValueCompressor(configuration)
+        let settings = ShardSettings(configuration, dictionary: compressor.dictionary)
         self.configuration = configuration
         self.settings = settings
         memoryLimit = Atomic(configuration.memoryLimitInBytes)
         greatestMemoryLimit = Atomic(configuration.memoryLimitInBytes)
-        compressor = ValueCompressor(thresholdInBytes: configuration.compressionThresholdInBytes)
         let memory = MemoryPool()
         let directories = FixedTable(count: settings.shardCount) { _ in
             DirectoryParts(pageByteCount: settings.pageByteCount, memory: memory)

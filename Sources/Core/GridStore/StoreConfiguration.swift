@@ -23,6 +23,8 @@ package struct StoreConfiguration: Hashable, Sendable {
     package let memoryLimitInBytes: Int
     /// Values from this size on are compressed when that saves an eighth; `nil` switches compression off.
     package let compressionThresholdInBytes: Int?
+    /// Whether small values are compressed, too, with a dictionary that the store learns.
+    package let trainsDictionary: Bool
     /// The largest value, before compression.
     package let maximumValueByteCount: Int
     /// How long a tombstone is kept at most, counted from its version's wall-clock part.
@@ -38,6 +40,7 @@ package struct StoreConfiguration: Hashable, Sendable {
     ///   the static properties name; the grace period is not negative.
     package init(
         shardCount: Int = 64, memoryLimitInBytes: Int, compressionThresholdInBytes: Int? = 512,
+        trainsDictionary: Bool = false,
         maximumValueByteCount: Int = 16 << 20, tombstoneGracePeriod: Duration = .seconds(86_400),
         hashSeed: UInt64
     ) {
@@ -63,6 +66,7 @@ package struct StoreConfiguration: Hashable, Sendable {
         self.shardCount = shardCount
         self.memoryLimitInBytes = memoryLimitInBytes
         self.compressionThresholdInBytes = compressionThresholdInBytes
+        self.trainsDictionary = trainsDictionary
         self.maximumValueByteCount = maximumValueByteCount
         self.tombstoneGracePeriod = tombstoneGracePeriod
         self.hashSeed = hashSeed

@@ -9,12 +9,25 @@ struct StoredEntry: ~Escapable, Sendable {
     let metadata: EntryMetadata
     /// The value as stored.
     let stored: Span<UInt8>
+    private let dictionary: LZ4Dictionary
 
     @_lifetime(copy key, copy stored)
-    init(key: Span<UInt8>, metadata: EntryMetadata, stored: Span<UInt8>) {
+    init(key: Span<UInt8>, metadata: EntryMetadata, stored: Span<UInt8>, dictionary: LZ4Dictionary) {
         self.key = key
         self.metadata = metadata
         self.stored = stored
+        self.dictionary = dictionary
+    }
+
+    /// Calls `body` with the entry in a form that any store can take: as it is stored, unless that needs the dictionary.
+    func withPortableForm<Result, Failure: Error>(
+        _ body: (EntryMetadata, Span<UInt8>) throws(Failure) -> Result
+    ) throws(Failure) -> Result {
+        guard dictionary.covers(byteCount: metadata.encoding.claimedByteCount) else {
+            return try body(metadata, stored)
+        }
+        let expanded = EntryMetadata(version: metadata.version, expiry: metadata.expiry)
+        return try withValue { (value) throws(Failure) in try body(expanded, value) }
     }
 
     /// Calls `body` with the value, not compressed.
@@ -23,7 +36,9 @@ struct StoredEntry: ~Escapable, Sendable {
         _ body: (Span<UInt8>) throws(Failure) -> Result
     ) throws(Failure) -> Result {
         guard case .lz4(let uncompressedByteCount) = metadata.encoding else { return try body(stored) }
-        return try withExpandedLZ4(stored, uncompressedByteCount: uncompressedByteCount) {
+        return try withExpandedLZ4(
+            stored, uncompressedByteCount: uncompressedByteCount, dictionary: dictionary
+        ) {
             (value) throws(Failure) in
             guard let value else {
                 preconditionFailure("a compressed value was not checked when it was merged")
@@ -36,40 +51,48 @@ struct StoredEntry: ~Escapable, Sendable {
 extension Entry {
     /// Calls `body` with the entry, which must stay in place meanwhile.
     @inline(__always)
-    func withStoredEntry(_ body: (StoredEntry) -> Void) {
+    func withStoredEntry(_ dictionary: LZ4Dictionary, _ body: (StoredEntry) -> Void) {
         // Whoever holds the shard's lock, or is registered as a reader, keeps the bytes in place.
-        body(StoredEntry(key: unsafe keyBytes.span, metadata: metadata, stored: unsafe storedBytes.span))
+        body(
+            StoredEntry(
+                key: unsafe keyBytes.span, metadata: metadata, stored: unsafe storedBytes.span,
+                dictionary: dictionary))
     }
 
     /// A copy of the value, not compressed.
-    var valueCopy: [UInt8] {
+    func valueCopy(_ dictionary: LZ4Dictionary) -> [UInt8] {
         // As above; the array copies the bytes.
         guard isCompressed else { return [UInt8](copying: unsafe storedBytes.span) }
         return unsafe [UInt8](unsafeUninitializedCapacity: uncompressedByteCount) { buffer, byteCount in
-            byteCount = unsafe expandValue(into: buffer)
+            byteCount = unsafe expandValue(dictionary, into: buffer)
         }
     }
 
     /// Copies the value, not compressed, to the beginning of `buffer`, as far as it fits; returns its length.
     @inline(__always)
-    func copyValue(into buffer: inout MutableSpan<UInt8>) -> Int {
-        guard !isCompressed else { return copyExpandedValue(into: &buffer) }
+    func copyValue(_ dictionary: LZ4Dictionary, into buffer: inout MutableSpan<UInt8>) -> Int {
+        guard !isCompressed else { return copyExpandedValue(dictionary, into: &buffer) }
         // As above.
         unsafe Self.copy(storedBytes, into: &buffer)
         return storedByteCount
     }
 
     @inline(never)
-    private func copyExpandedValue(into buffer: inout MutableSpan<UInt8>) -> Int {
-        _ = unsafe buffer.withUnsafeMutableBufferPointer { target in unsafe expandValue(into: target) }
+    private func copyExpandedValue(_ dictionary: LZ4Dictionary, into buffer: inout MutableSpan<UInt8>) -> Int
+    {
+        _ = unsafe buffer.withUnsafeMutableBufferPointer { target in
+            unsafe expandValue(dictionary, into: target)
+        }
         return uncompressedByteCount
     }
 
     /// Expands a compressed value as far as it fits into `target`; returns how many bytes that is.
-    @unsafe private func expandValue(into target: UnsafeMutableBufferPointer<UInt8>) -> Int {
+    @unsafe private func expandValue(
+        _ dictionary: LZ4Dictionary, into target: UnsafeMutableBufferPointer<UInt8>
+    ) -> Int {
         let expectedByteCount = min(uncompressedByteCount, target.count)
         // The entry stays in place, and the caller lends `target`.
-        let byteCount = unsafe expandLZ4(storedBytes, into: target)
+        let byteCount = unsafe expandLZ4(storedBytes, dictionary: dictionary, into: target)
         precondition(byteCount == expectedByteCount, "a compressed value was not checked when it was merged")
         return byteCount
     }
@@ -97,6 +120,7 @@ extension Shard {
         // The entry can only move, change or go when the shard is mutated, which the borrow excludes.
         let key = unsafe _overrideLifetime(entry.keyBytes.span, borrowing: self)
         let stored = unsafe _overrideLifetime(entry.storedBytes.span, borrowing: self)
-        return StoredEntry(key: key, metadata: entry.metadata, stored: stored)
+        return StoredEntry(
+            key: key, metadata: entry.metadata, stored: stored, dictionary: settings.dictionary)
     }
 }

@@ -24,6 +24,7 @@ extension SidecarConfiguration {
         settings.maximumValueByteCount = storage.maximumValueByteCount
         settings.compressionThresholdInBytes =
             storage.compresses ? storage.compressionThresholdInBytes : nil
+        settings.trainsDictionary = storage.trainsDictionary
         settings.tombstoneGracePeriod = storage.tombstoneGracePeriod
         return settings
     }

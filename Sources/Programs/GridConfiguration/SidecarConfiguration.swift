@@ -115,6 +115,7 @@ extension SidecarConfiguration {
         package var maximumValueInMebibytes = 16
         package var compresses = true
         package var compressionThresholdInBytes = 512
+        package var trainsDictionary = false
         package var tombstoneGracePeriod: Duration = .seconds(86_400)
 
         package var memoryLimitInBytes: Int { memoryLimitInMebibytes << 20 }

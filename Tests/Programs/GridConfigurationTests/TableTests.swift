@@ -29,6 +29,7 @@ struct TableTests {
         "network.tls.ca_file": "ca.pem", "network.tls.certificate_file": "n.pem",
         "network.tls.key_file": "n.key", "storage.max_memory_mb": "2048",
         "storage.shard_count": "32", "storage.max_value_mb": "8", "storage.compression": "false",
+        "storage.compression_dictionary": "true",
         "storage.compression_threshold_bytes": "1024", "storage.tombstone_grace": "2h",
         "log.level": "debug", "log.format": "json", "resp.bind_addr": "127.0.0.1:7007",
         "resp.memcached_addr": "127.0.0.1:7006", "resp.max_clients": "99",
