@@ -2,17 +2,20 @@
 ///
 /// Number 0 is that of the whole cluster, which apps that embed the cache share. The keys of the others are kept there, too, behind two
 /// bytes with which no text begins.
+///
+/// What each write asks is inlinable; `gridbench sessions` shows it.
+@usableFromInline
 package struct KeySpace: Hashable, Sendable {
-    package static var count: Int { 16 }
-    package static var zero: KeySpace { KeySpace(0) }
+    @inlinable package static var count: Int { 16 }
+    @inlinable package static var zero: KeySpace { KeySpace(0) }
     /// All but number 0.
     package static let others = (1..<UInt8(count)).map { KeySpace($0) }
     /// What the names of keys begin with that are not in number 0.
-    package static var firstByte: UInt8 { 0xFF }
+    @inlinable package static var firstByte: UInt8 { 0xFF }
 
-    package let number: UInt8
+    @usableFromInline package let number: UInt8
 
-    private init(_ number: UInt8) { self.number = number }
+    @inlinable init(_ number: UInt8) { self.number = number }
 
     /// The key space with this number, or `nil` when there is none.
     package init?(number: Int64) {
@@ -21,10 +24,13 @@ package struct KeySpace: Hashable, Sendable {
     }
 
     /// The key space of the key that is kept under `name`.
-    @inline(__always)
+    @inlinable
     package init(of name: Span<UInt8>) {
         number = name.count >= 2 && name[0] == Self.firstByte && name[1] < Self.count ? name[1] : 0
     }
+
+    @inlinable
+    package static func == (left: KeySpace, right: KeySpace) -> Bool { left.number == right.number }
 
     /// What the names of its keys begin with.
     package var prefix: [UInt8] { number == 0 ? [] : [Self.firstByte, number] }

@@ -262,7 +262,7 @@ package final class Replica: Sendable {
         }
     }
 
-    static func isValid(keyByteCount: Int) -> Bool {
-        (1...StoreConfiguration.maximumKeyByteCount).contains(keyByteCount)
+    package static func isValid(keyByteCount: Int) -> Bool {
+        keyByteCount > 0 && keyByteCount <= StoreConfiguration.maximumKeyByteCount
     }
 }

@@ -74,6 +74,7 @@ struct RetiredPlaces: ~Copyable {
     }
 
     /// Takes a place that nobody can see.
+    @inline(__always)
     mutating func popUnseen() -> EntryReference? { unseen.popLast()?.reference }
 
     /// Takes the latest place that nobody can see, if it has the right size.

@@ -34,7 +34,7 @@ struct ShardSettings: Sendable {
     }
 
     /// So many bytes may wait for readers before they are asked whether they have left.
-    var retiredLimitInBytes: Int { equalShareInBytes / 256 }
+    var retiredLimitInBytes: Int { equalShareInBytes >> 8 }
 
     @inline(__always)
     func fingerprint(of key: Span<UInt8>, in slot: KeySlot) -> KeyFingerprint {

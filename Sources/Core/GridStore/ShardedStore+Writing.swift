@@ -59,9 +59,18 @@ extension ShardedStore {
                     value, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint, at: now)
             }
         }
-        return try compressor.withStoredForm(of: value) { (stored, encoding) throws(StoreError) in
+        return try compressAndMerge(
+            value, forKey: key, in: fingerprint.slot, version: version, expiry: expiry, at: now)
+    }
+
+    @inline(never)
+    private func compressAndMerge(
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, version: Version, expiry: WallTime?,
+        at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        try compressor.withStoredForm(of: value) { (stored, encoding) throws(StoreError) in
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
-            return try mergeChecked(stored, forKey: key, in: fingerprint.slot, metadata: metadata, at: now)
+            return try mergeChecked(stored, forKey: key, in: slot, metadata: metadata, at: now)
         }
     }
 

@@ -1,7 +1,7 @@
 /// How large a store may grow and how it keeps its entries.
 package struct StoreConfiguration: Hashable, Sendable {
     /// The longest key, in bytes: entries keep its length in 16 bits.
-    package static let maximumKeyByteCount = 65_535
+    package static var maximumKeyByteCount: Int { 65_535 }
 
     /// The smallest memory limit of a store, in bytes.
     package static let minimumMemoryLimitInBytes = 256 << 10

@@ -30,7 +30,7 @@ extension NodeDriver {
 
     /// Whether there is no reason to refuse a request for `key`; the data plane says what the reason is.
     private func canAnswer(_ key: [UInt8]) -> Bool {
-        (1...StoreConfiguration.maximumKeyByteCount).contains(key.count) && replica.acceptsRequests
+        Replica.isValid(keyByteCount: key.count) && replica.acceptsRequests
     }
 }
 

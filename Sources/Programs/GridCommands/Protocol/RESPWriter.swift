@@ -281,11 +281,12 @@ package struct RESPWriter: Sendable {
         word: UInt64, byteCount: Int
     ) {
         var (line, byteCount, rest) = (UInt64(0x0A0D), 3, number)
-        repeat {
+        while rest >= 10 {
             line = line << 8 | UInt64(UInt32(UInt8(ascii: "0")) + rest % 10)
             byteCount &+= 1
             rest /= 10
-        } while rest > 0
+        }
+        (line, byteCount) = (line << 8 | UInt64(UInt32(UInt8(ascii: "0")) + rest), byteCount &+ 1)
         return (line << 8 | UInt64(UInt8(ascii: marker)), byteCount)
     }
 
