@@ -89,6 +89,10 @@ extension GridcachedTests {
                 told = set()
                 while told < keys: told.update(listener.read_response()[2])
                 assert told == keys, told
+                for key in keys: reader.pipeline().get(key).execute()
+                for key in keys: writer.set(key, 2)
+                told = set()
+                while told < keys: told.update(listener.read_response()[2])
                 print('done')
                 """, first, second)
 
@@ -122,7 +126,7 @@ extension GridcachedTests {
         }
 
         @Test(
-            "A key space keeps to its limit, and INFO tells of it, of times, and whose errors a transaction had"
+            "A key space keeps to its limit, clients hear of what it evicts, and INFO tells of memory, times and errors"
         )
         func statistics() async throws {
             let node = try ServerProcess.node("alpha", "--resp-key-space-limits", "1:64KiB")
@@ -130,7 +134,7 @@ extension GridcachedTests {
 
             let output = try await run(
                 """
-                import redis, sys
+                import os, redis, sys
                 client = redis.Redis(port=int(sys.argv[1]), db=1)
                 client.mset({f'{number:03}': 'x' * 95 for number in range(1000)})
                 client.config_set('latency-tracking-info-percentiles', '0.0 99.5')
@@ -140,6 +144,16 @@ extension GridcachedTests {
                 assert 0 < info['latency_percentiles_usec_mset']['p0'] <= info['latency_percentiles_usec_mset']['p99.5']
                 assert [info['cmdstat_' + name]['failed_calls'] for name in ['set', 'incrby', 'exec']] == [0, 1, 0]
                 assert redis.Redis(port=int(sys.argv[1])).dbsize() == 0
+                tracker = redis.Connection(port=int(sys.argv[1]), db=1, protocol=3, socket_timeout=10)
+                client.set('small', 1)
+                for command in ['CLIENT TRACKING ON', 'GET small']:
+                    tracker.send_command(*command.split())
+                    tracker.read_response()
+                client.set('large', os.urandom(65500))
+                assert b'small' in tracker._sock.recv(100)
+                try: client.rename('large', 'a name with which it does not fit')
+                except redis.ResponseError: pass
+                assert client.strlen('large') == 65500
                 print('done')
                 """, node)
 

@@ -28,7 +28,7 @@ package final class ChangeWatch: Sendable {
 
     package func end() { isActive.store(false, ordering: .releasing) }
 
-    func noteChange(ofKey key: Span<UInt8>) {
+    package func noteChange(ofKey key: Span<UInt8>) {
         if isWatching { pass(.key([UInt8](copying: key))) }
     }
 

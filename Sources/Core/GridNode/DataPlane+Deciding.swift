@@ -61,6 +61,7 @@ extension DataPlane {
         }
         let address = operation.ownership.addresses[Int(forwarding.target)]
         let purpose = PeerRequest.Purpose.operation(key, node: forwarding.target)
+        let keepsCopies = replica.changeWatch.isWatching && !operation.reply.isForPeer
         let request = ask(
             address, kind: forwarding.decision.messageKind, purpose: purpose, at: now, into: &effects
         ) {
@@ -70,6 +71,7 @@ extension DataPlane {
             case .transaction(let transaction): $0.write(transaction)
             }
             $0.write(operation.reply.isForPeer ? 1 : 0 as UInt8)
+            if keepsCopies { $0.write(UInt8(1)) }
         }
         if let request {
             _ = operations.update(key) { $0.requests.append(request) }
@@ -198,6 +200,9 @@ extension DataPlane {
             kind == DataKind.transaction
             ? .transaction(try reader.readSlotTransaction()) : .update(try reader.readEntryUpdate())
         let isPassedOn = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
+        if let holder = try readCopyHolder(&reader, on: link) {
+            for key in decision.keys { replica.willBeCopied(key.span, by: holder, at: now.wall) }
+        }
         let ownership = replica.ownership
         let isOwner = ownership.owns(KeySlot(of: decision.key.span))
         let mayServe = isOwner || (!isPassedOn && ownership.localIndex != nil)

@@ -346,13 +346,18 @@ extension DataPlane {
 
     // MARK: Serving
 
+    /// The outbox of the peer that asks, if its request goes on to say that it keeps a copy of the answer.
+    func readCopyHolder(_ reader: inout WireReader, on link: LinkID) throws(WireError) -> Outbox? {
+        guard reader.remainingByteCount > 0, try reader.readUInt8() == 1 else { return nil }
+        return links.peer(of: link).flatMap { outbox(of: $0) }
+    }
+
     mutating func receiveRead(
         _ reader: inout WireReader, _ header: DataHeader, on link: LinkID, at now: Moment
     ) throws(WireError) {
         let key = try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
         // Who keeps a copy is noted before the store is looked at, so that no change is missed.
-        let keepsCopy = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
-        if keepsCopy, let peer = links.peer(of: link), let holder = outbox(of: peer) {
+        if let holder = try readCopyHolder(&reader, on: link) {
             replica.willBeCopied(key, by: holder, at: now.wall)
         }
         let slot = KeySlot(of: key)

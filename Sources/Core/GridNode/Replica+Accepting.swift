@@ -32,7 +32,7 @@ extension Replica {
         let isHeldLocally = ownership.owns(slot)
         let version = Version(timestamp: clock.stamp(at: wall), origin: origin)
         let form = blindForm(of: update, version: version, at: wall)
-        try check(valueByteCount: form.bytes.count)
+        try check(valueByteCount: form.bytes.count, forKey: update.key)
         if isHeldLocally {
             try keep(form.bytes.span, form.metadata, forKey: update.key.span, in: slot, at: wall)
         }
@@ -99,8 +99,9 @@ extension Replica {
         return DecidedUpdate(result: decision.result, write: write)
     }
 
-    func check(valueByteCount: Int) throws(OperationFailure) {
-        let maximum = store.configuration.maximumValueByteCount
+    /// Requires that a key can have so long a value.
+    package func check(valueByteCount: Int, forKey key: [UInt8]) throws(OperationFailure) {
+        let maximum = store.maximumValueByteCount(forKey: key.span)
         guard valueByteCount <= maximum else {
             throw .valueTooLarge(byteCount: valueByteCount, maximum: maximum)
         }

@@ -47,6 +47,11 @@ final class KeySpaceLedger: Sendable {
         set { accounts[Int(space.number)].limitInBytes.store(newValue, ordering: .relaxed) }
     }
 
+    /// The longest value that the key space of a key could hold under it, if it held nothing else.
+    func maximumValueByteCount(forKey key: Span<UInt8>) -> Int {
+        max(0, self[limitOf: KeySpace(of: key)] - Entry.headerByteCount - key.count)
+    }
+
     func isOverLimit(_ space: KeySpace) -> Bool { usage(of: space).byteCount > self[limitOf: space] }
 
     /// Calls `body` with the hand of a key space; whoever needs the lock of a shard as well takes that one second.

@@ -27,10 +27,9 @@ extension Shard {
         _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
-        let limit = keySpaces[limitOf: KeySpace(of: key)]
-        let byteCount = Entry.byteCount(
-            keyByteCount: key.count, storedByteCount: stored.count, encoding: metadata.encoding)
-        guard byteCount <= limit || metadata.isTombstone else {
+        let limit = keySpaces.maximumValueByteCount(forKey: key)
+        let byteCount = max(stored.count, metadata.encoding.claimedByteCount)
+        guard byteCount <= limit else {
             noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
             throw .valueTooLarge(byteCount: byteCount, maximumByteCount: limit)
         }

@@ -18,6 +18,11 @@ extension ShardedStore {
         }
     }
 
+    /// The longest value that a key can have: no longer than configured, and such that its key space could hold it uncompressed.
+    package func maximumValueByteCount(forKey key: Span<UInt8>) -> Int {
+        min(configuration.maximumValueByteCount, keySpaces.maximumValueByteCount(forKey: key))
+    }
+
     /// Lets a key space take so many bytes of the store's limit at most, or any part of it, and evicts what is too much.
     ///
     /// - Precondition: it is not number 0.

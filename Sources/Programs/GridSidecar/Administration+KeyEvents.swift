@@ -6,13 +6,13 @@ import GridRuntime
 import GridStore
 
 extension Administration {
-    /// From now on publishes the events of keys that are selected, and tells those who track prefixes what the store removes.
+    /// From now on publishes the events of keys that are selected, and tells those who track keys what the store removes.
     func observeKeys() {
         let (keyEvents, channels, plane) = (facilities.keyEvents, channels, node.planes[0])
         keyEvents.selection = configuration.keyEvents
-        node.replica.store.observeEntries { [weak trackedKeys] event, name in
+        node.replica.store.observeEntries { [changes = node.replica.changeWatch] event, name in
             keyEvents.note(event, ofKey: name)
-            if event != .added { trackedKeys?.broadcastChange(of: name) }
+            if event != .added { changes.noteChange(ofKey: name) }
         }
         keyEvents.observe { [weak keyEvents, weak plane, weak replica = node.replica] in
             guard let keyEvents, let plane, let replica else { return }

@@ -49,8 +49,7 @@ final class RESPConnection: @unchecked Sendable {
     private var isMonitoring = false
     /// Whether the client asked for its own end.
     private var endsAfterReply = false
-    /// How much had been received when the connection was looked at last, if it was behind then.
-    private var byteCountWhenBehind: Int?
+    private var progress = ClientProgress()
     @safe @exclusivity(unchecked) private var totalReceivedByteCount = 0
     @safe @exclusivity(unchecked) private var receivedByteCount = 0
     @safe @exclusivity(unchecked) private var sentByteCount = 0
@@ -133,8 +132,6 @@ final class RESPConnection: @unchecked Sendable {
 
     // MARK: Supervision
 
-    /// How few bytes between two looks do not count as going on with a request.
-    private static let minimumProgressByteCount = 1_024
     /// After how long it is looked again, at the latest, whether a client still has to wait.
     private static let maximumPause = Duration.seconds(60)
 
@@ -150,14 +147,11 @@ final class RESPConnection: @unchecked Sendable {
     /// that has replies to read first is not.
     func look() {
         let timeout = Duration.seconds(administration.idleTimeoutInSeconds.withLock { $0 })
-        if timeout > .zero, !isMonitoring, session.idleTime(at: clock.wall) > timeout { return cutOff() }
-        guard !isClosed, (session.isWithinRequest && !isAwaitingDrain) || session.isAnonymous else {
-            byteCountWhenBehind = nil
-            return
-        }
-        let known = byteCountWhenBehind ?? -Self.minimumProgressByteCount
-        byteCountWhenBehind = totalReceivedByteCount
-        if totalReceivedByteCount - known < Self.minimumProgressByteCount { cutOff() }
+        let isOver = progress.hasStalled(
+            received: totalReceivedByteCount, unread: stream.queuedByteCount,
+            isBehind: session.isWithinRequest && !isAwaitingDrain || session.isAnonymous,
+            isIdle: timeout > .zero && !isMonitoring && session.idleTime(at: clock.wall) > timeout)
+        if isOver { cutOff() }
     }
 
     /// Ends the connection; if the client itself asked for that, after its reply.
@@ -263,7 +257,7 @@ final class RESPConnection: @unchecked Sendable {
 
     /// What is asked of the cache for a request of the session.
     private func prepared(_ request: CacheRequest, at now: WallTime) -> CacheRequest {
-        administration.trackedKeys.noteRead(by: request, at: now)
+        administration.trackedKeys.note(request, at: now)
         return ownWrites.raised(request)
     }
 

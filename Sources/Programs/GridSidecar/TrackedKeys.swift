@@ -13,7 +13,7 @@ import Synchronization
 /// They are told once when a key changes or expires, and track it again when they read it again. Of keys that other nodes own news
 /// may be lost, so those are given up after a while.
 ///
-/// Who tracks prefixes is told of every change of keys that this node owns, and tracks what any client reads of others through it.
+/// Who tracks prefixes is told of every change of keys that this node owns, and tracks what any client asks of others through it.
 final class TrackedKeys: Sendable {
     private struct Registration {
         let client: Int64
@@ -33,6 +33,8 @@ final class TrackedKeys: Sendable {
     private static let segmentCount = 16
     /// So many keys are tracked in each segment; clients forget further ones at once.
     private static let maximumCountPerSegment = 8_192
+    /// Clients forget longer keys at once, too, so that the number of keys bounds their memory.
+    private static let maximumKeyByteCount = 1_024
     /// For how long a client keeps a key that other nodes own.
     private static let foreignLifetime = Duration.seconds(10)
     /// How late a client hears that a key has expired.
@@ -71,16 +73,16 @@ final class TrackedKeys: Sendable {
     /// Whether anybody tracks prefixes.
     var hasPrefixes: Bool { isBroadcasting.load(ordering: .relaxed) }
 
-    /// Tells those who track a prefix of a key that it has changed; it takes no lock under which the store is called.
-    func broadcastChange(of name: Span<UInt8>) {
+    /// Tells those who track a prefix of a key that it has changed.
+    private func broadcastChange(of name: Span<UInt8>) {
         guard hasPrefixes else { return }
         let key = KeySpace.key(named: [UInt8](copying: name))
         for client in clients(withPrefixOf: key) { directory[client]?(Invalidation(of: [key])) }
     }
 
-    /// Somebody is about to ask for keys: if others own them, those who track their prefixes track them from now on.
-    func noteRead(by request: CacheRequest, at now: WallTime) {
-        guard hasPrefixes, !request.isUpdate else { return }
+    /// Somebody is about to read or write keys: if others own them, those who track their prefixes track them from now on.
+    func note(_ request: CacheRequest, at now: WallTime) {
+        guard hasPrefixes else { return }
         for name in request.keys where !replica.owns(KeySlot(of: name.span)) {
             let tracked = TrackedKey(name: name)
             for client in clients(withPrefixOf: tracked.key) where !insert(tracked, of: client, at: now) {
@@ -105,23 +107,25 @@ final class TrackedKeys: Sendable {
     }
 
     private func insert(_ tracked: TrackedKey, of client: Int64, at now: WallTime) -> Bool {
-        let hash = ChangeWatch.hash(of: tracked.name.span)
-        return segments[Int(hash % UInt64(Self.segmentCount))].withLock { segment in
+        let (name, key) = (tracked.name, tracked.key)
+        guard key.count <= Self.maximumKeyByteCount else { return false }
+        let (hash, slot) = (ChangeWatch.hash(of: name.span), KeySlot(of: name.span))
+        let endsAt = replica.owns(slot) ? nil : now + Self.foreignLifetime
+        let isTaken = segments[Int(hash % UInt64(Self.segmentCount))].withLock { segment in
             let known = segment[hash] ?? []
-            guard !known.contains(where: { $0.client == client && $0.key == tracked.key }) else {
-                return true
-            }
+            guard !known.contains(where: { $0.client == client && $0.key == key }) else { return true }
             guard segment.count < Self.maximumCountPerSegment else { return false }
-            // Looked up within the lock: a change that comes later waits for it, and then finds the registration.
-            let slot = KeySlot(of: tracked.name.span)
-            let expiry = replica.store.metadata(forKey: tracked.name.span, in: slot)?.expiry
-            let endsAt = replica.owns(slot) ? expiry : now + Self.foreignLifetime
-            segment[hash] = known + [Registration(client: client, key: tracked.key, endsAt: endsAt)]
+            segment[hash] = known + [Registration(client: client, key: key, endsAt: endsAt)]
             return true
         }
+        // Looked up afterwards: a change in between finds the registration, and the store calls here within its locks.
+        if let expiry = replica.store.metadata(forKey: name.span, in: slot)?.expiry {
+            shorten(name, until: expiry)
+        }
+        return isTaken
     }
 
-    /// An owner elsewhere has told when the entry expires that is kept under `name`.
+    /// It has become known when the entry expires that is kept under `name`.
     func shorten(_ name: [UInt8], until expiry: WallTime) {
         let hash = ChangeWatch.hash(of: name.span)
         segments[Int(hash % UInt64(Self.segmentCount))].withLock { segment in
@@ -186,9 +190,9 @@ final class TrackedKeys: Sendable {
 
     /// Ends what has expired, and itself when nobody tracks anything any more.
     private func sweep(_ timer: LoopTimer) {
-        let known = clients.withLock { clients in
+        let isSwept = clients.withLock { clients in
             clients.isSwept = !clients.ids.isEmpty
-            return clients.ids
+            return clients.isSwept
         }
         for client in clients.withLock({ exchange(&$0.overtaxed, with: []) }) {
             directory[client]?(Invalidation(of: nil))
@@ -197,6 +201,8 @@ final class TrackedKeys: Sendable {
         for index in segments.indices {
             var ended: [Registration] = []
             segments[index].withLock { segment in
+                // Asked within the lock: whoever has a registration here was admitted before.
+                let known = clients.withLock { $0.ids }
                 for (hash, registrations) in segment {
                     let kept = registrations.filter { registration in
                         known.contains(registration.client) && registration.endsAt.map { now < $0 } ?? true
@@ -208,7 +214,7 @@ final class TrackedKeys: Sendable {
             }
             tell(ended)
         }
-        guard known.isEmpty else { return timer.arm(at: SystemClock().monotonic + Self.period) }
+        guard !isSwept else { return timer.arm(at: SystemClock().monotonic + Self.period) }
         timer.onFire = nil
         timer.close()
     }

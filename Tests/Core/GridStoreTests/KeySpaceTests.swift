@@ -41,7 +41,7 @@ struct KeySpaceTests {
     func refusal() throws {
         try store.put(value, key(0, in: space), version(1))
 
-        #expect(throws: StoreError.valueTooLarge(byteCount: 102_431, maximumByteCount: 102_400)) {
+        #expect(throws: StoreError.valueTooLarge(byteCount: 102_400, maximumByteCount: 102_369)) {
             try store.put(noise(byteCount: 100 << 10, seed: 1), key(0, in: space), version(2))
         }
         #expect(store.get(key(0, in: space)) == value)

@@ -106,4 +106,21 @@ struct TrackingTests {
 
         #expect(harness.command("PING") == ">2\r\n$21\r\ntracking-redir-broken\r\n:9\r\n+PONG\r\n")
     }
+
+    @Test("When very much changes while a command waits, the client is told to forget everything")
+    func flood() {
+        harness.command("CLIENT TRACKING ON")
+        harness.interference = { [harness] _ in
+            for _ in 0...256 { harness.session.push(Invalidation(of: [[0x61]])) }
+        }
+
+        #expect(harness.command("GET a") == "_\r\n>2\r\n$10\r\ninvalidate\r\n_\r\n" + invalidation(of: "a"))
+    }
+
+    @Test("A connection is told only for connections of the same user", arguments: ["default", "other"])
+    func strangers(user: String) {
+        harness.session.push(Invalidation(of: [[0x61]], redirectingUser: user))
+
+        #expect(harness.command("PING") == (user == "default" ? invalidation(of: "a") : "") + "+PONG\r\n")
+    }
 }

@@ -109,10 +109,13 @@ extension ScriptCall {
             var trial = client
             trial.reply.version = .two
             let monitor = client.facilities.monitor
-            var monitored: [RESPRequest] = []
+            var (monitored, byteCount) = ([RESPRequest](), 0)
             let outcome = run(for: &client) { arguments in
                 let request = RESPRequest(arguments: arguments)
-                if monitor.isWatched { monitored.append(request) }
+                byteCount += request.byteCount
+                if monitor.isWatched, byteCount <= CommandMonitor.maximumScriptedByteCount {
+                    monitored.append(request)
+                }
                 return carryOut(request, on: &workspace, &trial)
             }
             switch outcome {

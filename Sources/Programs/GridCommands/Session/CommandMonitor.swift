@@ -7,6 +7,9 @@ package final class CommandMonitor: Sendable {
     /// Takes a line without its end, on any thread.
     package typealias Receiver = @Sendable (String) -> Void
 
+    /// So much is told of what one script calls: it is kept, and quoted outside of the limits of the script.
+    static let maximumScriptedByteCount = 256 << 10
+
     private let receivers = Mutex<[Int64: Receiver]>([:])
     private let supervision: Supervision
 

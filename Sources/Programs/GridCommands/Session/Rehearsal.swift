@@ -1,3 +1,4 @@
+import GridNode
 import GridReplication
 
 /// Commands that seem to be carried out at one moment, although what they do depends on what they find.
@@ -71,11 +72,24 @@ struct Rehearsal: Sendable {
             client.reply.append(replies)
             return .replied
         }
+        try checkLengths(in: changes, client)
         return .proceed([client.decide(changes)]) { answers, client throws(CommandError) in
             guard let results = answers[0].steps else { return try beginAgain(&client) }
             if let error = CommandError(failuresOf: results, isUpdate: true) { throw error }
             client.reply.append(replies)
             return .replied
+        }
+    }
+
+    /// An owner would leave out the one value that is too long, and make the other changes.
+    private func checkLengths(in changes: SlotTransaction, _ client: ClientState) throws(CommandError) {
+        for case .update(let update) in changes.steps {
+            guard case .store(let value) = update.value else { continue }
+            do {
+                try client.facilities.replica?.check(valueByteCount: value.count, forKey: update.key)
+            } catch {
+                throw CommandError(error, isUpdate: true)
+            }
         }
     }
 

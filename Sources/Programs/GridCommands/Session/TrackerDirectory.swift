@@ -4,10 +4,13 @@ private import Synchronization
 package struct Invalidation: Hashable, Sendable {
     /// `nil` stands for all.
     let keys: [[UInt8]]?
-    /// Whether it is for another connection of the client, which has asked that this one be told.
-    var isRedirected = false
+    /// The user of another connection that has asked that this one be told, if it is for that one.
+    var redirectingUser: String?
 
-    package init(of keys: [[UInt8]]?) { self.keys = keys }
+    package init(of keys: [[UInt8]]?, redirectingUser: String? = nil) {
+        self.keys = keys
+        self.redirectingUser = redirectingUser
+    }
 }
 
 /// The way to each connection of a node, by its number; from any thread.

@@ -83,6 +83,9 @@ extension CommandTable {
 
 /// What clients are told of the keys that they keep.
 extension CommandSession {
+    /// When more wait for the end of a command, the client is told to forget everything instead.
+    private static var maximumWaitingInvalidationCount: Int { 256 }
+
     /// Whether the client wants to hear of all keys with some prefixes.
     package var tracksPrefixes: Bool { client.tracking.mode == .broadcast }
 
@@ -90,6 +93,13 @@ extension CommandSession {
     ///
     /// What it hears while a command is carried out comes after the reply, which may be older than the change.
     package mutating func push(_ invalidation: Invalidation) {
+        // Nobody may fill the connections of other users.
+        guard invalidation.redirectingUser.map({ $0 == client.user?.name }) ?? true else { return }
+        if invalidations.count == Self.maximumWaitingInvalidationCount {
+            invalidations = Set(invalidations.map(\.redirectingUser)).map {
+                Invalidation(of: nil, redirectingUser: $0)
+            }
+        }
         invalidations.append(invalidation)
         if !isWithinCommand { writeInvalidations() }
     }
@@ -97,7 +107,11 @@ extension CommandSession {
     /// Writes what waited for the end of a command.
     mutating func writeInvalidations() {
         for invalidation in exchange(&invalidations, with: []) {
-            if invalidation.isRedirected { client.write(invalidation) } else { client.hear(invalidation) }
+            if invalidation.redirectingUser != nil {
+                client.write(invalidation)
+            } else {
+                client.hear(invalidation)
+            }
         }
     }
 }
@@ -109,7 +123,7 @@ extension ClientState {
         var told = Invalidation(of: invalidation.keys?.filter { user?.mayUse(key: $0) ?? false })
         guard tracking.mode != nil, told.keys != [] else { return }
         guard let target = tracking.redirection else { return write(told) }
-        told.isRedirected = true
+        told.redirectingUser = user?.name
         if let receiver = facilities.trackers[target] {
             receiver(told)
         } else if reply.version == .three {
@@ -121,7 +135,9 @@ extension ClientState {
 
     /// In version 2 of the protocol it is a message, which only a connection that listens can tell from a reply.
     fileprivate mutating func write(_ invalidation: Invalidation) {
-        guard reply.version == .three || invalidation.isRedirected && isListeningOnly else { return }
+        guard reply.version == .three || invalidation.redirectingUser != nil && isListeningOnly else {
+            return
+        }
         let words = reply.version == .three ? ["invalidate"] : ["message", "__redis__:invalidate"]
         reply.beginPush(count: words.count + 1)
         for word in words { reply.writeBulk(word) }
