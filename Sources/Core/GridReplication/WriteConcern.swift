@@ -3,6 +3,7 @@ private import GridDeterminism
 /// How many copies of a write must be in memory before it is acknowledged.
 ///
 /// It speaks of copies, never of durability. Whatever the concern, every owner receives the write in the end.
+@usableFromInline
 package enum WriteConcern: UInt8, Hashable, Sendable, CaseIterable {
     /// The write was accepted by this node; replication follows.
     case local
@@ -14,7 +15,15 @@ package enum WriteConcern: UInt8, Hashable, Sendable, CaseIterable {
     case all
 
     /// Whether only copies count whose holder takes itself for an owner, too.
-    package var demandsOwners: Bool { self == .quorum || self == .all }
+    ///
+    /// Inlinable for `gridbench sessions`.
+    @inlinable
+    package var demandsOwners: Bool {
+        switch self {
+        case .local, .one: false
+        case .quorum, .all: true
+        }
+    }
 
     /// How many of `ownerCount` owners must hold the write.
     package func requiredCopies(ownerCount: Int) -> Int {

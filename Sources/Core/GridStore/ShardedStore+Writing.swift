@@ -54,10 +54,12 @@ extension ShardedStore {
         try check(key: key, valueByteCount: value.count)
         guard compressor.isWorthTrying(byteCount: value.count) || KeySpace(of: key) != .zero else {
             // Apart from the other merges, so that the compiler leaves out what a raw value does not need.
-            return try shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
+            @inline(always)
+            func mergeRaw(into shard: inout sending Shard) throws(StoreError) -> sending MergeOutcome {
                 try shard.merge(
                     value, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint, at: now)
             }
+            return try shard(of: fingerprint.slot).withLock(mergeRaw)
         }
         return try compressAndMerge(
             value, forKey: key, in: fingerprint.slot, version: version, expiry: expiry, at: now)

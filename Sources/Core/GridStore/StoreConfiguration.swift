@@ -1,6 +1,10 @@
 /// How large a store may grow and how it keeps its entries.
+@usableFromInline
 package struct StoreConfiguration: Hashable, Sendable {
     /// The longest key, in bytes: entries keep its length in 16 bits.
+    ///
+    /// Inlinable for `gridbench sessions`.
+    @inlinable
     package static var maximumKeyByteCount: Int { 65_535 }
 
     /// The smallest memory limit of a store, in bytes.
