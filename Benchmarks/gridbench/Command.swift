@@ -74,9 +74,10 @@ enum Command {
         gridbench scraping [--rounds N]
             Times reads of a node's own memory while its metrics are asked for and while they are not, N times by turns (200
             unless given).
-        gridbench clients [--rounds N] [--batches N] [--threads N] [--idle]
+        gridbench clients [--rounds N] [--batches N] [--threads N] [--keys N] [--bytes N] [--ycsb] [--idle]
             Compares gridcached with redis-server and memcached under the same load of 50 clients, N rounds of all in
-            turn (5 unless given) with N batches (50,000), each server with N threads (1); with --idle, what 10,000
+            turn (5 unless given) with N batches (50,000), each server with N threads (1), N keys (10,000) and
+            values of N bytes (100); with --ycsb under the workloads A, B, C, D and F; with --idle, what 10,000
             connections take that say nothing.
         gridbench sessions [--rounds N] [--only TEXT]
             Times reads and writes of the clients of one node without the operating system, N rounds of all in turn (5

@@ -11,7 +11,8 @@ struct Founder {
     static let now = Moment(
         instant: Instant(nanoseconds: 1_000_000_000_000), wall: WallTime(milliseconds: 1_700_000_000_000))
     static let storeConfiguration = StoreConfiguration(
-        shardCount: 1, memoryLimitInBytes: 4 << 20, maximumValueByteCount: 1 << 20, hashSeed: 7)
+        shardCount: 1, memoryLimitInBytes: 4 << 20, trainsDictionary: true, maximumValueByteCount: 1 << 20,
+        hashSeed: 7)
     static let identity = member(1)
 
     private let replica = Replica(

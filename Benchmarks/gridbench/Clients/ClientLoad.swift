@@ -10,12 +10,6 @@ import GridDeterminism
 ///
 /// Each sends a batch of requests at once, and the next one when all are answered.
 struct ClientLoad {
-    /// What the clients ask for.
-    enum Operation: String, CaseIterable {
-        case write = "SET"
-        case read = "GET"
-    }
-
     /// What came of it.
     struct Result {
         var requestCount = 0
@@ -26,7 +20,7 @@ struct ClientLoad {
 
     private let clients: [Client]
     private let form: RequestForm
-    private var random = SeededRandom(seed: 1)
+    private var workload: ClientWorkload
     private var buffer = [UInt8](repeating: 0, count: 64 << 10)
 
     /// A connection, and what it waits for.
@@ -38,8 +32,11 @@ struct ClientLoad {
         init(port: UInt16) throws(CommandProblem) { socket = try ClientSocket(port: port) }
     }
 
-    init(clientCount: Int, of server: ServerUnderTest) throws(CommandProblem) {
-        form = server.kind.requests
+    init(clientCount: Int, of server: ServerUnderTest, _ workload: ClientWorkload, valueByteCount: Int)
+        throws(CommandProblem)
+    {
+        form = RequestForm(server.kind.dialect, valueByteCount: valueByteCount)
+        self.workload = workload
         var clients: [Client] = []
         for _ in 0..<clientCount { clients.append(try Client(port: server.port)) }
         self.clients = clients
@@ -47,9 +44,10 @@ struct ClientLoad {
 
     /// Writes every key once, so that all reads find something.
     mutating func fill() throws(CommandProblem) {
-        for number in 0..<RequestForm.keyCount {
-            clients[0].awaitedByteCount = form.byteCountOfReceipt
-            try clients[0].socket.send(form.write(number))
+        for first in stride(from: 0, to: workload.keyCount, by: 100) {
+            let numbers = first..<min(first + 100, workload.keyCount)
+            clients[0].awaitedByteCount = numbers.count * form.byteCountOfReceipt
+            try clients[0].socket.send(numbers.flatMap(form.write))
             while clients[0].awaitedByteCount > 0 { try receive(clients[0]) }
         }
     }
@@ -58,10 +56,12 @@ struct ClientLoad {
     ///
     /// A batch is due `interval` after the one before, and waits for a free client. Without an interval all send as fast as they can.
     mutating func run(
-        _ operation: Operation, depth: Int, batchCount: Int, every interval: Duration = .zero
+        _ operation: ClientWorkload.Kind, depth: Int, batchCount: Int, every interval: Duration = .zero
     ) throws(CommandProblem) -> Result {
-        let batches = (0..<1_000).map { _ in batch(operation, depth: depth) }
-        let byteCount = depth * (operation == .read ? form.byteCountOfHit : form.byteCountOfReceipt)
+        // Made before, and enough of them to name about every key.
+        let batches = (0..<min(batchCount, 1_000 + workload.keyCount / depth)).map { _ in
+            batch(operation, depth: depth)
+        }
         let start = ContinuousClock.now
         var result = Result()
         result.latencies.reserveCapacity(batchCount)
@@ -75,8 +75,9 @@ struct ClientLoad {
                 guard dueAt <= now else { break }
                 idle.removeLast()
                 clients[free].dueAt = dueAt
-                clients[free].awaitedByteCount = byteCount
-                try clients[free].socket.send(batches[sentCount % batches.count])
+                let (bytes, answerByteCount) = batches[sentCount % batches.count]
+                clients[free].awaitedByteCount = answerByteCount
+                try clients[free].socket.send(bytes)
                 sentCount += 1
             }
             // While a batch is due soon, the thread must not sleep.
@@ -98,10 +99,13 @@ struct ClientLoad {
         return result
     }
 
-    private mutating func batch(_ operation: Operation, depth: Int) -> [UInt8] {
-        (0..<depth).flatMap { _ in
-            let number = random.next(below: RequestForm.keyCount)
-            return operation == .read ? form.read(number) : form.write(number)
+    private mutating func batch(_ operation: ClientWorkload.Kind, depth: Int) -> (
+        bytes: [UInt8], answerByteCount: Int
+    ) {
+        (0..<depth).reduce(into: (bytes: [], answerByteCount: 0)) { batch, _ in
+            let (key, isWrite) = workload.next(of: operation)
+            batch.bytes += isWrite ? form.write(key) : form.read(key)
+            batch.answerByteCount += isWrite ? form.byteCountOfReceipt : form.byteCountOfHit
         }
     }
 

@@ -11,6 +11,9 @@ struct ClientsCommand {
     private var roundCount = 5
     private var batchCount = 50_000
     private var threadCount = 1
+    private var workload = ClientWorkload(keyCount: 10_000)
+    private var valueByteCount = 100
+    private var operations = ClientWorkload.Kind.uniform
     private var countsIdle = false
 
     init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
@@ -18,6 +21,10 @@ struct ClientsCommand {
         while let option = arguments.popFirst() {
             if option == "--idle" {
                 countsIdle = true
+                continue
+            }
+            if option == "--ycsb" {
+                operations = ClientWorkload.Kind.allCases.filter { !ClientWorkload.Kind.uniform.contains($0) }
                 continue
             }
             guard let count = arguments.popFirst().flatMap({ Int($0) }), (1...10_000_000).contains(count)
@@ -28,10 +35,13 @@ struct ClientsCommand {
             case "--rounds": roundCount = count
             case "--batches": batchCount = count
             case "--threads": threadCount = count
+            case "--keys": workload = ClientWorkload(keyCount: count)
+            case "--bytes": valueByteCount = try StoreCommand.number("\(count)", in: 1...4_096, option)
             default:
                 throw CommandProblem(
                     message:
-                        "there is no option \(option); there are --rounds, --batches, --threads and --idle")
+                        "there is no option \(option); there are --rounds, --batches, --threads, --keys, --bytes, --ycsb and --idle"
+                )
             }
         }
     }
@@ -49,7 +59,7 @@ struct ClientsCommand {
     /// The figures of one server under one load.
     private struct Line {
         let kind: ServerKind
-        let operation: ClientLoad.Operation
+        let operation: ClientWorkload.Kind
         let depth: Int
         /// Nanoseconds of the server for a request, in each round.
         var costs: [Double] = []
@@ -61,10 +71,18 @@ struct ClientsCommand {
 
     private func compare() throws {
         let servers = try ServerKind.allCases.map { try ServerUnderTest($0, threadCount: threadCount) }
-        var loads = try servers.map { try ClientLoad(clientCount: Self.clientCount, of: $0) }
-        for index in loads.indices { try loads[index].fill() }
+        var loads = try servers.map {
+            try ClientLoad(clientCount: Self.clientCount, of: $0, workload, valueByteCount: valueByteCount)
+        }
+        for index in loads.indices {
+            let before = servers[index].residentByteCount
+            try loads[index].fill()
+            let byteCount =
+                (servers[index].residentByteCount - before) / workload.keyCount - 16 - valueByteCount
+            print("above key and value an entry takes \(byteCount) bytes of \(servers[index].kind.rawValue)")
+        }
         var lines = Self.depths.flatMap { depth in
-            ClientLoad.Operation.allCases.flatMap { operation in
+            operations.flatMap { operation in
                 servers.map { Line(kind: $0.kind, operation: operation, depth: depth) }
             }
         }
@@ -100,7 +118,7 @@ struct ClientsCommand {
 
     private func report(_ lines: [Line], serverCount: Int) {
         print(
-            "\(Self.clientCount) clients, keys of 16 and values of 100 bytes; servers with \(threadCount) threads"
+            "\(Self.clientCount) clients, \(workload.keyCount) keys of 16 and values of \(valueByteCount) bytes; servers with \(threadCount) threads"
         )
         print(Table.line("request", "server", "ns of server", "× redis-server", "requests/s", "99 % µs"))
         for (index, line) in lines.enumerated() {
@@ -127,10 +145,11 @@ struct ClientsCommand {
         print(Table.line("server", "connections", "bytes for each"))
         for kind in ServerKind.allCases {
             let server = try ServerUnderTest(kind, threadCount: threadCount)
-            var first = try ClientLoad(clientCount: 1, of: server)
+            var first = try ClientLoad(clientCount: 1, of: server, workload, valueByteCount: valueByteCount)
             try first.fill()
             let before = server.residentByteCount
-            var idle = try ClientLoad(clientCount: Self.idleClientCount, of: server)
+            var idle = try ClientLoad(
+                clientCount: Self.idleClientCount, of: server, workload, valueByteCount: valueByteCount)
             _ = try idle.run(.read, depth: 1, batchCount: Self.idleClientCount)
             let byteCount = (server.residentByteCount - before) / Self.idleClientCount
             print(Table.line(kind.rawValue, "\(Self.idleClientCount)", "\(byteCount)"))

@@ -1,12 +1,20 @@
+import GridCommands
+import GridDeterminism
+
 /// The bytes of reads and writes in one protocol, all of one length, and how long the answers are.
 ///
 /// So a client need not read what it is answered, and costs the same whatever it asks.
-enum RequestForm {
-    case redis
-    case memcached
+struct RequestForm {
+    private let dialect: ClientDialect
+    /// Letters by chance, which nobody can compress.
+    private let value: String
 
-    static let valueByteCount = 100
-    static let keyCount = 10_000
+    init(_ dialect: ClientDialect, valueByteCount: Int = 100) {
+        var random = SeededRandom(seed: 1)
+        self.dialect = dialect
+        value = String(
+            decoding: (0..<valueByteCount).map { _ in UInt8(65 + random.next(below: 26)) }, as: UTF8.self)
+    }
 
     /// A key of 16 bytes.
     private static func key(_ number: Int) -> String {
@@ -16,7 +24,7 @@ enum RequestForm {
 
     func read(_ number: Int) -> [UInt8] {
         let key = Self.key(number)
-        return switch self {
+        return switch dialect {
         case .redis: Array("*2\r\n$3\r\nGET\r\n$16\r\n\(key)\r\n".utf8)
         case .memcached: Array("get \(key)\r\n".utf8)
         }
@@ -24,24 +32,24 @@ enum RequestForm {
 
     func write(_ number: Int) -> [UInt8] {
         let key = Self.key(number)
-        let value = String(repeating: "v", count: Self.valueByteCount)
-        return switch self {
-        case .redis: Array("*3\r\n$3\r\nSET\r\n$16\r\n\(key)\r\n$100\r\n\(value)\r\n".utf8)
-        case .memcached: Array("set \(key) 0 0 100\r\n\(value)\r\n".utf8)
+        return switch dialect {
+        case .redis: Array("*3\r\n$3\r\nSET\r\n$16\r\n\(key)\r\n$\(value.utf8.count)\r\n\(value)\r\n".utf8)
+        case .memcached: Array("set \(key) 0 0 \(value.utf8.count)\r\n\(value)\r\n".utf8)
         }
     }
 
     /// The answer to a read of a key that is there.
     var byteCountOfHit: Int {
-        switch self {
-        case .redis: "$100\r\n".utf8.count + Self.valueByteCount + 2
-        case .memcached: "VALUE  0 100\r\n".utf8.count + 16 + Self.valueByteCount + "\r\nEND\r\n".utf8.count
+        switch dialect {
+        case .redis: "$\(value.utf8.count)\r\n".utf8.count + value.utf8.count + 2
+        case .memcached:
+            "VALUE  0 \(value.utf8.count)\r\n".utf8.count + 16 + value.utf8.count + "\r\nEND\r\n".utf8.count
         }
     }
 
     /// The answer to a write.
     var byteCountOfReceipt: Int {
-        switch self {
+        switch dialect {
         case .redis: "+OK\r\n".utf8.count
         case .memcached: "STORED\r\n".utf8.count
         }

@@ -1,4 +1,5 @@
 import Foundation
+import GridCommands
 
 /// A server that clients speak to: our own, or one to compare it with.
 enum ServerKind: String, CaseIterable {
@@ -6,7 +7,7 @@ enum ServerKind: String, CaseIterable {
     case redis = "redis-server"
     case memcached
 
-    var requests: RequestForm { self == .memcached ? .memcached : .redis }
+    var dialect: ClientDialect { self == .memcached ? .memcached : .redis }
 
     /// What makes it keep everything in memory, write nothing to disk, and serve as many clients as are wanted.
     ///
@@ -18,13 +19,14 @@ enum ServerKind: String, CaseIterable {
                 "--local-node-id", "bench", "--local-address", "127.0.0.1:0", "--http-bind-addr", "off",
                 "--resp-bind-addr",
                 "127.0.0.1:\(port)", "--io-threads", "\(threadCount)", "--resp-max-clients", "20000",
+                "--storage-max-memory-mb", "16384",
             ]
         case .redis:
             ["--bind", "127.0.0.1", "--port", "\(port)", "--save", "", "--maxclients", "20000"]
         case .memcached:
             [
                 "-l", "127.0.0.1", "-p", "\(port)", "-U", "0", "-t", "\(threadCount)", "-c", "20000", "-u",
-                "nobody",
+                "nobody", "-m", "16384",
             ]
         }
     }

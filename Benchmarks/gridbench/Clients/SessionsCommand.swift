@@ -6,6 +6,8 @@ import GridNode
 ///
 /// Unlike a server, this can be counted in instructions, which are the same on every machine.
 struct SessionsCommand {
+    private static let form = RequestForm(.redis)
+    private static let keyCount = 10_000
     /// How many requests a client sends at once, and which.
     private struct Load {
         let name: String
@@ -18,10 +20,10 @@ struct SessionsCommand {
 
     private var roundCount = 5
     private var loads = [
-        load("GET, one at a time", of: 1) { RequestForm.redis.read($0) },
-        load("GET, sixteen at a time", of: 16) { RequestForm.redis.read($0) },
-        load("SET, one at a time", of: 1) { RequestForm.redis.write($0) },
-        load("SET, sixteen at a time", of: 16) { RequestForm.redis.write($0) },
+        load("GET, one at a time", of: 1) { form.read($0) },
+        load("GET, sixteen at a time", of: 16) { form.read($0) },
+        load("SET, one at a time", of: 1) { form.write($0) },
+        load("SET, sixteen at a time", of: 16) { form.write($0) },
     ]
 
     init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
@@ -45,7 +47,7 @@ struct SessionsCommand {
         var random = SeededRandom(seed: 7)
         let batches = (0..<batchCount).map { _ in
             (0..<requestCount).flatMap { _ in
-                request(Int(random.next() % UInt64(RequestForm.keyCount)))
+                request(Int(random.next() % UInt64(Self.keyCount)))
             }
         }
         return Load(name: name, batches: batches, requestCount: requestCount)
@@ -57,7 +59,7 @@ struct SessionsCommand {
         var session = CommandSession(
             connection: ClientConnection(
                 id: 1, remoteAddress: "127.0.0.1:1", localAddress: "127.0.0.1:2", openedAt: Self.now))
-        try Self.answer((0..<RequestForm.keyCount).map(RequestForm.redis.write), in: &session, replica)
+        try Self.answer((0..<Self.keyCount).map(Self.form.write), in: &session, replica)
         var times = [[Double]](repeating: [], count: loads.count)
         for _ in 0..<roundCount {
             for (index, load) in loads.enumerated() {

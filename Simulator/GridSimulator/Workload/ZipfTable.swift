@@ -16,9 +16,9 @@ package struct ZipfTable: Sendable {
 
     /// Makes the table for ranks from 0 to `count` - 1.
     ///
-    /// - Precondition: `count` is positive; `skewPartsPerMillion` is not negative and at most 3,000,000.
+    /// - Precondition: `count` is positive and below 2²⁴; `skewPartsPerMillion` is not negative and at most 3,000,000.
     package init(count: Int, skewPartsPerMillion: Int) {
-        precondition(count > 0 && count <= 1 << 22, "a distribution of \(count) ranks")
+        precondition(count > 0 && count < 1 << 24, "a distribution of \(count) ranks")
         precondition((0...3_000_000).contains(skewPartsPerMillion), "a skew of \(skewPartsPerMillion)")
         var sums: [UInt64] = []
         sums.reserveCapacity(count)
