@@ -99,7 +99,8 @@ package final class HotCache: Sendable {
         withPlace(of: hash) { place in
             if let news = place.news, news.hash == hash, entry.version < news.version { return }
             let copy = Copy(key: key, entry: entry, keptAt: wall)
-            put(copiedByteCount.load(ordering: .relaxed) + copy.byteCount <= limit ? copy : nil, into: &place)
+            put(nil, into: &place)
+            if copiedByteCount.load(ordering: .relaxed) + copy.byteCount <= limit { put(copy, into: &place) }
         }
     }
 

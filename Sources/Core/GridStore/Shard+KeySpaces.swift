@@ -22,6 +22,21 @@ extension Shard {
         }
     }
 
+    /// How many bytes each key space has here, by its number, counted anew; checks that the pages know of them.
+    func countKeySpaces(into byteCounts: inout [Int]) {
+        for number in 0..<arena.pageCount {
+            var placeIndex = 0
+            while let reference = arena.nextEntry(inPage: number, from: &placeIndex) {
+                let entry = arena.entry(at: reference)
+                guard entry.keySpace != .zero, !entry.isTombstone else { continue }
+                precondition(
+                    arena.pages[number].keySpaces >> entry.keySpace.number & 1 == 1,
+                    "page \(number) does not know a key space")
+                byteCounts[Int(entry.keySpace.number)] += arena.placeByteCount(of: reference)
+            }
+        }
+    }
+
     /// Merges an entry, unless its key space could not hold it even if it held nothing else.
     mutating func admit(
         _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
@@ -57,11 +72,11 @@ extension Shard {
             guard entry.keySpace == space, !entry.isTombstone else { continue }
             mayKeepSome = true
             guard !entry.hasKey(key) else { continue }
-            if isGentle, entry.marks.contains(.used) {
+            if isGentle, entry.marks.contains(.used), !entry.isExpired(at: now) {
                 entry.remove(.used)
                 continue
             }
-            counters.evictionCount += 1
+            if entry.isExpired(at: now) { counters.expirationCount += 1 } else { counters.evictionCount += 1 }
             drop(reference, at: now)
             guard keySpaces.isOverLimit(space) else { return true }
         }

@@ -29,7 +29,7 @@ extension Shard {
         if let next = retired.nextUnseen { arena.entry(at: next).prefetchAll() }
         let location = find(key, fingerprint)
         if let location {
-            switch Self.order(of: metadata, value, against: location.entry) {
+            switch order(of: metadata, value, against: location.entry) {
             case .lower: return .superseded
             case .equal: return .alreadyHeld
             case .greater: break
@@ -64,6 +64,7 @@ extension Shard {
         }
         counters.evictionCount += 1
         noteRefusal(of: version, slotIndex: fingerprint.slotIndex)
+        tell(.evicted, of: location.entry)
         remove(location.reference, fingerprint)
         reclaimIfDue()
     }
@@ -76,7 +77,7 @@ extension Shard {
         guard let held = entry(key, fingerprint), held.isLive(at: now) else { return nil }
         let incoming = EntryMetadata(version: version, expiry: expiry, encoding: held.metadata.encoding)
         // The value compared is the one held, which stays in place.
-        switch Self.order(of: incoming, unsafe held.storedBytes.span, against: held) {
+        switch order(of: incoming, unsafe held.storedBytes.span, against: held) {
         case .lower: return .superseded
         case .equal: return .alreadyHeld
         case .greater:
@@ -138,7 +139,7 @@ extension Shard {
     }
 
     @inline(__always)
-    private static func order(
+    private func order(
         of incoming: EntryMetadata, _ stored: Span<UInt8>, against held: Entry
     ) -> JoinOrder {
         let heldVersion = held.version
@@ -148,7 +149,7 @@ extension Shard {
 
     /// Compares two contents of one version.
     @inline(never)
-    private static func contentOrder(
+    private func contentOrder(
         of incoming: EntryMetadata, _ stored: Span<UInt8>, against held: Entry
     ) -> JoinOrder {
         switch (incoming.isTombstone, held.isTombstone) {
@@ -157,15 +158,24 @@ extension Shard {
         case (false, true): return .lower
         case (false, false): break
         }
-        let heldMetadata = held.metadata
-        // The view's bytes stay in place during the comparison.
-        return byteOrder(of: stored, against: unsafe held.storedBytes.span)
-            ?? integerOrder(
-                of: incoming.encoding.claimedByteCount, against: heldMetadata.encoding.claimedByteCount)
-            ?? integerOrder(
-                of: (incoming.expiry ?? .maximum).milliseconds,
-                against: (heldMetadata.expiry ?? .maximum).milliseconds)
-            ?? .equal
+        var result = JoinOrder.equal
+        let offered = StoredEntry(
+            key: Span(), metadata: incoming, stored: stored, dictionary: settings.dictionary)
+        held.withStoredEntry(settings.dictionary) { result = Self.order(of: offered, against: $0) }
+        return result
+    }
+
+    /// Compares two values of one version as other stores would see them.
+    private static func order(of left: StoredEntry, against right: StoredEntry) -> JoinOrder {
+        left.withPortableForm { left, leftBytes in
+            right.withPortableForm { right, rightBytes in
+                byteOrder(of: leftBytes, against: rightBytes)
+                    ?? integerOrder(
+                        of: left.encoding.claimedByteCount, against: right.encoding.claimedByteCount)
+                    ?? integerOrder(of: left.expiry ?? .maximum, against: right.expiry ?? .maximum)
+                    ?? .equal
+            }
+        }
     }
 
     private static func byteOrder(of left: Span<UInt8>, against right: Span<UInt8>) -> JoinOrder? {
@@ -194,19 +204,24 @@ extension Shard {
             throw .entryExceedsShard(byteCount: byteCount, maximumByteCount: largestEntryByteCount)
         }
         let isHuge = location.map { $0.entry.byteCount > hugeEntryByteCount } ?? false
+        let isAdded = !metadata.isTombstone && location?.entry.isTombstone ?? true
         if let location, !isHuge, let place = freePlace(byteCount: byteCount) {
-            return write(stored, metadata, to: place, over: location, forKey: key, fingerprint)
+            write(stored, metadata, to: place, over: location, forKey: key, fingerprint)
+            if isAdded { observer?(.added, key) }
+            return
         }
         if let location, isHuge { hide(location, fingerprint) }
         defer { if isHuge { directory.endHiding() } }
         // Room is made in this order because making room may move or evict entries, but not take index buckets.
         guard prepareIndex(at: now), let place = allocate(byteCount: byteCount, at: now) else {
             noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
+            if isHuge { observer?(.evicted, key) }
             throw .noRoom(neededByteCount: byteCount, limitInBytes: budget.limitInBytes)
         }
         // Only now is it certain whether the older entry is still there, and where.
         let latest = location == nil || isHuge ? nil : find(key, fingerprint)
         write(stored, metadata, to: place, over: latest, forKey: key, fingerprint)
+        if isAdded { observer?(.added, key) }
     }
 
     private mutating func write(
@@ -217,7 +232,6 @@ extension Shard {
         let entry = arena.entry(at: place)
         entry.write(
             key: key, slotIndex: fingerprint.slotIndex, metadata: metadata, stored: stored, marks: marks)
-        if location?.entry.isTombstone ?? true { tell(.added, of: entry) }
         if let location {
             replace(location, with: entry, at: place)
         } else {

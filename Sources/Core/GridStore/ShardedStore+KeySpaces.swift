@@ -28,8 +28,14 @@ extension ShardedStore {
     /// - Precondition: it is not number 0.
     package func setMemoryLimit(_ byteCount: Int?, of space: KeySpace, at now: WallTime) {
         precondition(space != .zero, "key space 0 has no limit of its own")
-        keySpaces[limitOf: space] = byteCount ?? .max
-        trim(space, sparing: Span(), at: now)
+        let target = byteCount ?? .max
+        // A mebibyte at a time, because writers of the key space wait meanwhile.
+        for limit in Array(stride(from: keySpaces.usage(of: space).byteCount, to: target, by: -(1 << 20))) + [
+            target
+        ] {
+            keySpaces[limitOf: space] = limit
+            trim(space, sparing: Span(), at: now)
+        }
     }
 
     /// Evicts from the key space of a key that was just written, if that takes too much now; no shard may be locked.

@@ -60,6 +60,10 @@ extension ShardedStore {
                         ) { decide(index, $0, $1) }
                         _ = try shard.make(
                             change, ofKey: update.key.span, fingerprint, stored.span, encoding, at: now)
+                        // What is written together does not make room for itself.
+                        if KeySpace(of: update.key.span) != .zero {
+                            shard.entry(update.key.span, fingerprint)?.noteUse()
+                        }
                     }
                 } catch {
                     failures[index] = error

@@ -109,9 +109,11 @@ extension ShardedStore {
     /// - Complexity: O(n); for tests and the simulator.
     package func checkInvariants() {
         var limitInBytes = reserve.byteCount + asideByteCount.withLock { $0 }
+        var byteCounts = [Int](repeating: 0, count: KeySpace.count)
         for shard in shards {
             shard.withLock { state in
                 state.checkInvariants()
+                state.countKeySpaces(into: &byteCounts)
                 limitInBytes += state.budget.limitInBytes
             }
         }
@@ -119,6 +121,9 @@ extension ShardedStore {
             reserve.byteCount >= 0 && limitInBytes == memoryLimitInBytes,
             "the shards and the reserve, \(reserve.byteCount) bytes, have \(limitInBytes), not \(memoryLimitInBytes)"
         )
+        precondition(
+            KeySpace.others.allSatisfy { keySpaces.usage(of: $0).byteCount == byteCounts[Int($0.number)] },
+            "the key spaces take \(byteCounts) bytes")
         memory.checkInvariants()
     }
 }

@@ -57,4 +57,13 @@ struct DictionaryTests {
                 block, key, EntryMetadata(version: version(2_000), encoding: .lz4(uncompressedByteCount: 52)))
         }
     }
+
+    @Test("An entry that comes again is known, although it was stored as it is")
+    func repetition() throws {
+        _ = try store.update(forKey: key.span, in: slot(of: key), at: start, newValue: Span()) { _, _ in
+            .rewrite(value, version: version(2_000), expiry: nil)
+        }
+
+        #expect(try store.merge(value, key, EntryMetadata(version: version(2_000))) == .alreadyHeld)
+    }
 }

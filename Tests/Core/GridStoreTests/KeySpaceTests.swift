@@ -58,6 +58,7 @@ struct KeySpaceTests {
         try store.delete(key(10, in: neighbour), version(2))
         _ = store.sweep(budget: .max, at: start + .seconds(2))
         #expect(store.usage(of: neighbour) == KeySpaceUsage(entryCount: 99, byteCount: 99 << 10))
+        store.checkInvariants()
 
         store.setMemoryLimit(2 << 10, of: neighbour, at: start)
         #expect(store.liveEntryCount == 2)
