@@ -277,6 +277,11 @@ storage:
   # Permitted: true or false.
   compression: true
 
+  # Whether that includes values of 32 to 1023 bytes, with a dictionary that the node learns from
+  # the first ones.
+  # Permitted: true or false.
+  compression_dictionary: false
+
   # From how many bytes on values are worth the try.
   # Permitted: an integer from 1 to 536870912.
   compression_threshold_bytes: 512
@@ -323,13 +328,13 @@ resp:
   # '1:10m', or 0 for none.
   key_space_ttls: []
 
-  # How much of this node's memory the values of a key space may take; beyond that its own are
-  # evicted. Give all nodes the same.
+  # How much of this node's memory the values of a key space may take before its own are evicted;
+  # give all nodes the same.
   # Permitted: a list of up to 15 elements, each a number from 1 to 15 and a size of 64KiB or more,
   # such as '1:100MiB'.
   key_space_limits: []
 
-  # Which events of keys are published, as by notify-keyspace-events of Redis. Give all nodes the
+  # Which events of keys are published, as by notify-keyspace-events of Redis; give all nodes the
   # same.
   # Permitted: some of the letters KEAg$xenm, such as 'Ex'.
   key_events: ""
