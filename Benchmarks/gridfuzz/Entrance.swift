@@ -21,6 +21,8 @@ enum Entrance: String, CaseIterable {
     case entries
     /// What clients of Redis ask, scripts among it.
     case redis
+    /// The text of a script.
+    case lua
     /// What clients of memcached ask.
     case memcached
     /// The first words of an encrypted connection.
@@ -54,6 +56,14 @@ enum Entrance: String, CaseIterable {
         case .redis, .memcached:
             let host = ClientHost(self == .redis ? .redis : .memcached)
             return { host.serve($0) }
+        case .lua:
+            let host = ClientHost(.redis)
+            return { script in
+                let request =
+                    "*4\r\n$4\r\nEVAL\r\n$\(script.count)\r\n".utf8 + [UInt8](copying: script)
+                    + "\r\n$1\r\n1\r\n$1\r\na\r\n".utf8
+                host.serve(request.span)
+            }
         case .tls:
             let credentials = try TLSCredentials(.secrets(secretPath), for: nil)
             return { greet(credentials, with: $0) }
