@@ -35,9 +35,13 @@ extension NodeDriver {
 }
 
 extension Replica {
-    /// Whether this node owns a key and has its entry in this version or a later one, so that reads here see it.
+    /// Whether this node owns a key and reads here see nothing older than a version.
+    ///
+    /// That is so when it has this version or a later one, and when it has nothing ten seconds later: the entry has come and gone.
     func holds(_ key: [UInt8], _ version: Version) -> Bool {
         let slot = KeySlot(of: key.span)
-        return owns(slot) && store.metadata(forKey: key.span, in: slot).map { $0.version >= version } ?? false
+        guard owns(slot) else { return false }
+        return store.metadata(forKey: key.span, in: slot).map { $0.version >= version }
+            ?? (version.timestamp.wall + .seconds(10) < clock.latest.wall)
     }
 }

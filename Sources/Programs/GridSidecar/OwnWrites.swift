@@ -16,7 +16,9 @@ struct OwnWrites {
 
     /// Forgets the changes that this node has by now.
     mutating func forgetCopies(thatArrived holds: ([UInt8], Version) -> Bool) {
-        writes.removeAll { $0.isOwned && holds($0.key, $0.version) }
+        // Copies come in order as a rule, so a client pays for one look while it waits.
+        while let first = writes.firstIndex(where: \.isOwned), holds(writes[first].key, writes[first].version)
+        { writes.remove(at: first) }
         awaitsCopies = writes.contains(where: \.isOwned)
     }
 

@@ -70,8 +70,8 @@ final class RESPConnection: @unchecked Sendable {
             client, stream, on: plane, configuration, administration: administration, roster: roster,
             counters: counters, onOccurrence: onOccurrence)
         roster.insert(connection)
-        // From here on the stream keeps the connection alive, and lets go of it when it ends.
         connection.listenForInvalidations()
+        // From here on the stream keeps the connection alive, and lets go of it when it ends.
         stream.onRead = { bytes in connection.receive(bytes) }
         stream.onDrained = { connection.outputDrained() }
         stream.onClosed = { _ in connection.closed() }
