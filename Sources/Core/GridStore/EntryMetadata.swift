@@ -22,6 +22,7 @@ package struct EntryMetadata: Hashable, Sendable {
     package let isTombstone: Bool
     package let encoding: Encoding
 
+    @inline(__always)
     package init(version: Version, expiry: WallTime? = nil, encoding: Encoding = .raw) {
         self.version = version
         self.expiry = expiry == .maximum ? nil : expiry

@@ -49,7 +49,8 @@ final class KeySpaceLedger: Sendable {
 
     /// The longest value that the key space of a key could hold under it, if it held nothing else.
     func maximumValueByteCount(forKey key: Span<UInt8>) -> Int {
-        max(0, self[limitOf: KeySpace(of: key)] - Entry.headerByteCount - key.count)
+        let space = KeySpace(of: key)
+        return space == .zero ? .max : max(0, self[limitOf: space] - Entry.headerByteCount - key.count)
     }
 
     func isOverLimit(_ space: KeySpace) -> Bool { usage(of: space).byteCount > self[limitOf: space] }

@@ -5,6 +5,7 @@ import GridVersioning
 /// What a shard does for the limits of key spaces.
 extension Shard {
     /// Adds a value to the account of its key space, or takes it away.
+    @inline(__always)
     mutating func adjustKeySpace(of entry: Entry, at reference: EntryReference, by sign: Int) {
         let space = entry.keySpace
         guard space != .zero, !entry.isTombstone else { return }

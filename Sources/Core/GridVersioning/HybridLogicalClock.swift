@@ -56,7 +56,8 @@ package final class HybridLogicalClock: Sendable {
     /// - Throws: ``ClockError/tooFarAhead(stamp:wall:maximumOffset:)`` when the stamp is more than
     ///   ``maximumOffset`` ahead of `wall`. The clock is unchanged then.
     package func observe(_ stamp: HybridTimestamp, at wall: WallTime) throws(ClockError) {
-        guard stamp.wall <= wall + maximumOffset else {
+        // Few stamps are ahead at all, and the sum takes a division.
+        guard stamp.wall <= wall || stamp.wall <= wall + maximumOffset else {
             throw .tooFarAhead(stamp: stamp, wall: wall, maximumOffset: maximumOffset)
         }
         if PlantedDefect.skippedClockMerge.isPlanted { return }

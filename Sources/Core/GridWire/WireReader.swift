@@ -71,6 +71,7 @@ package struct WireReader: ~Escapable {
     }
 
     /// Borrows the next `byteCount` bytes.
+    @inline(__always)
     @_lifetime(copy self)
     package mutating func readBytes(_ byteCount: Int) throws(WireError) -> Span<UInt8> {
         try require(byteCount)
