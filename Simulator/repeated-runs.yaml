@@ -167,3 +167,6 @@ runs:
   - scenario: random
     seed: 803723
     cause: a read repaired all owners with what its member had given up meanwhile
+  - scenario: random
+    seed: 808456
+    cause: the checker missed a new placement between two looks, and judged in the middle of the hand-over

@@ -312,7 +312,7 @@ struct CheckerTests {
     func evictionWithoutComparisons() {
         for comparesCopies in [true, false] {
             var checker = RepairChecker(interval: .seconds(10), comparesCopies: comparesCopies)
-            checker.observe(isAgreed: true, at: .zero)
+            checker.observe(agreedPlacement: 1, at: .zero)
             let (early, late) = (Instant.zero + .seconds(31), Instant.zero + .seconds(32))
 
             #expect(!checker.expectsEquality(at: early, hasEvictions: false))
@@ -321,17 +321,28 @@ struct CheckerTests {
         }
     }
 
+    @Test("New owners have all their rounds, even if the members were never seen to disagree")
+    func newPlacement() {
+        var checker = RepairChecker(interval: .seconds(10), comparesCopies: true)
+        checker.observe(agreedPlacement: 1, at: .zero)
+        checker.observe(agreedPlacement: 2, at: .zero + .seconds(40))
+        checker.observe(agreedPlacement: 2, at: .zero + .seconds(41))
+
+        #expect(!checker.isDue(at: .zero + .seconds(71)))
+        #expect(checker.isDue(at: .zero + .seconds(72)))
+    }
+
     @Test("A run is judged once repairs have been counted twice, and not while members still come and go")
     func rest() {
         var checker = RepairChecker(interval: .seconds(10), comparesCopies: true)
         let due = Instant.zero + .seconds(32)
-        checker.observe(isAgreed: true, at: .zero)
+        checker.observe(agreedPlacement: 1, at: .zero)
         #expect(checker.checkRest(at: due) == nil)
         #expect(checker.check(repairedEntryCount: 5) == nil && !checker.isJudged)
         #expect(checker.check(repairedEntryCount: 5) == nil && checker.isJudged)
 
-        checker.observe(isAgreed: false, at: due)
-        checker.observe(isAgreed: true, at: due + .seconds(1))
+        checker.observe(agreedPlacement: nil, at: due)
+        checker.observe(agreedPlacement: 1, at: due + .seconds(1))
         #expect(!checker.isJudged)
         #expect(checker.checkRest(at: due + .seconds(2)) != nil)
     }

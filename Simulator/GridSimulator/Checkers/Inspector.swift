@@ -79,7 +79,7 @@ final class Inspector {
     func beginSettling(in world: World) {
         isSettling = true
         settlingBeganAt = world.now
-        repairs.observe(isAgreed: false, at: world.now)
+        repairs.observe(agreedPlacement: nil, at: world.now)
         guard world.core.count < world.members.count else { return }
         for key in 0..<keyCount {
             let holdings = holdings(of: key, in: world, withContents: false)
@@ -293,7 +293,10 @@ final class Inspector {
             guard let life = member.life else { continue }
             observe(life, of: member, in: world)
         }
-        repairs.observe(isAgreed: AgreementChecker().check(views(in: world)) == nil, at: world.now)
+        let views = views(in: world)
+        let isAgreed = AgreementChecker().check(views) == nil
+        repairs.observe(
+            agreedPlacement: isAgreed ? views.first?.placementFingerprint ?? 0 : nil, at: world.now)
         for number in world.history.pending {
             report(.deadline, deadlines.check(world.history[number], at: world.now), in: world)
         }

@@ -13,6 +13,7 @@ package struct RepairChecker {
     private let comparesCopies: Bool
     /// Since when the members agree and have been given what they own; `nil` while they do not.
     package private(set) var agreedSince: Instant?
+    private var agreedPlacement: UInt64?
     private var repairedEntryCount: UInt64?
     /// Whether repairs were counted twice after all rounds, so that every rule has had its say.
     package private(set) var isJudged = false
@@ -36,15 +37,14 @@ package struct RepairChecker {
         isDue(at: now) && (comparesCopies || !hasEvictions)
     }
 
-    /// Takes note of whether the members agree now.
-    package mutating func observe(isAgreed: Bool, at now: Instant) {
-        guard isAgreed else {
-            agreedSince = nil
-            repairedEntryCount = nil
-            isJudged = false
-            return
-        }
-        agreedSince = agreedSince ?? now
+    /// Takes note of the fingerprint of the placement on which the members agree now; `nil` when they do not.
+    package mutating func observe(agreedPlacement placement: UInt64?, at now: Instant) {
+        // From one look to the next they may have agreed on another one.
+        guard placement != agreedPlacement else { return }
+        agreedPlacement = placement
+        agreedSince = placement == nil ? nil : now
+        repairedEntryCount = nil
+        isJudged = false
     }
 
     /// Checks that the members have agreed for so long that whoever is broken for good no longer changes what they see.
