@@ -84,7 +84,7 @@ let runtime: [Target] = [
     .target(
         name: "CGridTLS", dependencies: ["COpenSSL"], path: "Sources/Runtime/CGridTLS",
         linkerSettings: [.linkedLibrary("ssl"), .linkedLibrary("crypto")]),
-    module("Sources/Runtime", "GridTLS", ["CGridTLS", "GridDeterminism", "GridIdentity"]),
+    module("Sources/Runtime", "GridTLS", ["CGridTLS", "GridCollections", "GridDeterminism", "GridIdentity"]),
     module(
         "Sources/Runtime", "GridRuntime",
         ["CGridSystem", "CUV", "GridCollections", "GridDeterminism", "GridIdentity", "GridTLS"]),
@@ -174,14 +174,17 @@ let programs: [Target] = [
         linkerSettings: [.linkedLibrary("nghttp3")]),
     module(
         "Sources/Programs", "GridHTTP3",
-        ["CGridHTTP3", "GridDeterminism", "GridIdentity", "GridQUIC", "GridRuntime", "GridTLS"]),
+        [
+            "CGridHTTP3", "GridCollections", "GridDeterminism", "GridIdentity", "GridQUIC", "GridRuntime",
+            "GridTLS",
+        ]),
     .systemLibrary(
         name: "CMicroHTTPD", path: "Sources/Programs/CMicroHTTPD", pkgConfig: "libmicrohttpd",
         providers: [.apt(["libmicrohttpd-dev"]), .brew(["libmicrohttpd"])]),
     module(
         "Sources/Programs", "GridAdmin",
         [
-            "CMicroHTTPD", "GridCache", "GridDeterminism", "GridDocument", "GridDriver",
+            "CMicroHTTPD", "GridCache", "GridCollections", "GridDeterminism", "GridDocument", "GridDriver",
             "GridHTTPClient",
             "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication", "GridRuntime",
             "GridSidecar",
@@ -193,7 +196,8 @@ let programs: [Target] = [
     .executableTarget(
         name: "gridcached",
         dependencies: [
-            "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCommands", "GridConfiguration",
+            "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCollections", "GridCommands",
+            "GridConfiguration",
             "GridDeterminism",
             "GridDocument", "GridDriver", "GridIdentity", "GridLink", "GridMembership", "GridNode",
             "GridReplication", "GridRuntime", "GridSidecar", "GridTLS", "GridTransport",
@@ -323,7 +327,8 @@ let testing: [Target] = [
     tests(
         "Programs", "GridAdmin",
         [
-            "GridAdmin", "GridCache", "GridCacheTesting", "GridDeterminism", "GridDocument", "GridIdentity",
+            "GridAdmin", "GridCache", "GridCacheTesting", "GridCollections", "GridDeterminism",
+            "GridDocument", "GridIdentity",
             "GridReplication", "GridRuntime",
         ]),
     tests(
@@ -339,7 +344,8 @@ let testing: [Target] = [
     .testTarget(
         name: "GridCacheTests",
         dependencies: [
-            "GridCache", "GridDriver", "GridIdentity", "GridLink", "GridNode", "GridPlacement", "GridRuntime",
+            "GridCache", "GridCollections", "GridDriver", "GridIdentity", "GridLink", "GridNode",
+            "GridPlacement", "GridRuntime",
         ],
         path: "Tests/GridCacheTests",
         swiftSettings: strict),

@@ -4,7 +4,6 @@ import GridIdentity
 import GridLink
 import GridRuntime
 import GridTransport
-import Synchronization
 
 #if canImport(Glibc)
     import Glibc
@@ -56,7 +55,7 @@ struct ProbeBenchmark {
             let carrier = carrier
             source.submit { Self.flood(listener.boundAddress, over: carrier, on: source) }
         }
-        let times = Mutex<[Duration]>([])
+        let times = Locked<[Duration]>([])
         let carrier = carrier
         loops[0].submit {
             Self.probe(answering.boundAddress, over: carrier, on: loops[0]) { time in

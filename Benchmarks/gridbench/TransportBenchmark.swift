@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
@@ -89,7 +90,7 @@ struct TransportBenchmark {
 
     /// Says when the sender began and the receiver had everything.
     private final class Ending: Sendable {
-        private let start = Mutex((ProcessorTime.now, SystemClock().monotonic))
+        private let start = Locked((ProcessorTime.now, SystemClock().monotonic))
         private let isReached = Atomic(false)
 
         func begin() { start.withLock { $0 = (ProcessorTime.now, SystemClock().monotonic) } }

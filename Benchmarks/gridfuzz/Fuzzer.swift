@@ -1,8 +1,10 @@
+import GridCollections
+
 #if GRID_FUZZER
     import Synchronization
 
     /// What libFuzzer calls; here because it passes nothing on.
-    private let receiver = Mutex(Gridfuzz.openEntrance())
+    private let receiver = Locked(Gridfuzz.openEntrance())
 
     /// Takes the arguments of the program away that are not for libFuzzer, whose `main` calls this first.
     @_cdecl("LLVMFuzzerInitialize")

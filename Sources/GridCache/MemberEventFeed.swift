@@ -1,5 +1,5 @@
+private import GridCollections
 internal import GridMembership
-private import Synchronization
 
 /// Passes on what changes among the members to everybody who listens; from any thread.
 final class MemberEventFeed: Sendable {
@@ -14,7 +14,7 @@ final class MemberEventFeed: Sendable {
     /// How many events are kept for a listener that is slow.
     private static let bufferedEventCount = 1_024
 
-    private let state = Mutex(State())
+    private let state = Locked(State())
 
     func stream() -> AsyncStream<GridCache.MemberEvent> {
         let (stream, continuation) = AsyncStream.makeStream(

@@ -1,16 +1,16 @@
+private import GridCollections
 internal import GridNode
 internal import GridSimulator
-private import Synchronization
 
 /// A simulated world that tasks and threads use in turn.
 final class SharedWorld: Sendable {
-    private let world: Mutex<World>
+    private let world: Locked<World>
 
     init(
         hosting members: [(settings: MemberSettings, zone: String)],
         network: GridSimulator.NetworkConditions, seed: UInt64
     ) {
-        world = Mutex(World(hosting: members, network: network, seed: seed))
+        world = Locked(World(hosting: members, network: network, seed: seed))
     }
 
     /// Calls `body` when no other call is under way; `body` must not use the world in another way.

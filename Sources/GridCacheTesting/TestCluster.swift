@@ -1,7 +1,7 @@
 public import GridCache
+private import GridCollections
 internal import GridDeterminism
 internal import GridSimulator
-private import Synchronization
 
 /// A whole cluster in virtual time, inside a test: real members, a network that breaks on demand, one seed.
 ///
@@ -30,7 +30,7 @@ public final class TestCluster: Sendable {
 
     let world: SharedWorld
     private let options: [GridCache.Options]
-    private let caches: Mutex<[HostedCache]>
+    private let caches: Locked<[HostedCache]>
 
     /// The cache of a process of a member.
     private struct HostedCache {
@@ -73,7 +73,7 @@ public final class TestCluster: Sendable {
         let hosted = try options.map { (settings: try $0.checkedMemberSettings, zone: $0.zone) }
         let world = SharedWorld(hosting: hosted, network: network.simulated, seed: seed)
         self.world = world
-        caches = Mutex([])
+        caches = Locked([])
         world.use { $0.startMembers() }
         try settle(within: .seconds(60))
         let first = options.indices.compactMap { index in

@@ -1,6 +1,6 @@
+import GridCollections
 import GridDriver
 import GridLink
-import Synchronization
 import Testing
 
 @testable import GridCache
@@ -172,7 +172,7 @@ struct ClusterTests {
 
 /// The conflicts of settings that a member reports.
 private final class Conflicts: Sendable {
-    private let conflicts = Mutex<[SettingsConflict]>([])
+    private let conflicts = Locked<[SettingsConflict]>([])
 
     var first: SettingsConflict? { conflicts.withLock { $0.first } }
 

@@ -161,6 +161,12 @@ extension Specimen {
             final class Frame: @unchecked Sendable {}✗
             """),
         Specimen(
+            Rule.locks,
+            """
+            let count = Mutex(0)✗
+            let total = Locked(0)
+            """),
+        Specimen(
             Rule.unsafeCode,
             """
             unsafe span.withUnsafeBufferPointer { buffer in

@@ -14,7 +14,7 @@ package final class ChangeWatch: Sendable {
         case everything
     }
 
-    private let observer = Mutex<(@Sendable (Change) -> Void)?>(nil)
+    private let observer = Locked<(@Sendable (Change) -> Void)?>(nil)
     /// Most nodes watch nothing, and a write then pays for one look.
     private let isActive = Atomic(false)
 

@@ -1,6 +1,6 @@
+import GridCollections
 import GridIdentity
 import GridVersioning
-import Synchronization
 
 /// Up to when this node has every write of the slots that it owns, as far as it could be proven.
 ///
@@ -12,7 +12,7 @@ final class Completeness: Sendable {
         var absentees: [NodeID] = []
     }
 
-    private let state = Mutex(State())
+    private let state = Locked(State())
 
     /// Whether every write of the slot up to `stamp` is here, or was.
     func covers(_ slot: KeySlot, upTo stamp: HybridTimestamp) -> Bool {

@@ -1,3 +1,4 @@
+private import GridCollections
 import GridDeterminism
 import GridReplication
 private import Synchronization
@@ -17,12 +18,12 @@ final class CopyHolders: Sendable {
     /// Longer than any copy serves.
     private static let memory = Duration.seconds(20)
 
-    private let segments: InlineArray<16, Mutex<[Key]>>
+    private let segments: InlineArray<16, Locked<[Key]>>
     /// Whether anybody ever kept a copy: most clusters have none, and a write then pays for one look.
     private let isUsed = Atomic(false)
 
     init() {
-        segments = InlineArray { _ in Mutex([]) }
+        segments = InlineArray { _ in Locked([]) }
     }
 
     /// Somebody is about to get an answer and will keep it.

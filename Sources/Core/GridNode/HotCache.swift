@@ -1,3 +1,4 @@
+private import GridCollections
 package import GridDeterminism
 package import GridReplication
 import GridVersioning
@@ -38,14 +39,14 @@ package final class HotCache: Sendable {
     private let lifetime: Duration
     private let placesPerSegment: Int
     private let copiedByteCount = Atomic(0)
-    private let segments: InlineArray<16, Mutex<[Place]>>
+    private let segments: InlineArray<16, Locked<[Place]>>
 
     /// Makes a cache of about `capacity` copies; none if it is zero.
     package init(capacity: Int = 0, lifetime: Duration = .seconds(1)) {
         precondition(capacity >= 0 && lifetime > .zero, "a cache of \(capacity) copies for \(lifetime)")
         self.lifetime = lifetime
         placesPerSegment = (capacity + Self.segmentCount - 1) / Self.segmentCount
-        segments = InlineArray { _ in Mutex([]) }
+        segments = InlineArray { _ in Locked([]) }
     }
 
     package var isEnabled: Bool { placesPerSegment > 0 }

@@ -1,3 +1,4 @@
+private import GridCollections
 import GridDeterminism
 import GridVersioning
 private import Synchronization
@@ -13,7 +14,7 @@ final class Kinship: Sendable {
     ///
     /// It is half of the time for which deletions are remembered: the other half is for comparing copies after a separation.
     let oldAge: Duration
-    private let recentMarks = Mutex<[Lineage.Mark]>([])
+    private let recentMarks = Locked<[Lineage.Mark]>([])
     private let revisions = Atomic<UInt32>(0)
 
     init(gracePeriod: Duration) {

@@ -1,8 +1,8 @@
+private import GridCollections
 package import GridIdentity
 package import GridPlacement
 package import GridReplication
 package import GridVersioning
-private import Synchronization
 
 /// Who owns what, as this node sees it, together with the way to each member: published as a whole, never changed.
 package final class Ownership: Sendable {
@@ -21,7 +21,7 @@ package final class Ownership: Sendable {
     /// Who owned the slots before; by their index in ``table``, as far as they still take part.
     private let former: (table: PlacementTable, indexes: [UInt16?])
     /// For each member the slots that this node owns, too; made when somebody asks.
-    private let shared = Mutex<[[KeySlot]]?>(nil)
+    private let shared = Locked<[[KeySlot]]?>(nil)
 
     /// Before a node has joined nobody owns anything.
     package static let none = Ownership(table: .empty, localIndex: nil, addresses: [], outboxes: [])

@@ -1,5 +1,5 @@
+private import GridCollections
 package import GridPlacement
-private import Synchronization
 
 /// The placement tables that were made last, so that none is made twice.
 ///
@@ -9,7 +9,7 @@ private import Synchronization
 package final class PlacementMemory: Sendable {
     private let capacity: Int
     /// The latest last.
-    private let tables = Mutex<[PlacementTable]>([])
+    private let tables = Locked<[PlacementTable]>([])
 
     /// Makes a memory of up to `capacity` tables.
     ///

@@ -1,5 +1,5 @@
+import GridCollections
 import GridVersioning
-import Synchronization
 
 /// Writes that one owner does not get from this node, because its outbox was full, while other owners took them.
 ///
@@ -11,7 +11,7 @@ final class RefusedCopies: Sendable {
         var arrival = HybridTimestamp.zero
     }
 
-    private let state = Mutex(State())
+    private let state = Locked(State())
 
     func note(_ version: Version) {
         state.withLock { $0.latest = max($0.latest ?? .zero, version.timestamp) }

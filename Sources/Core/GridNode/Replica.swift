@@ -1,3 +1,4 @@
+private import GridCollections
 package import GridDeterminism
 package import GridIdentity
 import GridPlacement
@@ -24,7 +25,7 @@ package final class Replica: Sendable {
     package let changeWatch = ChangeWatch()
 
     let origin: OriginTag
-    private let published: Mutex<Ownership>
+    private let published: Locked<Ownership>
     private let owned = AtomicSlotSet()
     private let settled = AtomicSlotSet()
     private let settledOnce = Atomic(false)
@@ -42,9 +43,9 @@ package final class Replica: Sendable {
     let refusedCopies = RefusedCopies()
     let backPressure = BackPressure()
     let kinship: Kinship
-    private let steadyClock = Mutex(SteadyWallClock())
+    private let steadyClock = Locked(SteadyWallClock())
     private let placementDue = Atomic(false)
-    private let servingAddress = Mutex<NodeAddress?>(nil)
+    private let servingAddress = Locked<NodeAddress?>(nil)
 
     package init(
         node: NodeID, store: ShardedStore, clock: HybridLogicalClock, hotCache: HotCache = HotCache()
@@ -55,7 +56,7 @@ package final class Replica: Sendable {
         self.hotCache = hotCache
         origin = OriginTag(of: node)
         kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
-        published = Mutex(.none)
+        published = Locked(.none)
     }
 
     /// The ownership that was published last.

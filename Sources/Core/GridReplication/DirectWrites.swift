@@ -1,4 +1,4 @@
-private import Synchronization
+private import GridCollections
 
 /// The writes that this node is sending to owners by itself, without an outbox.
 ///
@@ -12,7 +12,7 @@ package final class DirectWrites: Sendable {
         var counts = [0, 0]
     }
 
-    private let state = Mutex(State())
+    private let state = Locked(State())
 
     package init() {}
 

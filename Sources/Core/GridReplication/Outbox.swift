@@ -1,9 +1,9 @@
+private import GridCollections
 package import GridDeterminism
 package import GridIdentity
 package import GridStore
 package import GridVersioning
 package import GridWire
-private import Synchronization
 
 /// What one owner has yet to be told: the keys that changed, and the slots of which it may lack more.
 ///
@@ -63,7 +63,7 @@ package final class Outbox: Sendable {
     package let limits: Limits
     /// Up to when the member owned slots before this node placed them without it; zero for a member that is new.
     package let lostAt: HybridTimestamp
-    private let state: Mutex<OutboxState>
+    private let state: Locked<OutboxState>
 
     package init(
         peer: NodeID, address: NodeAddress, number: UInt32, limits: Limits = Limits(),
@@ -74,7 +74,7 @@ package final class Outbox: Sendable {
         self.number = number
         self.limits = limits
         self.lostAt = lostAt
-        state = Mutex(OutboxState(limits: limits))
+        state = Locked(OutboxState(limits: limits))
     }
 
     /// Remembers that the entry of `key`, which this node holds, has changed, or in a repetition that the owner may lack it.

@@ -1,4 +1,5 @@
 private import CLZ4
+private import GridCollections
 private import Synchronization
 
 /// The bytes to which compressed values of one store may refer, as a view; see ``DictionaryCompressor``.

@@ -1,3 +1,5 @@
+import GridCollections
+
 /// What happens to the value of a key in a store, beside what its writer knows.
 package enum EntryEvent: Hashable, Sendable {
     /// The key had none.

@@ -1,4 +1,5 @@
 private import CGridMemory
+import GridCollections
 
 /// The memory of a store: what its pages and large entries are cut from.
 ///

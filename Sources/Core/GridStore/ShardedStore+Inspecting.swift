@@ -1,3 +1,4 @@
+import GridCollections
 package import GridDeterminism
 package import GridIdentity
 

@@ -1,3 +1,4 @@
+private import GridCollections
 package import GridDeterminism
 package import GridIdentity
 package import GridVersioning

@@ -1,3 +1,4 @@
+import GridCollections
 import GridIdentity
 import Synchronization
 

@@ -1,10 +1,10 @@
 private import GridCache
+private import GridCollections
 private import GridDeterminism
 private import GridDriver
 package import GridIdentity
 private import GridReplication
 package import GridRuntime
-private import Synchronization
 
 /// The HTTP port of a node: probes, metrics, what an operator asks, and the entries.
 ///
@@ -13,7 +13,7 @@ private import Synchronization
 package final class AdminServer: Sendable {
     private let server: HTTPServer
     private let http3: HTTP3Access?
-    private let policy: Guarded<AccessPolicy>
+    private let policy: Locked<AccessPolicy>
     private let counters = HTTPCounters()
     private let history = EventHistory()
     private let readiness = ReadinessProbe()
@@ -33,7 +33,7 @@ package final class AdminServer: Sendable {
         } else {
             self.http3 = nil
         }
-        self.policy = Guarded(policy)
+        self.policy = Locked(policy)
         claimedAt = clock.wall
     }
 
@@ -66,7 +66,7 @@ package final class AdminServer: Sendable {
         let routes = Routes(
             node: node, source: metricSource(for: node), history: history, readiness: readiness)
         node.cache.host.observeMembers { [history, clock] change in history.append(change, at: clock.wall) }
-        let refusal: @Sendable (HTTPRequest) -> HTTPResponse? = { [policy] request in
+        let refusal: @Sendable (HTTPRequest) -> HTTPResponse? = { [self] request in
             policy.withLock { $0 }.refusal(of: request)
         }
         let report: @Sendable (HTTPRequest, HTTPResponse, Duration) -> Void = { [counters] in

@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridRuntime
 
@@ -16,7 +17,7 @@ final class ConnectionDeadlines: Sendable {
         var cutCount: UInt64 = 0
     }
 
-    private let state = Guarded(State())
+    private let state = Locked(State())
 
     /// Gives the connection with this descriptor time until `deadline`.
     func set(_ descriptor: Int32, to deadline: Instant) {

@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridMembership
@@ -13,7 +14,7 @@ final class EventHistory: Sendable {
     /// How many changes are remembered; older ones are forgotten.
     static let capacity = 500
 
-    private let state = Guarded<[Entry]>([])
+    private let state = Locked<[Entry]>([])
 
     /// In the order in which they happened.
     var entries: [Entry] { state.withLock { $0 } }

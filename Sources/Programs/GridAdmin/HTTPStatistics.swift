@@ -1,3 +1,4 @@
+import GridCollections
 private import GridDeterminism
 private import GridRuntime
 
@@ -10,7 +11,7 @@ struct HTTPStatistics: Hashable, Sendable {
 
 /// The counters behind ``HTTPStatistics``.
 final class HTTPCounters: Sendable {
-    private let state = Guarded(HTTPStatistics())
+    private let state = Locked(HTTPStatistics())
 
     var statistics: HTTPStatistics { state.withLock { $0 } }
 

@@ -1,4 +1,5 @@
 private import GridCache
+import GridCollections
 private import GridDeterminism
 private import GridDocument
 private import GridHTTPClient
@@ -11,13 +12,13 @@ package final class MetricExporter: Sendable {
     private static let timeout = Duration.seconds(5)
 
     private let url: String
-    private let fields: Guarded<[String]>
+    private let fields: Locked<[String]>
     private let interval: Duration
 
     /// Sends to `endpoint`, such as `http://localhost:4318`, with `fields` in the header, which may hold secrets.
     package init(endpoint: String, fields: [String], interval: Duration) {
         url = (endpoint.hasSuffix("/") ? String(endpoint.dropLast()) : endpoint) + "/v1/metrics"
-        self.fields = Guarded(fields)
+        self.fields = Locked(fields)
         self.interval = interval
     }
 

@@ -17,7 +17,7 @@ final class HTTP3Port: @unchecked Sendable {
     private static let maximumArrivalCountPerTurn = 64
 
     private let socket: DatagramSocket
-    private let certificate: Guarded<HTTP3Certificate>
+    private let certificate: () -> HTTP3Certificate
     private let limits: HTTP3Limits
     private let refusal: @Sendable (HTTP3Request) -> HTTP3Response?
     private let incoming: AsyncStream<Call>.Continuation
@@ -32,7 +32,7 @@ final class HTTP3Port: @unchecked Sendable {
     private var callCount = 0
 
     init(
-        _ socket: DatagramSocket, _ certificate: Guarded<HTTP3Certificate>, _ limits: HTTP3Limits,
+        _ socket: DatagramSocket, _ certificate: @escaping () -> HTTP3Certificate, _ limits: HTTP3Limits,
         on loop: EventLoop, refusal: @escaping @Sendable (HTTP3Request) -> HTTP3Response?,
         incoming: AsyncStream<Call>.Continuation
     ) {
@@ -87,7 +87,7 @@ final class HTTP3Port: @unchecked Sendable {
         let key = remote.bytes
         if let connection = connections[key] { return take(datagram, of: connection, key) }
         guard hasRoom(for: remote) else { return }
-        let entrance = certificate.withLock { $0 }.entrance
+        let entrance = certificate().entrance
         switch entrance.consider(datagram, from: remote, at: loop.now) {
         case .nothing: break
         case .reply(let bytes):

@@ -1,3 +1,4 @@
+import GridCollections
 package import GridIdentity
 package import GridRuntime
 
@@ -10,7 +11,7 @@ package final class HTTP3Server: Sendable {
     package let boundAddress: NodeAddress
 
     private let socket: DatagramSocket
-    private let certificate: Guarded<HTTP3Certificate>
+    private let certificate: Locked<HTTP3Certificate>
     private let limits: HTTP3Limits
 
     /// Claims the port; nobody is served yet.
@@ -21,7 +22,7 @@ package final class HTTP3Server: Sendable {
     ) throws(SocketError) {
         socket = try DatagramSocket.listening(at: address)
         boundAddress = socket.localAddress?.nodeAddress ?? address
-        self.certificate = Guarded(certificate)
+        self.certificate = Locked(certificate)
         self.limits = limits
     }
 
@@ -43,7 +44,9 @@ package final class HTTP3Server: Sendable {
         defer { loop.stop() }
         // The port passes on no more than `maximumCallCount` at a time.
         let (calls, incoming) = AsyncStream.makeStream(of: HTTP3Port.Call.self)
-        let port = HTTP3Port(socket, certificate, limits, on: loop, refusal: refusal, incoming: incoming)
+        let port = HTTP3Port(
+            socket, { self.certificate.withLock { $0 } }, limits, on: loop, refusal: refusal,
+            incoming: incoming)
         let problem = await withCheckedContinuation {
             (continuation: CheckedContinuation<SocketError?, Never>) in
             loop.submit {

@@ -1,3 +1,4 @@
+import GridCollections
 import GridCommands
 import GridDriver
 import GridIdentity
@@ -31,8 +32,8 @@ extension Administration {
             // The limit of open files was raised for no more at the start.
             ServerSetting(
                 name: "maxclients", number: counters.maximumClientCount,
-                in: 1...configuration.maximumClientCount
-            ) { counters.maximumClientCount = $0 },
+                in: 1...self.configuration.maximumClientCount
+            ) { self.counters.maximumClientCount = $0 },
             ServerSetting(
                 name: "maxmemory", number: store.memoryLimitInBytes, in: store.possibleMemoryLimits,
                 parse: Self.byteCount
@@ -42,7 +43,7 @@ extension Administration {
             },
             ServerSetting(
                 name: "timeout", number: idleTimeoutInSeconds.withLock { $0 }, in: 0...Int(Int32.max)
-            ) { latest in idleTimeoutInSeconds.withLock { $0 = latest } },
+            ) { latest in self.idleTimeoutInSeconds.withLock { $0 = latest } },
         ]
     }
 
@@ -64,7 +65,7 @@ extension Administration {
                 name: "latency-tracking-info-percentiles",
                 value: percentiles.withLock { $0 }.map(\.description).joined(separator: " "),
                 parse: Self.percentiles, otherwise: "up to 16 percentiles from 0 to 100 are expected"
-            ) { latest in percentiles.withLock { $0 = latest } },
+            ) { latest in self.percentiles.withLock { $0 = latest } },
             ServerSetting(
                 name: "notify-keyspace-events", value: "\(keyEvents.selection)",
                 parse: KeyEventSelection.init(_:),

@@ -9,7 +9,7 @@ import GridRuntime
 import GridStore
 
 /// Answers what only the server as a whole can.
-struct Administration: Sendable {
+final class Administration: Sendable {
     let node: NodeDriver
     let configuration: RESPServerConfiguration
     let boundAddress: NodeAddress
@@ -21,10 +21,25 @@ struct Administration: Sendable {
     let rosters: [ConnectionRoster]
     let startedAt = SystemClock().monotonic
     /// After how long a client is cut off that asks nothing and listens to nothing; 0 for never.
-    let idleTimeoutInSeconds = Guarded(0)
-    let percentiles = Guarded(Percentile.standard)
+    let idleTimeoutInSeconds = Locked(0)
+    let percentiles = Locked(Percentile.standard)
     private let baseline = StatisticsBaseline()
     private let pace = ServerPace(since: SystemClock().monotonic)
+
+    init(
+        node: NodeDriver, configuration: RESPServerConfiguration, boundAddress: NodeAddress,
+        counters: ServerCounters,
+        channels: ChannelHub, facilities: ClientFacilities
+    ) {
+        self.node = node
+        self.configuration = configuration
+        self.boundAddress = boundAddress
+        self.counters = counters
+        self.channels = channels
+        self.facilities = facilities
+        trackedKeys = TrackedKeys(of: node.replica, on: node.loops[0], telling: facilities.trackers)
+        rosters = node.planes.map { ConnectionRoster(on: $0.loop) }
+    }
 
     /// Answers the request of a client; `completion` runs on `loop`, which the caller is on.
     func answer(
@@ -60,7 +75,7 @@ struct Administration: Sendable {
                         $0.description(at: now)
                     }
                 }
-            ) { lines in finish(on: loop) { completion(.text(lines.joined())) } }
+            ) { lines in self.finish(on: loop) { completion(.text(lines.joined())) } }
         case .endClients(let selection):
             gather(
                 from: 0, [],
@@ -72,7 +87,7 @@ struct Administration: Sendable {
                 }
             ) { ended in
                 let isMissing = selection.isOne && ended.isEmpty
-                finish(on: loop) {
+                self.finish(on: loop) {
                     completion(
                         isMissing
                             ? .refused("ERR No such client") : selection.isOne ? .done : .count(ended.count))
@@ -85,8 +100,8 @@ struct Administration: Sendable {
             describeCluster(as: form, on: loop, completion)
         case .describe(let sections):
             addPlanes(from: 0, to: DataPlaneStatistics()) { planes in
-                finish(on: loop) {
-                    completion(.text(ServerReport(snapshot(planes: planes)).text(ofSections: sections)))
+                self.finish(on: loop) {
+                    completion(.text(ServerReport(self.snapshot(planes: planes)).text(ofSections: sections)))
                 }
             }
         case .resetStatistics:
@@ -112,7 +127,7 @@ struct Administration: Sendable {
     ) {
         guard index < rosters.count else { return completion(found) }
         let isTaken = rosters[index].loop.submit {
-            gather(from: index + 1, found + part(rosters[index]), part, completion)
+            self.gather(from: index + 1, found + part(self.rosters[index]), part, completion)
         }
         if !isTaken { gather(from: index + 1, found, part, completion) }
     }
@@ -128,9 +143,9 @@ struct Administration: Sendable {
         plane.perform(.clientAddresses) { result in
             switch result {
             case .success(let findings):
-                let table = node.replica.ownership.table
+                let table = self.node.replica.ownership.table
                 // This node may have been given another epoch since it was asked.
-                guard let local = findings.servingMembers.first(where: { $0.node == node.replica.node })
+                guard let local = findings.servingMembers.first(where: { $0.node == self.node.replica.node })
                 else {
                     return completion(.failed(.notReady))
                 }
@@ -160,7 +175,7 @@ struct Administration: Sendable {
         let isTaken = plane.loop.submit {
             var total = total
             total.add(plane.statistics)
-            addPlanes(from: index + 1, to: total, completion)
+            self.addPlanes(from: index + 1, to: total, completion)
         }
         // A loop that has ended has nothing more to add.
         if !isTaken { addPlanes(from: index + 1, to: total, completion) }

@@ -1,7 +1,6 @@
 import GridCollections
 import GridCommands
 import GridReplication
-import Synchronization
 
 /// Who listens to which channel at this node; from any thread.
 final class ChannelHub: Sendable {
@@ -13,7 +12,7 @@ final class ChannelHub: Sendable {
         var patterns: [GlobPattern: [Int64: Receiver]] = [:]
     }
 
-    private let state = Mutex(State())
+    private let state = Locked(State())
 
     /// Makes changes for the listener with this number.
     func apply(_ changes: [SubscriptionChange], of number: Int64, _ receiver: @escaping Receiver) {

@@ -81,9 +81,7 @@ package final class RESPServer: Sendable {
         let administration = Administration(
             node: node, configuration: configuration, boundAddress: boundAddress, counters: counters,
             channels: channels,
-            trackedKeys: TrackedKeys(of: node.replica, on: node.loops[0], telling: facilities.trackers),
-            facilities: facilities,
-            rosters: node.planes.map { ConnectionRoster(on: $0.loop) })
+            facilities: facilities)
         node.replica.clientAddress = announcedAddress(of: node)
         administration.observeKeys()
         node.observeChannels { [channels] message in channels.deliver(message) }

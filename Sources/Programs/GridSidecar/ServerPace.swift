@@ -1,5 +1,5 @@
+private import GridCollections
 import GridDeterminism
-private import Synchronization
 
 /// How much the port for clients does in a second, on average since it was asked before; from any thread.
 ///
@@ -10,10 +10,10 @@ final class ServerPace: Sendable {
         var takenAt: Instant
     }
 
-    private let readings: Mutex<(older: Reading, newer: Reading)>
+    private let readings: Locked<(older: Reading, newer: Reading)>
 
     init(since start: Instant) {
-        readings = Mutex((Reading(takenAt: start), Reading(takenAt: start)))
+        readings = Locked((Reading(takenAt: start), Reading(takenAt: start)))
     }
 
     /// Commands and bytes in a second, given what was counted in all until `now`.

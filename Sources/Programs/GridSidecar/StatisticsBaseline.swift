@@ -1,11 +1,11 @@
+private import GridCollections
 import GridStore
-private import Synchronization
 
 /// What was counted before `CONFIG RESETSTAT`, which clients are not told any more.
 ///
 /// The counters themselves go on, because metrics never go backwards.
 final class StatisticsBaseline: Sendable {
-    private let counts = Mutex((server: ServerStatistics(), store: StoreStatistics()))
+    private let counts = Locked((server: ServerStatistics(), store: StoreStatistics()))
 
     func set(_ server: ServerStatistics, _ store: StoreStatistics) {
         counts.withLock { $0 = (server, store) }

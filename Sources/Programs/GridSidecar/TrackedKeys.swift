@@ -43,10 +43,10 @@ final class TrackedKeys: Sendable {
     private let replica: Replica
     private let loop: EventLoop
     private let directory: TrackerDirectory
-    private let prefixes = Mutex<[Int64: [[UInt8]]]>([:])
+    private let prefixes = Locked<[Int64: [[UInt8]]]>([:])
     private let isBroadcasting = Atomic(false)
-    private let clients = Mutex(Clients())
-    private let segments = InlineArray<16, Mutex<[UInt64: [Registration]]>> { _ in Mutex([:]) }
+    private let clients = Locked(Clients())
+    private let segments = InlineArray<16, Locked<[UInt64: [Registration]]>> { _ in Locked([:]) }
 
     /// Expired keys are looked for on `loop`.
     init(of replica: Replica, on loop: EventLoop, telling directory: TrackerDirectory) {

@@ -1,3 +1,4 @@
+import GridCollections
 import GridConfiguration
 import GridDeterminism
 import GridRuntime
@@ -8,12 +9,12 @@ import GridRuntime
 final class EventLog: Sendable {
     typealias Level = SidecarConfiguration.Log.Level
 
-    private let leastLevel: Guarded<Level>
+    private let leastLevel: Locked<Level>
     private let format: SidecarConfiguration.Log.Format
     private let clock = SystemClock()
 
     init(_ settings: SidecarConfiguration.Log) {
-        leastLevel = Guarded(settings.level)
+        leastLevel = Locked(settings.level)
         format = settings.format
     }
 

@@ -1,14 +1,14 @@
+import GridCollections
 import GridConfiguration
 import GridDriver
 import GridRuntime
 import GridSidecar
-import Synchronization
 
 /// Writes what the node and the server for Redis clients report to the log, from any of its threads, leaving out what repeats itself.
 final class OccurrenceLog: Sendable {
     private let log: EventLog
     private let clock = SystemClock()
-    private let limiter = Mutex(RepetitionLimiter())
+    private let limiter = Locked(RepetitionLimiter())
 
     init(_ log: EventLog) {
         self.log = log

@@ -1,9 +1,9 @@
+import GridCollections
 import GridReplication
-import Synchronization
 
 /// Passes messages of other members on to whoever serves the listeners of this node; from any thread.
 final class ChannelFeed: Sendable {
-    private let observer = Mutex<(@Sendable (ChannelMessage) -> Void)?>(nil)
+    private let observer = Locked<(@Sendable (ChannelMessage) -> Void)?>(nil)
 
     func observe(_ observer: @escaping @Sendable (ChannelMessage) -> Void) {
         self.observer.withLock { $0 = observer }

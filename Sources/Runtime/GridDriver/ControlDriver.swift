@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
@@ -31,10 +32,10 @@ final class ControlDriver: @unchecked Sendable {
     private let planes: [PlaneDriver]
     /// May be called from any thread.
     let observer: @Sendable (NodeOccurrence) -> Void
-    private let published = Mutex(NodeOverview())
-    private let failed = Mutex(SocketError?.none)
+    private let published = Locked(NodeOverview())
+    private let failed = Locked(SocketError?.none)
     private let refusals = Atomic<UInt64>(0)
-    private let memberObservers = Mutex<[@Sendable (MemberChange) -> Void]>([])
+    private let memberObservers = Locked<[@Sendable (MemberChange) -> Void]>([])
 
     private var driver: MachineDriver<Node>?
     private var acceptor: Acceptor?

@@ -1,3 +1,4 @@
+private import GridCollections
 package import GridDeterminism
 package import GridIdentity
 package import GridLink
@@ -30,7 +31,7 @@ package final class NodeDriver: Sendable {
     let controlLoop = EventLoop(name: "grid-control", runsPromptly: true)
     private let control: ControlDriver
     private let channels = ChannelFeed()
-    private let life = Mutex(Life.idle)
+    private let life = Locked(Life.idle)
     private let turn = Atomic<UInt>(0)
 
     private enum Life {

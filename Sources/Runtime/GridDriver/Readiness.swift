@@ -1,4 +1,4 @@
-private import Synchronization
+private import GridCollections
 
 /// A gate that opens once, for any number of waiting tasks.
 final class Readiness: Sendable {
@@ -13,7 +13,7 @@ final class Readiness: Sendable {
         var waiting: [UInt64: CheckedContinuation<Bool, Never>] = [:]
     }
 
-    private let state = Mutex(State())
+    private let state = Locked(State())
 
     /// Waits until the gate opens.
     ///

@@ -1,9 +1,9 @@
+private import GridCollections
 package import GridDeterminism
 package import GridIdentity
 package import GridRuntime
 package import GridTLS
 package import GridTransport
-private import Synchronization
 
 /// Connects members by QUIC (RFC 9000), for ways that are long or lose packets.
 ///
@@ -13,7 +13,7 @@ package final class QUICCarrier: Carrier {
 
     private let credentials: TLSCredentials
     private let initialRoundTrip: Duration
-    private let current: Mutex<QUICContext>
+    private let current: Locked<QUICContext>
 
     /// Makes a carrier; the first round trip is taken to be as long as `initialRoundTrip`, until one is measured.
     ///
@@ -23,7 +23,7 @@ package final class QUICCarrier: Carrier {
     ) throws(CredentialProblem) {
         self.credentials = credentials
         self.initialRoundTrip = initialRoundTrip
-        current = Mutex(try QUICContext(credentials, initialRoundTrip: initialRoundTrip))
+        current = Locked(try QUICContext(credentials, initialRoundTrip: initialRoundTrip))
     }
 
     private var context: QUICContext { current.withLock { $0 } }

@@ -1,5 +1,5 @@
+private import GridCollections
 package import GridIdentity
-private import Synchronization
 
 /// How many connections each address may have to this process at a time, and how many it has.
 package final class ConnectionAllowance: Sendable {
@@ -19,7 +19,7 @@ package final class ConnectionAllowance: Sendable {
     /// The limit for each address.
     package let maximumCount: Int
     /// Only addresses with connections are in it.
-    private let counts = Mutex<[String: Int]>([:])
+    private let counts = Locked<[String: Int]>([:])
 
     package init(maximumCount: Int) {
         precondition(maximumCount > 0, "nobody can connect when \(maximumCount) connections are allowed")

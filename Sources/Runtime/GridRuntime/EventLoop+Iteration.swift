@@ -1,4 +1,5 @@
 private import CUV
+import GridCollections
 
 extension EventLoop {
     /// Makes the loop run through another iteration; the wake-up handle must be open.

@@ -1,5 +1,6 @@
 private import CGridSystem
 internal import CUV
+private import GridCollections
 private import Synchronization
 
 extension EventLoop {

@@ -1,5 +1,6 @@
 private import CGridSystem
 internal import CUV
+import GridCollections
 package import GridDeterminism
 internal import GridTLS
 internal import Synchronization
@@ -34,8 +35,8 @@ internal import Synchronization
     package let name: String
     let runsPromptly: Bool
 
-    let jobs = Guarded(JobQueue())
-    private let lifecycle = Guarded(Lifecycle.idle)
+    let jobs = Locked(JobQueue())
+    private let lifecycle = Locked(Lifecycle.idle)
     /// The identity of the thread that may use the loop, or 0.
     let owner = Atomic<UInt>(0)
 

@@ -1,5 +1,5 @@
+private import GridCollections
 package import GridIdentity
-private import Synchronization
 
 /// What a node proves its membership with, and what it demands of its peers.
 ///
@@ -9,7 +9,7 @@ package final class TLSCredentials: Sendable {
     package let source: CredentialSource
     private let member: MemberURI?
     /// What the files held when they were read last.
-    private let current: Mutex<TLSContext>
+    private let current: Locked<TLSContext>
 
     /// Reads the credentials of `member`; without one nobody looks at the certificate before peers do.
     ///
@@ -17,7 +17,7 @@ package final class TLSCredentials: Sendable {
     package init(_ source: CredentialSource, for member: MemberURI?) throws(CredentialProblem) {
         self.source = source
         self.member = member
-        current = Mutex(try TLSContext(source, for: member))
+        current = Locked(try TLSContext(source, for: member))
     }
 
     /// Reads the files again, for connections that are made from now on.

@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridReplication
@@ -18,7 +19,7 @@ struct ChangeWatchTests {
 
     /// What is told while `body` runs.
     private func changes(during body: () throws -> Void) rethrows -> [ChangeWatch.Change] {
-        let told = Mutex<[ChangeWatch.Change]>([])
+        let told = Locked<[ChangeWatch.Change]>([])
         replica.changeWatch.begin { change in told.withLock { $0.append(change) } }
         try body()
         replica.changeWatch.end()

@@ -1,6 +1,6 @@
 extension Rule {
     /// Who may see what, and what has to be proved.
-    static let access = [publicDeclarations, uncheckedConcurrency, unsafeCode]
+    static let access = [publicDeclarations, uncheckedConcurrency, locks, unsafeCode]
 
     static let publicDeclarations = Rule(
         "Only the libraries are public",
@@ -10,7 +10,7 @@ extension Rule {
         instead: "write `package` for what other modules need, and nothing or `private` otherwise",
         noToken: { code, index in
             switch code[index] {
-            case "public": !code.isMember(at: index)
+            case "public": !code.isMember(at: index) && code[index + 1] != "import"
             case "open": ["class", "func", "var", "subscript"].contains(code[index + 1])
             default: false
             }
@@ -19,7 +19,7 @@ extension Rule {
     static let uncheckedConcurrency = Rule(
         "What the compiler cannot check about threads is proved in a comment", in: .swift(),
         instead:
-            "use `Mutex` or `Atomic`; outside of Core, a comment directly above may prove why it is sound"
+            "use `Locked` or `Atomic`; outside of Core, a comment directly above may prove why it is sound"
     ) { file, _ in
         let mayProve = !Scope.deterministic.contains(file.path)
         return file.findings { code, index in
@@ -29,6 +29,12 @@ extension Rule {
             return !(mayProve && file.hasComment(in: max(1, line - 2)...line))
         }
     }
+
+    static let locks = Rule(
+        "There is one kind of lock",
+        in: .swift(in: "Sources", "Simulator").excluding("Sources/Foundations/GridCollections"),
+        instead: "use `Locked`; the thread sanitizer does not see a contended `Mutex` work",
+        noToken: { code, index in code[index] == "Mutex" })
 
     /// How many lines above an `unsafe` its reason may stand.
     private static let reach = 12

@@ -1,4 +1,4 @@
-import Synchronization
+import GridCollections
 import Testing
 
 @testable import GridAdmin
@@ -7,8 +7,8 @@ import Testing
 struct ControlRouteTests {
     /// What the program was told.
     private final class Program: Sendable {
-        let level = Mutex("info")
-        let isEnding = Mutex(false)
+        let level = Locked("info")
+        let isEnding = Locked(false)
 
         var controls: ProgramControls {
             ProgramControls(

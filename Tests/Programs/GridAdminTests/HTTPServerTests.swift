@@ -1,6 +1,6 @@
+import GridCollections
 import GridIdentity
 import GridRuntime
-import Synchronization
 import Testing
 
 @testable import GridAdmin
@@ -71,7 +71,7 @@ struct HTTPServerTests {
     func reportedRefusals() async throws {
         var limits = HTTPLimits()
         limits.maximumBodyByteCount = 10
-        let refusals = Mutex<[String]>([])
+        let refusals = Locked<[String]>([])
         try await serve(
             limits,
             onRefusal: { request, response in
@@ -107,7 +107,7 @@ struct HTTPServerTests {
 
     @Test("At the end, requests that are under way are answered and the port is free")
     func end() async throws {
-        let address = Mutex<NodeAddress?>(nil)
+        let address = Locked<NodeAddress?>(nil)
         try await serve { server in
             address.withLock { $0 = server.boundAddress }
             let client = try RawConnection(to: server.boundAddress)

@@ -1,7 +1,6 @@
 import GridCollections
 import GridDeterminism
 import GridReplication
-import Synchronization
 import Testing
 
 @testable import GridCommands
@@ -180,7 +179,7 @@ struct AdministrativeCommandTests {
     @Test("MONITOR is told what others ask, but neither passwords nor what administrators do")
     func monitor() {
         let facilities = ClientFacilities()
-        let lines = Mutex<[String]>([])
+        let lines = Locked<[String]>([])
         facilities.monitor.insert(1) { line in lines.withLock { $0.append(line) } }
         let harness = SessionHarness(facilities: facilities)
 

@@ -1,4 +1,4 @@
-import Synchronization
+import GridCollections
 
 /// A value that another thread delivers and a test waits for.
 ///
@@ -11,7 +11,7 @@ final class Outcome<Value: Sendable>: Sendable {
         case cancelled
     }
 
-    private let state = Mutex(State.empty)
+    private let state = Locked(State.empty)
 
     func deliver(_ value: Value) {
         let waiting = state.withLock { state -> CheckedContinuation<Value?, Never>? in
@@ -77,7 +77,7 @@ extension Outcome where Value == Void {
 
 /// What several threads have noted, in the order in which they did.
 final class Record<Element: Sendable>: Sendable {
-    private let elements = Mutex<[Element]>([])
+    private let elements = Locked<[Element]>([])
 
     /// Notes `element`; returns how many elements there are now.
     @discardableResult
@@ -93,7 +93,7 @@ final class Record<Element: Sendable>: Sendable {
 
 /// Counts down to an outcome.
 final class Countdown: Sendable {
-    private let pending = Mutex<(count: Int, done: Outcome<Void>?)>((0, nil))
+    private let pending = Locked<(count: Int, done: Outcome<Void>?)>((0, nil))
 
     func expect(_ count: Int, then done: Outcome<Void>) {
         pending.withLock { $0 = (count, done) }

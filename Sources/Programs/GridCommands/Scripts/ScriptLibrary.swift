@@ -1,4 +1,4 @@
-private import Synchronization
+private import GridCollections
 
 /// The scripts that clients of this node have sent, so that others can name them by their digests.
 ///
@@ -14,7 +14,7 @@ package final class ScriptLibrary: Sendable {
         var byteCount = 0
     }
 
-    private let state = Mutex(State())
+    private let state = Locked(State())
 
     /// Keeps a script.
     func insert(_ script: Script) {

@@ -1,5 +1,5 @@
+private import GridCollections
 import GridDeterminism
-private import Synchronization
 
 /// Until when the clients of a node have to wait, if an operator wants that; from any thread.
 final class ClientPause: Sendable {
@@ -9,7 +9,7 @@ final class ClientPause: Sendable {
         var isForWrites: Bool
     }
 
-    private let order = Mutex<Order?>(nil)
+    private let order = Locked<Order?>(nil)
     private let supervision: Supervision
 
     init(_ supervision: Supervision) { self.supervision = supervision }

@@ -1,6 +1,6 @@
+private import GridCollections
 import GridDeterminism
 import GridIdentity
-private import Synchronization
 
 /// Tells clients what others ask, line by line; from any thread.
 package final class CommandMonitor: Sendable {
@@ -10,7 +10,7 @@ package final class CommandMonitor: Sendable {
     /// So much is told of what one script calls: it is kept, and quoted outside of the limits of the script.
     static let maximumScriptedByteCount = 256 << 10
 
-    private let receivers = Mutex<[Int64: Receiver]>([:])
+    private let receivers = Locked<[Int64: Receiver]>([:])
     private let supervision: Supervision
 
     init(_ supervision: Supervision) { self.supervision = supervision }

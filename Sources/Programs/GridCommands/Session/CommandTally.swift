@@ -28,9 +28,9 @@ package final class CommandTally: Sendable {
     /// One for each ``CommandPlace/number``.
     private let rows = InlineArray<256, Row> { _ in Row() }
     /// The errors; nothing is known of the commands here.
-    private let errors = Mutex(CommandStatistics())
+    private let errors = Locked(CommandStatistics())
     /// How long the calls took that were measured, like ``rows``.
-    private let latencies = Mutex([LatencyCounts?](repeating: nil, count: 256))
+    private let latencies = Locked([LatencyCounts?](repeating: nil, count: 256))
     private let isTrackingLatencies = Atomic(true)
 
     /// Begins to count; `clock` tells how long calls take, and without one they take no time.

@@ -26,7 +26,7 @@ package final class KeyEvents: Sendable {
     /// So much waits; further events are lost, as any message may be.
     private static let maximumByteCount = 8 << 20
 
-    private let state = Mutex(State())
+    private let state = Locked(State())
     private let selected = Atomic<UInt16>(0)
     private let supervision: Supervision
 

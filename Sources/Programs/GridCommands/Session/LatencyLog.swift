@@ -1,3 +1,4 @@
+private import GridCollections
 import GridDeterminism
 private import Synchronization
 
@@ -16,7 +17,7 @@ package final class LatencyLog: Sendable {
 
     private static let maximumCount = 160
 
-    private let state = Mutex(State())
+    private let state = Locked(State())
     /// From how many milliseconds on a command took long; 0 when none does.
     private let threshold = Atomic<Int64>(0)
 

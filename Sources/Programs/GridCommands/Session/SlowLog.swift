@@ -1,3 +1,4 @@
+private import GridCollections
 import GridDeterminism
 private import Synchronization
 
@@ -22,7 +23,7 @@ package final class SlowLog: Sendable {
         var maximumCount = 128
     }
 
-    private let state = Mutex(State())
+    private let state = Locked(State())
     /// From how many microseconds on a command took long; negative when none does.
     private let threshold = Atomic<Int64>(10_000)
     private let supervision: Supervision

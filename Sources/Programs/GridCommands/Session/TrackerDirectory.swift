@@ -1,4 +1,4 @@
-private import Synchronization
+private import GridCollections
 
 /// That a client has to forget keys which it keeps in its own memory.
 package struct Invalidation: Hashable, Sendable {
@@ -18,7 +18,7 @@ package final class TrackerDirectory: Sendable {
     /// Is called on any thread; it must be brief and must not call the store.
     package typealias Receiver = @Sendable (Invalidation) -> Void
 
-    private let receivers = Mutex<[Int64: Receiver]>([:])
+    private let receivers = Locked<[Int64: Receiver]>([:])
 
     package subscript(client: Int64) -> Receiver? {
         get { receivers.withLock { $0[client] } }

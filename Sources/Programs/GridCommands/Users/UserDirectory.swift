@@ -1,5 +1,5 @@
+import GridCollections
 import GridDeterminism
-private import Synchronization
 
 /// The users of a node, and who has tried wrong passwords lately.
 package final class UserDirectory: Sendable {
@@ -14,8 +14,8 @@ package final class UserDirectory: Sendable {
         var latest: WallTime
     }
 
-    private let users: Mutex<[User]>
-    private let failures = Mutex<[String: Failures]>([:])
+    private let users: Locked<[User]>
+    private let failures = Locked<[String: Failures]>([:])
 
     /// Reads a user from each line; empty lines and those that begin with `#` are skipped.
     ///
@@ -35,7 +35,7 @@ package final class UserDirectory: Sendable {
             }
         }
         if !users.contains(where: { $0.name == User.nobody.name }) { users.append(.nobody) }
-        self.users = Mutex(users.sorted { $0.name < $1.name })
+        self.users = Locked(users.sorted { $0.name < $1.name })
     }
 
     package struct Problem: Error, Hashable, Sendable {
