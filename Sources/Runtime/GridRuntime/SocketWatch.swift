@@ -56,7 +56,8 @@ private import CUV
         // Fails only for a handle that is closing.
         _ = unsafe uv_poll_start(poll, Int32(events)) { handle, status, events in
             guard let watch = unsafe Handle.owner(of: handle) else { return }
-            // Whoever reads learns of errors.
+            // libuv stops watching at an error, though a UDP socket outlives it. Whoever reads learns what it was.
+            if status != 0 { watch.start() }
             if status != 0 || UInt32(events) & UV_READABLE.rawValue != 0 { watch.onReadable?() }
             if UInt32(events) & UV_WRITABLE.rawValue != 0 { watch.onWritable?() }
         }

@@ -27,6 +27,7 @@ struct DatagramSocketTests {
         defer { memory.deallocate() }
         #expect(try listener.receive(into: memory)?.byteCount == 3)
     }
+
     @Test("A socket for strangers says who has written, and to which of its addresses")
     func addresses() throws {
         let listener = try DatagramSocket.listening(at: #require(NodeAddress("0.0.0.0:0")))
@@ -41,5 +42,30 @@ struct DatagramSocketTests {
 
         #expect(arrival?.local?.nodeAddress == reached)
         #expect(arrival?.remote?.nodeAddress == socket.localAddress?.nodeAddress)
+    }
+
+    @Test("A watch goes on after the network has reported an error", .timeLimit(.minutes(1)))
+    func watchAfterError() async throws {
+        // A socket that talks to somebody else keeps its port, and has what comes from here refused.
+        let other = try DatagramSocket.listening(at: #require(NodeAddress("127.0.0.1:0")))
+        let deaf = try DatagramSocket.connected(to: #require(other.localAddress))
+        let socket = try DatagramSocket.connected(to: #require(deaf.localAddress))
+        let loop = EventLoop(name: "watch")
+        try loop.start()
+        defer { withExtendedLifetime(deaf) { loop.stop() } }
+        let refusals = [Outcome<Void>(), Outcome<Void>()]
+
+        loop.submit {
+            var awaited = refusals[...]
+            try? SocketWatch(socket.descriptor, on: loop).onReadable = {
+                _ = loop.withReadBuffer { try? socket.receive(into: $0) }
+                awaited.popFirst()?.deliver()
+            }
+        }
+
+        for refusal in refusals {
+            #expect(send([1], segmentByteCount: 1, through: socket) == .sent)
+            try await refusal.value
+        }
     }
 }
