@@ -43,9 +43,9 @@ let foundations: [Target] = [
 ]
 
 let core: [Target] = [
-    module("Sources/Core", "GridIdentity", ["GridDeterminism"]),
-    module("Sources/Core", "GridVersioning", ["GridDeterminism", "GridIdentity"]),
     .target(name: "CGridChecksum", path: "Sources/Core/CGridChecksum"),
+    module("Sources/Core", "GridIdentity", ["CGridChecksum", "GridDeterminism"]),
+    module("Sources/Core", "GridVersioning", ["GridDeterminism", "GridIdentity"]),
     module("Sources/Core", "GridWire", ["CGridChecksum", "GridCollections", "GridIdentity"], [lifetimes]),
     module("Sources/Core", "GridLink", ["GridCollections", "GridDeterminism", "GridIdentity", "GridWire"]),
     module("Sources/Core", "GridPlacement", ["GridDeterminism", "GridIdentity"]),
@@ -273,7 +273,7 @@ let libraryForTests: [Target] = [
 let testing: [Target] = [
     tests("Foundations", "GridDeterminism", ["GridDeterminism"]),
     tests("Foundations", "GridCollections", ["GridCollections", "GridDeterminism"]),
-    tests("Core", "GridIdentity", ["GridIdentity"]),
+    tests("Core", "GridIdentity", ["GridDeterminism", "GridIdentity"]),
     tests("Core", "GridVersioning", ["GridDeterminism", "GridIdentity", "GridVersioning"]),
     tests("Core", "GridWire", ["GridDeterminism", "GridIdentity", "GridWire"]),
     tests("Core", "GridPlacement", ["GridDeterminism", "GridIdentity", "GridPlacement"]),

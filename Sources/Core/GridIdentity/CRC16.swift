@@ -1,15 +1,29 @@
+private import CGridChecksum
+
 /// The CRC-16/XMODEM checksum: polynomial 0x1021, initial value 0, no reflection.
 ///
-/// Eight bytes are taken at a time: what each of them adds does not depend on the others, so the processor looks them up
-/// together. Every request of a client and every read of the store needs a checksum.
-///
-/// Source: Kounavis and Berry, "Novel Table Lookup-Based Algorithms for High-Performance CRC Generation" (2008).
-enum CRC16 {
+/// Every request of a client and every read of the store needs one.
+package enum CRC16 {
     /// The checksum of `bytes`, and whether there is a `{` among them, which costs nothing on the way.
     ///
     /// - Complexity: O(n).
     @inline(__always)
-    static func checksum(of bytes: Span<UInt8>) -> (checksum: UInt16, hasBrace: Bool) {
+    package static func checksum(of bytes: Span<UInt8>) -> (checksum: UInt16, hasBrace: Bool) {
+        guard _fastPath(bytes.count >= 8 && grid_crc16_is_accelerated()) else {
+            return portableChecksum(of: bytes)
+        }
+        // The bytes are lent for the call.
+        let sum = unsafe bytes.withUnsafeBytes { unsafe grid_crc16($0.baseAddress, $0.count) }
+        return (UInt16(truncatingIfNeeded: sum), sum >> 16 != 0)
+    }
+
+    /// The same on any processor.
+    ///
+    /// Eight bytes are taken at a time: what each of them adds does not depend on the others, so the processor looks them up together.
+    ///
+    /// Source: Kounavis and Berry, "Novel Table Lookup-Based Algorithms for High-Performance CRC Generation" (2008).
+    @inline(never)
+    package static func portableChecksum(of bytes: Span<UInt8>) -> (checksum: UInt16, hasBrace: Bool) {
         // Zeros in front change nothing, so it is the first group that may be short.
         let shortCount = bytes.count & 7
         var sum: UInt32 = 0

@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridIdentity
 import Testing
 
@@ -35,6 +36,25 @@ struct KeySlotTests {
         ])
     func noTag(key: String, expected: UInt16) {
         #expect(Self.slot(of: key) == expected)
+    }
+
+    @Test("Every processor finds the same checksum, and a brace wherever it is")
+    func processors() {
+        var random = SeededRandom(seed: 16)
+        let brace = UInt8(ascii: "{")
+        for length in 0...70 {
+            for position in 0...length {
+                var bytes = (0..<length).map { _ in UInt8(truncatingIfNeeded: random.next()) }
+                bytes = bytes.map { $0 == brace ? 0 : $0 }
+                if position < length { bytes[position] = brace }
+
+                let (found, portable) = (
+                    CRC16.checksum(of: bytes.span), CRC16.portableChecksum(of: bytes.span)
+                )
+
+                #expect(found == portable && found.hasBrace == (position < length), "\(bytes)")
+            }
+        }
     }
 
     @Test("The slots of many keys are spread evenly")

@@ -27,7 +27,7 @@ extension Rule {
         case "CLZ4", "CGridMemory":
             file.path.hasPrefix("Sources/Core/GridStore/")
         case "CGridChecksum":
-            file.path.hasPrefix("Sources/Core/GridWire/")
+            file.path.hasPrefix("Sources/Core/GridWire/") || file.path.hasPrefix("Sources/Core/GridIdentity/")
         default:
             ["Sources/Core", "Sources/Foundations"].contains {
                 repository.folders.contains("\($0)/\(module)")
