@@ -8,7 +8,19 @@
 #include <limits.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <unistd.h>
+
+// In the C library a thread can be cancelled within recv and send, at the price of two atomic operations for each call.
+// No thread of ours ever is.
+#ifdef __linux__
+#include <sys/syscall.h>
+#define RECEIVE(descriptor, bytes, count) syscall(SYS_recvfrom, (long)descriptor, bytes, count, 0L, NULL, NULL)
+#define SEND(descriptor, bytes, count) syscall(SYS_sendto, (long)descriptor, bytes, count, 0L, NULL, 0L)
+#else
+#define RECEIVE(descriptor, bytes, count) recv(descriptor, bytes, count, 0)
+#define SEND(descriptor, bytes, count) send(descriptor, bytes, count, 0)
+#endif
 
 int cgrid_stream_socket_type(void) { return SOCK_STREAM; }
 
@@ -57,6 +69,45 @@ int cgrid_socket_accept(int listener) {
     return descriptor < 0 ? -errno : descriptor;
 }
 
+int cgrid_socket_connect(const struct sockaddr *address, socklen_t address_byte_count) {
+    int descriptor = new_stream_socket(address->sa_family);
+    if (descriptor < 0) return descriptor;
+
+    int failed = fcntl(descriptor, F_SETFL, O_NONBLOCK);
+    if (!failed) failed = connect(descriptor, address, address_byte_count);
+    if (!failed || errno == EINPROGRESS || errno == EINTR) return descriptor;
+
+    int reason = errno;
+    close(descriptor);
+    return -reason;
+}
+
+int cgrid_socket_take_error(int descriptor) {
+    int reason = 0;
+    socklen_t byte_count = sizeof reason;
+    return getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &reason, &byte_count) ? -errno : -reason;
+}
+
+static void set_option(int descriptor, int level, int name, int value) {
+    // A socket whose peer is already gone may refuse; the next read reports that.
+    (void)setsockopt(descriptor, level, name, &value, sizeof value);
+}
+
+void cgrid_socket_prepare(int descriptor) {
+    set_option(descriptor, IPPROTO_TCP, TCP_NODELAY, 1);
+    set_option(descriptor, SOL_SOCKET, SO_KEEPALIVE, 1);
+#ifdef TCP_KEEPIDLE
+    set_option(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, 60);
+#else
+    set_option(descriptor, IPPROTO_TCP, TCP_KEEPALIVE, 60);
+#endif
+    set_option(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, 1);
+    set_option(descriptor, IPPROTO_TCP, TCP_KEEPCNT, 10);
+#ifdef SO_NOSIGPIPE
+    set_option(descriptor, SOL_SOCKET, SO_NOSIGPIPE, 1);
+#endif
+}
+
 int cgrid_socket_shut_down_sending(int descriptor) { return shutdown(descriptor, SHUT_WR) ? -errno : 0; }
 
 int cgrid_descriptor_duplicate(int descriptor) {
@@ -66,11 +117,15 @@ int cgrid_descriptor_duplicate(int descriptor) {
 
 void cgrid_descriptor_close(int descriptor) { (void)close(descriptor); }
 
+// Why the latest call moved no bytes; what passes by itself is like having to wait.
+static int transfer_error(void) { return errno == EINTR || errno == ENOBUFS ? -EAGAIN : -errno; }
+
+int cgrid_socket_receive(int descriptor, void *bytes, size_t capacity) {
+    const ssize_t received = RECEIVE(descriptor, bytes, capacity);
+    return received >= 0 ? (int)received : transfer_error();
+}
+
 int cgrid_socket_send(int descriptor, const void *bytes, size_t count) {
-    ssize_t sent;
-    do {
-        sent = send(descriptor, bytes, count < INT_MAX ? count : INT_MAX, 0);
-    } while (sent < 0 && errno == EINTR);
-    if (sent >= 0) return (int)sent;
-    return errno == ENOBUFS ? -EAGAIN : -errno;
+    const ssize_t sent = SEND(descriptor, bytes, count);
+    return sent >= 0 ? (int)sent : transfer_error();
 }

@@ -19,7 +19,6 @@ extension EventLoop {
     }
 
     func endIteration() {
-        turnNumber += 1
         for hook in hooks { hook() }
         swap(&dueStreams, &flushingStreams)
         for stream in flushingStreams { stream.endIteration() }

@@ -16,7 +16,7 @@ internal import Synchronization
 /// Output that is written during callbacks is gathered, and at each iteration end every stream makes one call to
 /// the operating system for all of it.
 ///
-/// The thread blocks SIGPIPE, because libuv writes with `write(2)`: a broken connection is an error value here and
+/// The thread blocks SIGPIPE, so a broken connection is an error value here and
 /// never ends the process. The signal's disposition, which belongs to the program, is not touched.
 ///
 /// A loop runs once: `start()`, then `stop()`. A started loop must be stopped, or it lives for ever.
@@ -49,8 +49,6 @@ internal import Synchronization
     var running: [Job] = []
     var hooks: [() -> Void] = []
     private var cachedNow: Instant?
-    /// Another one after every wait.
-    @safe @exclusivity(unchecked) var turnNumber: UInt64 = 0
     private let clock = SystemClock()
     var isStopping = false
     /// The streams with something to do at the end of the iteration, and those whose turn it is.

@@ -43,16 +43,16 @@ internal import CUV
     final func close() {
         guard isOpen else { return }
         isOpen = false
-        detachOwner()
         unsafe uv_close(base) { handle in
             // Balances the retain of `retainUntilClosed`; libuv calls this once, as its last use of the handle.
             if let data = unsafe handle?.pointee.data {
                 unsafe Unmanaged<LoopHandle>.fromOpaque(data).release()
             }
         }
+        detachOwner()
     }
 
-    /// Forgets the owner, which breaks the reference cycle between the two.
+    /// The handle is closing: its owner is told nothing more.
     func detachOwner() {}
 
     /// The loop is shutting down: the owner gives the handle up.

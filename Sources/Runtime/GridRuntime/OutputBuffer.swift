@@ -1,10 +1,10 @@
-/// Bytes that wait to be sent, at an address that stays the same while libuv sends them.
+/// Bytes that wait to be sent.
 @safe package final class OutputBuffer {
     private var memory: UnsafeMutableRawBufferPointer
     /// How many bytes have been appended.
     package private(set) var count = 0
     /// How many of them the operating system has taken.
-    private(set) var sentByteCount = 0
+    private var sentByteCount = 0
 
     init(capacity: Int) {
         unsafe memory = .allocate(byteCount: capacity, alignment: 16)
@@ -16,8 +16,10 @@
 
     var capacity: Int { unsafe memory.count }
 
+    var unsentByteCount: Int { count - sentByteCount }
+
     /// What is still to be sent; valid until the next `append` or `removeAll`.
-    var unsent: UnsafeMutableRawBufferPointer {
+    private var unsent: UnsafeMutableRawBufferPointer {
         unsafe UnsafeMutableRawBufferPointer(rebasing: memory[sentByteCount..<count])
     }
 

@@ -15,6 +15,8 @@ final class StreamEncryption {
     let session: TLSSession
     /// Until when the peer must have proved itself.
     var deadline: LoopTimer?
+    /// Encrypted bytes that the operating system has not taken; they travel before all others.
+    var remainder: OutputBuffer?
     private let loop: EventLoop
     /// What travels next.
     private var wire: OutputBuffer?
@@ -26,7 +28,7 @@ final class StreamEncryption {
     }
 
     /// How many encrypted bytes wait to be sent.
-    var waitingByteCount: Int { wire?.count ?? 0 }
+    var waitingByteCount: Int { (remainder?.unsentByteCount ?? 0) + (wire?.count ?? 0) }
 
     /// Says the first words, if they are up to this side.
     func begin() {
@@ -50,6 +52,7 @@ final class StreamEncryption {
     /// The next bytes to send, if there are any: what the protocol has to say, and what `output` begins with as soon as
     /// the peer has proved itself; behind the last of it a word of farewell, if nothing is to follow.
     func takeWire(_ output: inout OutputQueue, isLast: Bool) -> (OutputBuffer?, TLSSession.Outcome) {
+        if let remainder = remainder.take() { return (remainder, .done) }
         var outcome = TLSSession.Outcome.done
         if session.isEstablished, !hasEnded {
             if !output.isEmpty { outcome = seal(&output) }

@@ -10,14 +10,7 @@ package struct SystemClock: Sendable {
     package var monotonic: Instant { Instant(nanoseconds: uv_hrtime()) }
 
     /// The wall clock, which somebody may set to any time.
-    package var wall: WallTime {
-        var time = uv_timeval64_t()
-        // The call fails only for a null pointer.
-        let status = unsafe uv_gettimeofday(&time)
-        precondition(status == 0, "the wall clock cannot be read: \(status)")
-        let milliseconds = time.tv_sec * 1_000 + Int64(time.tv_usec) / 1_000
-        return WallTime(milliseconds: UInt64(clamping: milliseconds))
-    }
+    package var wall: WallTime { WallTime(milliseconds: cgrid_wall_milliseconds()) }
 
     /// Whether the wall clock has reached `time`.
     ///

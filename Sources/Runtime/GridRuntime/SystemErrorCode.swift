@@ -3,7 +3,7 @@ private import CUV
 /// An error number of the operating system, or of its name resolver.
 ///
 /// The value is libuv's: an errno made negative, or one of the resolver's codes below -3000.
-package struct SystemErrorCode: RawRepresentable, Hashable, Sendable {
+package struct SystemErrorCode: RawRepresentable, Hashable, Error {
     package let rawValue: Int32
 
     package init(rawValue: Int32) {
@@ -25,10 +25,8 @@ package struct SystemErrorCode: RawRepresentable, Hashable, Sendable {
     static let processDescriptorLimit = SystemErrorCode(UV_EMFILE)
     static let systemDescriptorLimit = SystemErrorCode(UV_ENFILE)
     static let wouldBlock = SystemErrorCode(UV_EAGAIN)
-    static let cancelled = SystemErrorCode(UV_ECANCELED)
     static let endOfFile = SystemErrorCode(UV_EOF)
     static let noBuffer = SystemErrorCode(UV_ENOBUFS)
-    static let busy = SystemErrorCode(UV_EBUSY)
 
     private init(_ code: uv_errno_t) {
         rawValue = code.rawValue

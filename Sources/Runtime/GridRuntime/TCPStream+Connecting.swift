@@ -47,13 +47,13 @@ extension TCPStream {
         var failure = failure
         var rest = addresses
         while let next = rest.popFirst() {
-            let socket = TCPSocket(on: loop, for: self)
-            failure = socket.connect(to: next)
-            guard failure != nil else {
-                phase = .connecting(socket, rest: rest, deadline: deadline)
+            do throws(SystemErrorCode) {
+                phase = .connecting(
+                    try TCPSocket(connectingTo: next, for: self), rest: rest, deadline: deadline)
                 return
+            } catch {
+                failure = error
             }
-            socket.close()
         }
         deadline.close()
         guard let address = remoteAddress else { preconditionFailure("connecting without an address") }
@@ -61,9 +61,9 @@ extension TCPStream {
     }
 
     /// One attempt has ended.
-    func connectEnded(_ socket: TCPSocket, _ failure: SystemErrorCode?) {
-        guard case .connecting(_, let rest, let deadline) = phase else { return }
-        if let failure {
+    func connectEnded() {
+        guard case .connecting(let socket, let rest, let deadline) = phase else { return }
+        if let failure = socket.takeFailure() {
             socket.close()
             connect(to: rest, deadline: deadline, after: failure)
         } else if let encryption {

@@ -34,18 +34,19 @@ extension TCPStream {
     func sendOutput(through socket: TCPSocket, upTo limit: Int, with encryption: StreamEncryption) {
         let isLast = if case .flushing = phase { true } else { false }
         var turnByteCount = 0
-        while !socket.isSending, turnByteCount < limit {
+        while !socket.isWaitingForRoom, turnByteCount < limit {
             let (buffer, outcome) = encryption.takeWire(&output, isLast: isLast)
             if case .failed(let failure) = outcome { end(.untrusted(failure)) }
             guard let buffer else { return }
-            let (sentByteCount, code) = buffer.withUnsent(socket.sendNow)
+            let (sentByteCount, code) = buffer.withUnsent { TCPSocket.send($0, through: socket.descriptor) }
             turnByteCount += sentByteCount
             buffer.markSent(byteCount: sentByteCount)
-            if sentByteCount == buffer.count || code != nil {
+            if buffer.unsentByteCount == 0 || code != nil {
                 loop.outputBuffers.giveBack(buffer)
                 if let code { return fail(code) }
-            } else if let code = socket.sendLater(buffer) {
-                return fail(code)
+            } else {
+                encryption.remainder = buffer
+                socket.waitForRoom()
             }
         }
     }

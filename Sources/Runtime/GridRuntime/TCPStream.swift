@@ -49,7 +49,14 @@ package final class TCPStream: @unchecked Sendable {
     /// The other end: as an IP address once the connection stands, before that as it was given.
     package internal(set) var remoteAddress: NodeAddress?
 
-    @safe @exclusivity(unchecked) var phase: Phase
+    @safe @exclusivity(unchecked) var phase: Phase {
+        didSet {
+            plainDescriptor =
+                if case .open(let socket) = phase, encryption == nil { socket.descriptor } else { nil }
+        }
+    }
+    /// Where bytes can be sent as they are; to look into ``phase`` would count references.
+    @safe @exclusivity(unchecked) private var plainDescriptor: Int32?
     /// What stands between the user of the stream and the wire; `nil` when nothing does.
     @safe @exclusivity(unchecked) var encryption: StreamEncryption?
     /// What was written and not sent.
@@ -110,12 +117,11 @@ package final class TCPStream: @unchecked Sendable {
         stream.place = socket.place
         guard !loop.isStopping else { throw .loopStopped }
         guard let descriptor = socket.descriptor.take() else { throw .closed }
-        let handle = TCPSocket(on: loop, for: stream)
-        if let code = handle.adopt(descriptor) {
-            handle.close()
-            throw SocketError(code)
+        do throws(SystemErrorCode) {
+            stream.open(try TCPSocket(owning: descriptor, for: stream))
+        } catch {
+            throw SocketError(error)
         }
-        stream.open(handle)
         return stream
     }
 
@@ -135,7 +141,7 @@ package final class TCPStream: @unchecked Sendable {
         loop.assertCurrent()
         guard isReadingPaused else { return }
         isReadingPaused = false
-        if case .open(let socket) = phase { startReading(socket) }
+        if case .open(let socket) = phase { socket.startReading() }
     }
 
     // MARK: Writing
@@ -143,8 +149,7 @@ package final class TCPStream: @unchecked Sendable {
     /// How many bytes were written that the operating system has not taken.
     package var queuedByteCount: Int {
         loop.assertCurrent()
-        return output.byteCount + (phase.socket?.sendingByteCount ?? 0)
-            + (encryption?.waitingByteCount ?? 0)
+        return output.byteCount + (encryption?.waitingByteCount ?? 0)
     }
 
     /// Queues bytes, which are sent together with all others of this iteration.
@@ -169,9 +174,11 @@ package final class TCPStream: @unchecked Sendable {
     package func send(_ bytes: Span<UInt8>) -> Bool {
         loop.assertCurrent()
         var byteCount = 0
-        if case .open(let socket) = phase, encryption == nil, output.isEmpty, !socket.isSending {
+        if let plainDescriptor, output.isEmpty {
             // After an error the rest fails, too, and that is reported.
-            byteCount = socket.sendNow(bytes.extracting(first: Self.sentByteCountPerTurn)).byteCount
+            byteCount =
+                TCPSocket.send(bytes.extracting(first: Self.sentByteCountPerTurn), through: plainDescriptor)
+                .byteCount
         }
         if byteCount < bytes.count { write(bytes.extracting(droppingFirst: byteCount)) }
         return byteCount == bytes.count
@@ -235,14 +242,15 @@ extension TCPStream: LoopHandleOwner, LoopStream {
     /// The connection stands.
     func open(_ socket: TCPSocket) {
         phase = .open(socket)
-        remoteAddress = socket.remoteAddress?.nodeAddress ?? remoteAddress
-        if !isReadingPaused { startReading(socket) }
+        remoteAddress = SocketAddress(remoteEndOf: socket.descriptor)?.nodeAddress ?? remoteAddress
+        if !isReadingPaused { socket.startReading() }
         encryption?.begin()
         if !output.isEmpty || encryption != nil { actAtIterationEnd() }
     }
 
+    /// Only the socket of an open stream reads.
+    @inline(__always)
     func received(_ bytes: Span<UInt8>) {
-        guard case .open = phase else { return }
         if let encryption { return decrypt(bytes, with: encryption) }
         onRead?(bytes)
     }
@@ -252,12 +260,8 @@ extension TCPStream: LoopHandleOwner, LoopStream {
         end(code == .endOfFile ? nil : error(for: code))
     }
 
-    func sendEnded(_ socket: TCPSocket, _ failure: SystemErrorCode?) {
-        if let failure {
-            fail(failure)
-        } else {
-            actAtIterationEnd()
-        }
+    func roomAppeared() {
+        if case .connecting = phase { connectEnded() } else { actAtIterationEnd() }
     }
 
     package func loopStops() {
@@ -268,9 +272,6 @@ extension TCPStream: LoopHandleOwner, LoopStream {
         }
     }
 
-    private func startReading(_ socket: TCPSocket) {
-        if let code = socket.startReading() { fail(code) }
-    }
 }
 
 // MARK: - Iteration end
@@ -286,9 +287,9 @@ extension TCPStream {
         isDueAtIterationEnd = false
         if case .ending(_, let error) = phase { return report(error) }
         guard let socket = phase.socket else { return }
-        if hasMoreToSend, !socket.isSending { actAtIterationEnd() }
+        if hasMoreToSend, !socket.isWaitingForRoom { actAtIterationEnd() }
         let queued = queuedByteCount
-        if case .flushing = phase, queued == 0, !socket.isSending { return report(nil) }
+        if case .flushing = phase, queued == 0 { return report(nil) }
         onSent?(queued)
         if isAboveLowWaterMark, queued <= lowWaterMark {
             isAboveLowWaterMark = false
@@ -317,30 +318,20 @@ extension TCPStream {
         actAtIterationEnd()
     }
 
-    /// Sends what the operating system takes, but hardly more than `limit`, and has libuv send the next piece when it takes
-    /// no more.
+    /// Sends what the operating system takes, but hardly more than `limit`, and waits for room when it takes no more.
     private func sendOutput(through socket: TCPSocket, upTo limit: Int = .max) {
         if let encryption { return sendOutput(through: socket, upTo: limit, with: encryption) }
-        // While libuv sends an earlier piece, all others have to wait for their turn.
         var turnByteCount = 0
-        while !socket.isSending, !output.isEmpty, turnByteCount < limit {
+        while !socket.isWaitingForRoom, !output.isEmpty, turnByteCount < limit {
             let (sentByteCount, isBlocked, code) = output.withFirstBytes { bytes in
                 let next = bytes.extracting(first: Self.sentByteCountPerTurn)
-                let (count, code) = socket.sendNow(next)
+                let (count, code) = TCPSocket.send(next, through: socket.descriptor)
                 return (count, count < next.count, code)
             }
             if let code { return fail(code) }
             turnByteCount += sentByteCount
             if sentByteCount > 0 { output.removeFirst(sentByteCount, returningTo: &loop.outputBuffers) }
-            guard isBlocked else { continue }
-            let buffer = loop.outputBuffers.take()
-            let byteCount = output.withFirstBytes { bytes in
-                let next = bytes.extracting(first: OutputBufferPool.maximumKeptCapacity)
-                buffer.append(next)
-                return next.count
-            }
-            output.removeFirst(byteCount, returningTo: &loop.outputBuffers)
-            if let code = socket.sendLater(buffer) { return fail(code) }
+            if isBlocked { socket.waitForRoom() }
         }
     }
 

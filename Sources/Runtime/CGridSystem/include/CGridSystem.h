@@ -59,6 +59,19 @@ int cgrid_socket_listen(const struct sockaddr *address, socklen_t address_byte_c
 // A shim because accept4 is a GNU extension.
 int cgrid_socket_accept(int listener);
 
+// Makes a TCP socket that begins to connect to `address`; returns the descriptor, or an errno value made negative.
+//
+// The descriptor is close-on-exec and non-blocking. It can be written to when the attempt has ended.
+int cgrid_socket_connect(const struct sockaddr *address, socklen_t address_byte_count);
+
+// The error that a socket has not reported yet, as an errno value made negative, or 0.
+int cgrid_socket_take_error(int descriptor);
+
+// Has a TCP socket send small writes at once, and give up a peer that is silent for a minute and then for ten questions.
+//
+// A shim because the options have other names on macOS.
+void cgrid_socket_prepare(int descriptor);
+
 // Tells the peer of a connected socket that nothing more is sent; returns 0, or an errno value made negative.
 //
 // A shim because SHUT_WR is an enumeration on Linux and an integer macro on macOS.
@@ -116,10 +129,16 @@ int cgrid_descriptor_limit_set(uint64_t current);
 // A shim because the module that declares close has another name on each platform.
 void cgrid_descriptor_close(int descriptor);
 
-/// Sends as many bytes as the system takes at once; returns how many, or the negated error number.
-///
-/// libuv writes to a socket as to a file, which takes the kernel longer.
+/// Receives what has arrived, into less than 2 GiB; returns how many bytes, 0 at the end, or the negated error number.
+int cgrid_socket_receive(int descriptor, void *bytes, size_t capacity);
+
+/// Sends as many of less than 2 GiB as the system takes at once; returns how many bytes, or the negated error number.
 int cgrid_socket_send(int descriptor, const void *bytes, size_t count);
+
+/// The wall clock in milliseconds since 1970; 0 before that.
+///
+/// Every request reads it, and the way through libuv takes three times as many instructions.
+uint64_t cgrid_wall_milliseconds(void);
 
 /// The whole seconds of the wall clock as of the system's last tick, which takes no look at the processor's counter.
 ///
