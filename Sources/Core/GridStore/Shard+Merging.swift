@@ -143,14 +143,18 @@ extension Shard {
         of incoming: EntryMetadata, _ stored: Span<UInt8>, against held: Entry
     ) -> JoinOrder {
         let heldVersion = held.version
-        if incoming.version == heldVersion { return contentOrder(of: incoming, stored, against: held) }
+        if incoming.version == heldVersion {
+            return Self.contentOrder(of: incoming, stored, against: held, settings.dictionary)
+        }
         return incoming.version < heldVersion ? .lower : .greater
     }
 
     /// Compares two contents of one version.
+    ///
+    /// Static, because every merge would otherwise copy the whole shard to lend it.
     @inline(never)
-    private func contentOrder(
-        of incoming: EntryMetadata, _ stored: Span<UInt8>, against held: Entry
+    private static func contentOrder(
+        of incoming: EntryMetadata, _ stored: Span<UInt8>, against held: Entry, _ dictionary: LZ4Dictionary
     ) -> JoinOrder {
         switch (incoming.isTombstone, held.isTombstone) {
         case (true, true): return .equal
@@ -160,8 +164,8 @@ extension Shard {
         }
         var result = JoinOrder.equal
         let offered = StoredEntry(
-            key: Span(), metadata: incoming, stored: stored, dictionary: settings.dictionary)
-        held.withStoredEntry(settings.dictionary) { result = Self.order(of: offered, against: $0) }
+            key: Span(), metadata: incoming, stored: stored, dictionary: dictionary)
+        held.withStoredEntry(dictionary) { result = order(of: offered, against: $0) }
         return result
     }
 
