@@ -19,13 +19,16 @@ extension EventLoop {
     }
 
     func endIteration() {
-        for hook in hooks { hook() }
-        swap(&dueStreams, &flushingStreams)
-        for stream in flushingStreams { stream.endIteration() }
-        if !flushingStreams.isEmpty { flushingStreams.removeAll(keepingCapacity: true) }
-        // Callbacks that just ran may have written again. The loop would wait before it came back to them.
-        if !dueStreams.isEmpty, !isStopping { sendWakeUp() }
+        if !dueStreams.isEmpty { flushStreams() }
         // The wait may come next, and it takes time.
         readClockAgain()
+    }
+
+    private func flushStreams() {
+        swap(&dueStreams, &flushingStreams)
+        for stream in flushingStreams { stream.endIteration() }
+        flushingStreams.removeAll(keepingCapacity: true)
+        // Callbacks that just ran may have written again. The loop would wait before it came back to them.
+        if !dueStreams.isEmpty, !isStopping { sendWakeUp() }
     }
 }

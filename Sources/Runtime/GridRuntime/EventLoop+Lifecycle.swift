@@ -70,7 +70,6 @@ extension EventLoop {
             closeHandles()
             _ = unsafe uv_run(memory, UV_RUN_DEFAULT)
             if unsafe uv_loop_close(memory) == 0 {
-                hooks = []
                 owner.store(0, ordering: .relaxed)
                 return
             }

@@ -47,12 +47,12 @@ internal import Synchronization
     let beforeWaiting = OwnedHandle<EventLoop>(UV_PREPARE)
     let afterWaiting = OwnedHandle<EventLoop>(UV_CHECK)
     var running: [Job] = []
-    var hooks: [() -> Void] = []
-    private var cachedNow: Instant?
+    // What every iteration uses goes without checks for overlapping access: nothing is called while it is being changed.
+    @safe @exclusivity(unchecked) private var cachedNow: Instant?
     private let clock = SystemClock()
     var isStopping = false
     /// The streams with something to do at the end of the iteration, and those whose turn it is.
-    var dueStreams: [any LoopStream] = []
+    @safe @exclusivity(unchecked) var dueStreams: [any LoopStream] = []
     var flushingStreams: [any LoopStream] = []
     /// Where all streams of the loop receive: one buffer, lent to `onRead` during the call.
     let readBuffer: UnsafeMutableRawBufferPointer
@@ -195,15 +195,6 @@ internal import Synchronization
         assertCurrent()
         // Callbacks of the loop run one after the other, so nobody else uses it.
         return unsafe body(readBuffer)
-    }
-
-    /// Runs `hook` at every iteration end from now on, before gathered output is written.
-    ///
-    /// This is the place to work on what was received from many connections together. A hook may run with nothing
-    /// to do; it must not wait.
-    package func onIterationEnd(_ hook: @escaping () -> Void) {
-        assertCurrent()
-        hooks.append(hook)
     }
 
     /// Stops the process, in debug builds, when the calling thread is not the loop's.

@@ -85,26 +85,6 @@ struct EventLoopTests {
         }
     }
 
-    @Test("The hook of the iteration end runs after the jobs of the iteration")
-    func hookRunsAfterJobs() async throws {
-        let loop = EventLoop(name: "hook")
-        let order = Outcome<[String]>()
-        let events = Record<String>()
-        loop.submit {
-            loop.onIterationEnd {
-                events.append("end")
-                order.deliver(events.all)
-            }
-            events.append("first job")
-        }
-        loop.submit { events.append("second job") }
-
-        try loop.start()
-
-        #expect(try await order.value == ["first job", "second job", "end"])
-        loop.stop()
-    }
-
     @Test("The time stands still within a job and goes on afterwards")
     func timeIsReadOncePerIteration() async throws {
         let loop = EventLoop(name: "time")

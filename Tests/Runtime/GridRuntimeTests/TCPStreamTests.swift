@@ -91,6 +91,28 @@ struct TCPStreamTests {
         loop.stop()
     }
 
+    @Test("A reset is noticed by a stream that does not read and waits for room")
+    func resetWhileWaiting() async throws {
+        let loop = EventLoop(name: "waiting")
+        try loop.start()
+        defer { loop.stop() }
+        let (ending, blocked) = (Ending(), Outcome<Void>())
+        let address = try await listen(on: loop) { socket in
+            guard let stream = try? TCPStream.adopt(socket, on: loop) else { return }
+            stream.pauseReading()
+            stream.onClosed = { ending.deliver($0) }
+            let piece = [UInt8](repeating: 1, count: 100_000)
+            stream.onSent = { if $0 == 0 { stream.write(piece) } else { blocked.deliver() } }
+            stream.write(piece)
+        }
+        let client = try PlainSocket(connectedTo: address)
+        try await blocked.value
+
+        client.reset()
+
+        #expect(try await ending.value == .connectionReset)
+    }
+
     @Test("Writing to a peer that is gone is an error and does not end the process")
     func brokenPipe() async {
         await #expect(processExitsWith: .success) {
@@ -104,8 +126,8 @@ struct TCPStreamTests {
                 // a later one meets the broken connection.
                 stream.pauseReading()
                 stream.onClosed = { ending.deliver($0) }
-                loop.onIterationEnd { stream.write([1]) }
-                loop.spin()
+                stream.onSent = { _ in stream.write([1]) }
+                stream.write([1])
             }
             _ = try PlainSocket(connectedTo: address)
             let error = try await ending.value
