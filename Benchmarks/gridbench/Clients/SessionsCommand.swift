@@ -84,7 +84,7 @@ struct SessionsCommand {
             guard session.receive(batch.span, at: now, using: replica) else {
                 throw CommandProblem(message: "a request was not answered at once")
             }
-            session.drainOutput { _ in }
+            session.forgetOutput()
         }
     }
 }

@@ -1,4 +1,5 @@
 private import CGridMemory
+private import GridCollections
 import Synchronization
 
 /// The visit of a thread to a shard: everything that it finds there stays in place until it leaves.
@@ -30,18 +31,11 @@ import Synchronization
     @inline(__always)
     func count(_ outcome: ReadOutcome) -> UInt64 {
         switch outcome {
-        case .hit: unsafe Self.increment(record.pointee.hitCount)
-        case .absent: unsafe Self.increment(record.pointee.absentCount)
-        case .deleted: unsafe Self.increment(record.pointee.deletedCount)
-        case .expired: unsafe Self.increment(record.pointee.expiredCount)
+        case .hit: unsafe record.pointee.hitCount.increase(by: 1)
+        case .absent: unsafe record.pointee.absentCount.increase(by: 1)
+        case .deleted: unsafe record.pointee.deletedCount.increase(by: 1)
+        case .expired: unsafe record.pointee.expiredCount.increase(by: 1)
         }
     }
 
-    /// Adds one to a counter of the running thread; nobody else writes to it, so two steps are enough.
-    @inline(__always)
-    private static func increment(_ counter: borrowing Atomic<UInt64>) -> UInt64 {
-        let count = counter.load(ordering: .relaxed) &+ 1
-        counter.store(count, ordering: .relaxed)
-        return count
-    }
 }

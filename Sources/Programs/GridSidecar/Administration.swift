@@ -38,7 +38,7 @@ final class Administration: Sendable {
         self.channels = channels
         self.facilities = facilities
         trackedKeys = TrackedKeys(of: node.replica, on: node.loops[0], telling: facilities.trackers)
-        rosters = node.planes.map { ConnectionRoster(on: $0.loop) }
+        rosters = node.planes.map { ConnectionRoster(on: $0.loop, traffic: counters.addLoop()) }
     }
 
     /// Answers the request of a client; `completion` runs on `loop`, which the caller is on.

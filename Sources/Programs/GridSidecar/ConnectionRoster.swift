@@ -13,6 +13,7 @@ final class ConnectionRoster: @unchecked Sendable {
     private static let period = Duration.seconds(4)
 
     let loop: EventLoop
+    let traffic: LoopTraffic
     private let redisTally = CommandTally(for: .redis) { SystemClock().monotonic }
     private let memcachedTally = CommandTally(for: .memcached) { SystemClock().monotonic }
     private var connections: [Int64: RESPConnection] = [:]
@@ -20,7 +21,10 @@ final class ConnectionRoster: @unchecked Sendable {
     /// Fires when connections are to look whether they still have to wait.
     private var pauseTimer: LoopTimer?
 
-    init(on loop: EventLoop) { self.loop = loop }
+    init(on loop: EventLoop, traffic: LoopTraffic) {
+        self.loop = loop
+        self.traffic = traffic
+    }
 
     /// Where the commands of clients that speak `dialect` are counted.
     func tally(of dialect: ClientDialect) -> CommandTally {

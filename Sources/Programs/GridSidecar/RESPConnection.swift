@@ -50,9 +50,7 @@ final class RESPConnection: @unchecked Sendable {
     /// Whether the client asked for its own end.
     private var endsAfterReply = false
     private var progress = ClientProgress()
-    @safe @exclusivity(unchecked) private var totalReceivedByteCount = 0
     @safe @exclusivity(unchecked) private var receivedByteCount = 0
-    @safe @exclusivity(unchecked) private var sentByteCount = 0
     @safe @exclusivity(unchecked) private var countedCommandCount: UInt64 = 0
 
     /// Serves a client that was counted in, until its connection ends.
@@ -98,9 +96,10 @@ final class RESPConnection: @unchecked Sendable {
 
     // MARK: Events
 
+    @inline(__always)
     private func receive(_ bytes: Span<UInt8>) {
+        roster.traffic.count(received: bytes.count)
         receivedByteCount += bytes.count
-        totalReceivedByteCount += bytes.count
         guard !ownWrites.awaitsCopies, !isAwaitingDrain else {
             ownWrites.forgetCopies(thatArrived: replica.holds)
             session.receive(bytes)
@@ -109,7 +108,7 @@ final class RESPConnection: @unchecked Sendable {
         guard session.receive(bytes, at: clock.wall, using: replica) else { return advance() }
         deliverOutput(atOnce: true)
         if !session.wokenOutboxes.isEmpty { wakeOutboxes() }
-        count()
+        countCommands()
     }
 
     private func outputDrained() {
@@ -126,7 +125,7 @@ final class RESPConnection: @unchecked Sendable {
         isClosed = true
         roster.remove(self)
         stopListening()
-        count()
+        countCommands()
         counters.clientLeft()
     }
 
@@ -148,7 +147,7 @@ final class RESPConnection: @unchecked Sendable {
     func look() {
         let timeout = Duration.seconds(administration.idleTimeoutInSeconds.withLock { $0 })
         let isOver = progress.hasStalled(
-            received: totalReceivedByteCount, unread: stream.queuedByteCount,
+            received: receivedByteCount, unread: stream.queuedByteCount,
             isBehind: session.isWithinRequest && !isAwaitingDrain || session.isAnonymous,
             isIdle: timeout > .zero && !isMonitoring && session.idleTime(at: clock.wall) > timeout)
         if isOver { cutOff() }
@@ -205,7 +204,7 @@ final class RESPConnection: @unchecked Sendable {
         guard !endsAfterReply else { return end() }
         deliverOutput()
         adjustReading()
-        count()
+        countCommands()
     }
 
     private func wakeOutboxes() {
@@ -216,11 +215,11 @@ final class RESPConnection: @unchecked Sendable {
     /// Sends the last reply, and ends the connection once the client had the time to read it.
     private func end() {
         let reply = session.takeOutput()
-        sentByteCount += reply.count
+        roster.traffic.count(sent: reply.count)
         isClosed = true
         roster.remove(self)
         stopListening()
-        count()
+        countCommands()
         LingeringEnd.begin(stream, after: reply) { [counters] in counters.clientLeft() }
     }
 
@@ -355,15 +354,18 @@ final class RESPConnection: @unchecked Sendable {
     /// Hands the replies to the stream, which sends them at the end of the iteration, or at once when no more will follow.
     @inline(__always)
     private func deliverOutput(atOnce: Bool = false) {
-        session.drainOutput { replies in
-            sentByteCount += replies.count
-            if !atOnce {
-                stream.write(replies)
-            } else if stream.send(replies) {
-                return
-            }
-            isAwaitingDrain = stream.queuedByteCount > stream.lowWaterMark
-        }
+        let isSent = pass(session.output, atOnce: atOnce)
+        session.forgetOutput()
+        if !isSent { isAwaitingDrain = stream.queuedByteCount > stream.lowWaterMark }
+    }
+
+    /// Returns whether none of the replies has to wait.
+    @inline(__always)
+    private func pass(_ replies: Span<UInt8>, atOnce: Bool) -> Bool {
+        roster.traffic.count(sent: replies.count)
+        if atOnce { return stream.send(replies) }
+        stream.write(replies)
+        return replies.isEmpty
     }
 
     /// Leaves further input in the kernel while enough of it waits here.
@@ -376,12 +378,8 @@ final class RESPConnection: @unchecked Sendable {
         if mustPause { stream.pauseReading() } else { stream.resumeReading() }
     }
 
-    private func count() {
-        counters.count(
-            commands: session.commandCount - countedCommandCount, received: receivedByteCount,
-            sent: sentByteCount)
+    private func countCommands() {
+        roster.traffic.count(commands: session.commandCount - countedCommandCount)
         countedCommandCount = session.commandCount
-        receivedByteCount = 0
-        sentByteCount = 0
     }
 }

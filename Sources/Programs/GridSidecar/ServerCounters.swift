@@ -1,3 +1,4 @@
+private import GridCollections
 private import Synchronization
 
 /// What the port for Redis clients has done since it was opened.
@@ -24,9 +25,7 @@ final class ServerCounters: Sendable {
     /// Clients that are being turned away.
     private let turnedAway = Atomic<Int>(0)
     private let rejected = Atomic<UInt64>(0)
-    private let commands = Atomic<UInt64>(0)
-    private let received = Atomic<UInt64>(0)
-    private let sent = Atomic<UInt64>(0)
+    private let loops = Locked<[LoopTraffic]>([])
 
     init(maximumClientCount: Int) { maximum = Atomic(maximumClientCount) }
 
@@ -65,11 +64,11 @@ final class ServerCounters: Sendable {
         connected.wrappingSubtract(1, ordering: .relaxed)
     }
 
-    /// Counts what one connection did, once for many commands.
-    func count(commands commandCount: UInt64, received receivedByteCount: Int, sent sentByteCount: Int) {
-        commands.wrappingAdd(commandCount, ordering: .relaxed)
-        received.wrappingAdd(UInt64(receivedByteCount), ordering: .relaxed)
-        sent.wrappingAdd(UInt64(sentByteCount), ordering: .relaxed)
+    /// Counters for one more loop.
+    func addLoop() -> LoopTraffic {
+        let traffic = LoopTraffic()
+        loops.withLock { $0.append(traffic) }
+        return traffic
     }
 
     var statistics: ServerStatistics {
@@ -77,9 +76,7 @@ final class ServerCounters: Sendable {
         statistics.connectedClientCount = connected.load(ordering: .relaxed)
         statistics.acceptedClientCount = accepted.load(ordering: .relaxed)
         statistics.rejectedClientCount = rejected.load(ordering: .relaxed)
-        statistics.commandCount = commands.load(ordering: .relaxed)
-        statistics.receivedByteCount = received.load(ordering: .relaxed)
-        statistics.sentByteCount = sent.load(ordering: .relaxed)
+        for traffic in loops.withLock({ $0 }) { traffic.add(to: &statistics) }
         return statistics
     }
 }

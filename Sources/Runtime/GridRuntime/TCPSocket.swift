@@ -70,22 +70,27 @@ internal import CUV
         watch()
     }
 
+    /// Receives once; returns whether more may wait.
     @inline(__always)
-    private func read() {
-        let memory = unsafe stream.loop.readBuffer
-        for _ in 0..<Self.readCountPerTurn where isReading {
-            let status = unsafe cgrid_socket_receive(descriptor, memory.baseAddress, memory.count)
-            guard status > 0 else {
-                let code = SystemErrorCode(returned: status) ?? .endOfFile
-                if code != .wouldBlock { stream.inputEnded(code) }
-                return
-            }
-            // The system has just written that many bytes at the start of the buffer.
-            let start = unsafe memory.baseAddress?.assumingMemoryBound(to: UInt8.self)
-            let received = unsafe UnsafeBufferPointer(start: start, count: Int(status))
-            stream.received(unsafe received.span)
-            if received.count < EventLoop.readBufferByteCount { return }
+    private func read() -> Bool {
+        guard isReading else { return false }
+        let memory = unsafe stream.loop.readBuffer.baseAddress
+        let status = unsafe cgrid_socket_receive(descriptor, memory, EventLoop.readBufferByteCount)
+        guard status > 0 else {
+            let code = SystemErrorCode(returned: status) ?? .endOfFile
+            if code != .wouldBlock { stream.inputEnded(code) }
+            return false
         }
+        // The system has just written that many bytes at the start of the buffer.
+        let received = unsafe UnsafeBufferPointer(
+            start: memory?.assumingMemoryBound(to: UInt8.self), count: Int(status))
+        stream.received(unsafe received.span)
+        return status == EventLoop.readBufferByteCount
+    }
+
+    @inline(never)
+    private func readOn() {
+        for _ in 1..<Self.readCountPerTurn where !read() { return }
     }
 
     // MARK: Writing
@@ -120,19 +125,20 @@ internal import CUV
         let events = (isReading ? UV_READABLE.rawValue : 0) | (isWaitingForRoom ? UV_WRITABLE.rawValue : 0)
         // Fails only when another handle watches the same descriptor.
         _ = unsafe uv_poll_start(poll, Int32(events)) { handle, _, events in
-            // Without counting references, which would be a sixth of what a request costs.
+            // Without counting references, which takes two atomic operations.
             unsafe Unmanaged<TCPSocket>.fromOpaque(handle.unsafelyUnwrapped.pointee.data)
                 ._withUnsafeGuaranteedRef { $0.handle(events) }
         }
     }
 
     /// After an error there are no events, and libuv has stopped watching; the next read or write says what it was.
-    @inline(__always)
+    @inline(never)
     private func handle(_ events: Int32) {
         if _slowPath(events != UV_READABLE.rawValue) { endWaiting() }
-        if events != UV_WRITABLE.rawValue { read() }
+        if events != UV_WRITABLE.rawValue, read() { readOn() }
     }
 
+    @inline(never)
     private func endWaiting() {
         let wasWaiting = exchange(&isWaitingForRoom, with: false)
         watch()

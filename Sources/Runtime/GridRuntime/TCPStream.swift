@@ -33,7 +33,7 @@ package final class TCPStream: @unchecked Sendable {
     /// Called once when the connection could not be made or has ended: `nil` when the peer closed it in good order,
     /// or when everything was sent after ``closeAfterFlush()``.
     ///
-    /// It comes at an iteration end, after the hooks. What was written until then, for example in answer to the
+    /// It comes at an iteration end. What was written until then, for example in answer to the
     /// last bytes, is sent as far as the operating system takes it at once. It never comes after ``close()`` or ``detach()``.
     package var onClosed: ((SocketError?) -> Void)?
 
@@ -153,6 +153,7 @@ package final class TCPStream: @unchecked Sendable {
     }
 
     /// Queues bytes, which are sent together with all others of this iteration.
+    @inline(never)
     package func write(_ bytes: Span<UInt8>) {
         loop.assertCurrent()
         guard !bytes.isEmpty, phase.takesOutput else { return }
@@ -256,6 +257,7 @@ extension TCPStream: LoopHandleOwner, LoopStream {
     }
 
     /// The peer has closed, or the connection broke.
+    @inline(never)
     func inputEnded(_ code: SystemErrorCode) {
         end(code == .endOfFile ? nil : error(for: code))
     }

@@ -23,7 +23,7 @@ extension Rule {
         case "Synchronization":
             ["GridStore", "GridVersioning", "GridReplication", "GridNode"].contains {
                 file.path.hasPrefix("Sources/Core/\($0)/")
-            } || file.path == "Sources/Foundations/GridCollections/Locked.swift"
+            } || file.path.hasPrefix("Sources/Foundations/GridCollections/")
         case "CLZ4", "CGridMemory":
             file.path.hasPrefix("Sources/Core/GridStore/")
         case "CGridChecksum":

@@ -74,14 +74,14 @@ struct RESPWriterTests {
         #expect(written(.two) { $0.writeError(Array("ERR a\r\nb".utf8)) } == "-ERR a  b\r\n")
     }
 
-    @Test("Output is lent once")
-    func drain() {
+    @Test("Output is taken once")
+    func take() {
         var writer = RESPWriter()
         var buffer: [UInt8] = []
         writer.writeSimpleString("a")
-        writer.drain { bytes in buffer += bytes.indices.map { bytes[$0] } }
+        buffer += writer.take()
         writer.writeSimpleString("b")
-        writer.drain { bytes in buffer += bytes.indices.map { bytes[$0] } }
+        buffer += writer.take()
 
         #expect(buffer == Array("+a\r\n+b\r\n".utf8))
         #expect(writer.bytes.isEmpty)

@@ -42,9 +42,19 @@ struct PlainRequest {
                 return false
             }
             return form == Self.form(argumentCount: 3, letterCount: 3)
-                || form == Self.form(argumentCount: 5, letterCount: 3) && readExpiryOption(bytes)
+                || form == Self.form(argumentCount: 5, letterCount: 3)
+                    && readAside { $0.readExpiryOption(bytes) }
         }
-        return form == Self.form(argumentCount: 4, letterCount: 5) && readSetWithSeconds(bytes, at: start)
+        return form == Self.form(argumentCount: 4, letterCount: 5)
+            && readAside { $0.readSetWithSeconds(bytes, at: start) }
+    }
+
+    /// Goes on in a copy, so that a request that does not come here can stay in registers.
+    @inline(__always)
+    private mutating func readAside(_ read: (inout PlainRequest) -> Bool) -> Bool {
+        var copy = self
+        defer { self = copy }
+        return read(&copy)
     }
 
     /// Reads `EX seconds` or `PX milliseconds`.

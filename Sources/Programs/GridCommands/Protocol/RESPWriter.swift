@@ -45,19 +45,21 @@ package struct RESPWriter: Sendable {
 
     /// Takes what was written.
     package mutating func take() -> [UInt8] {
-        var taken: [UInt8] = []
-        drain { taken = [UInt8](copying: $0) }
-        return taken
+        defer { forgetOutput() }
+        return [UInt8](copying: output)
     }
 
-    /// Lends what was written, if anything was, and forgets it.
+    /// What can be taken, where it lies.
+    package var output: Span<UInt8> {
+        @_lifetime(borrow self) borrowing get { buffer.span.extracting(first: byteCount) }
+    }
+
+    /// Forgets ``output``.
     @inline(__always)
-    package mutating func drain(_ body: (Span<UInt8>) -> Void) {
+    package mutating func forgetOutput() {
         let byteCount = byteCount
-        guard byteCount > 0 else { return }
-        body(buffer.span.extracting(first: byteCount))
-        buffer.removeFirst(byteCount)
         if heldOffset != nil { heldOffset = 0 }
+        buffer.removeFirst(byteCount)
     }
 
     /// Adds what another writer wrote.

@@ -44,11 +44,12 @@ struct ReplyBuffer: Sendable {
     @inline(__always)
     mutating func removeFirst(_ byteCount: Int) {
         count -= byteCount
-        if count > 0 {
-            storage.removeFirst(byteCount)
-        } else if storage.count > Self.maximumKeptByteCount {
-            storage = []
-        }
+        if count > 0 || storage.count > Self.maximumKeptByteCount { shrink(by: byteCount) }
+    }
+
+    @inline(never)
+    private mutating func shrink(by byteCount: Int) {
+        if count > 0 { storage.removeFirst(byteCount) } else { storage = [] }
     }
 
     /// The array doubles its memory by itself; of that no more is touched than will soon be needed.

@@ -78,12 +78,12 @@ struct ClientState: Sendable {
     /// Whether messages could be taken for replies, so that the client may only change what it listens to.
     var isListeningOnly: Bool { !subscriptions.isEmpty && reply.version == .two }
 
-    /// Whether nobody else is told of a command, and nothing of it is translated.
+    /// Whether the client has asked for nothing that changes what a command does or answers.
     @inline(__always)
     var actsPlainly: Bool {
         !isRestricted && keySpace == .zero && tracking.mode == nil && !transaction.isQueueing
             && subscriptions.isEmpty && configuration.dialect == .redis && mutedCommandCount == 0
-            && facilities.supervision.isIdle
+
     }
 
     private var defaultTimeToLive: Duration? {

@@ -6,6 +6,12 @@ extension CommandSession {
     /// Takes the replies written so far.
     package mutating func takeOutput() -> [UInt8] { client.reply.take() }
 
-    /// Lends the replies written so far, if there are any, and forgets them; their memory is used again.
-    package mutating func drainOutput(_ send: (Span<UInt8>) -> Void) { client.reply.drain(send) }
+    /// The replies written so far, where they lie.
+    package var output: Span<UInt8> {
+        // Mutating, or the whole session would be copied to lend it.
+        @_lifetime(&self) mutating get { client.reply.output }
+    }
+
+    /// Forgets ``output``; its memory is used again.
+    package mutating func forgetOutput() { client.reply.forgetOutput() }
 }

@@ -8,6 +8,10 @@ import GridStore
 /// They are most of what a cache is asked, so they take no detour through a request to the cache. Those that a client sends without
 /// waiting for the answers are found ahead, and their look-ups wait for memory together.
 extension CommandSession {
+    /// How long a plain request may be; zero for a client whose requests are never plain.
+    @inline(__always)
+    var plainByteCount: Int { client.actsPlainly ? parser.limits.plainRequestByteCount : 0 }
+
     /// Answers the plain requests with which `bytes` begin where they lie, and keeps the rest as ``receive(_:)`` does.
     ///
     /// Afterwards ``wokenOutboxes`` are to be woken.
@@ -15,7 +19,7 @@ extension CommandSession {
     /// - Returns: whether that was all; otherwise go on with ``next(at:using:)``.
     package mutating func receive(_ bytes: Span<UInt8>, at now: WallTime, using replica: Replica) -> Bool {
         let end =
-            isIdle && parser.isDrained ? answerPlainRequests(in: bytes, from: 0, by: replica, at: now) : 0
+            answerPlainRequests(in: bytes, from: 0, upTo: directByteCount, by: replica, at: now)
         guard end < bytes.count else { return true }
         receive(bytes.extracting(droppingFirst: end))
         return false
@@ -26,7 +30,8 @@ extension CommandSession {
         guard parser.isBetweenRequests, !parser.isDrained else { return false }
         // A second reference to the same memory, so that the session can change while the bytes are borrowed.
         let (buffer, start) = (parser.request.buffer, parser.position)
-        let end = answerPlainRequests(in: buffer.span, from: start, by: replica, at: now)
+        let end = answerPlainRequests(
+            in: buffer.span, from: start, upTo: plainByteCount, by: replica, at: now)
         if end > start { parser.skip(to: end) }
         return end > start
     }
@@ -37,7 +42,7 @@ extension CommandSession {
     mutating func answerParsedRequest(by replica: Replica, at now: WallTime) -> Bool {
         let isRead = parser.request.count == 2 && parser.request.isKeyword("GET", at: 0)
         guard isRead || parser.request.count == 3 && parser.request.isKeyword("SET", at: 0),
-            client.actsPlainly
+            client.actsPlainly, client.facilities.supervision.isIdle
         else { return false }
         let parsed = parser.request
         let request = PlainRequest(
@@ -49,11 +54,12 @@ extension CommandSession {
     /// Returns where the first request begins that is not answered.
     @inline(__always)
     private mutating func answerPlainRequests(
-        in bytes: Span<UInt8>, from start: Int, by replica: Replica, at now: WallTime
+        in bytes: Span<UInt8>, from start: Int, upTo maximumByteCount: Int, by replica: Replica,
+        at now: WallTime
     ) -> Int {
         var first = PlainRequest()
-        guard first.read(bytes, at: start), first.end &- start <= parser.limits.plainRequestByteCount,
-            client.actsPlainly
+        guard first.read(bytes, at: start), first.end &- start <= maximumByteCount,
+            client.facilities.supervision.isIdle
         else { return start }
         guard first.end == bytes.count else {
             return answerInGroups(bytes, from: start, by: replica, at: now)
@@ -134,7 +140,8 @@ extension CommandSession {
                 client.reply.writeBulk($0)
             }
             if case .missing = visit { client.reply.writeNull() }
-            return visit.isAnswer
+            if case .elsewhere = visit { return false }
+            return true
         }
         guard !client.configuration.writeConcern.demandsOwners else { return false }
         let expiry =

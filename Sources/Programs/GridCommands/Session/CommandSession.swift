@@ -43,8 +43,8 @@ package struct CommandSession: ~Copyable {
     var parser: RESPParser
     var client: ClientState
     private var phase: Phase = .ready
-    /// Whether nothing was left to do when the session was asked last.
-    private(set) var isIdle = true
+    /// How long a plain request may be that is answered as it arrives; zero while anything else has to come first.
+    private(set) var directByteCount = 0
     /// Whether the command in progress, or the last one, had to wait for an answer, and nobody has asked yet how long.
     var hasWaited = false
     /// Where the calls of all clients of a loop are counted.
@@ -74,6 +74,7 @@ package struct CommandSession: ~Copyable {
         parser = RESPParser(
             limits: client.user == nil ? .beforeAuthentication : configuration.limits,
             dialect: configuration.dialect)
+        directByteCount = plainByteCount
     }
 
     /// The number of the connection.
@@ -117,6 +118,7 @@ package struct CommandSession: ~Copyable {
         case .closing, .aborted: break
         case .ready, .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingSurvey,
             .awaitingAdministration:
+            directByteCount = 0
             parser.receive(bytes)
         }
     }
@@ -128,7 +130,7 @@ package struct CommandSession: ~Copyable {
     /// - Precondition: no command waits for an answer.
     package mutating func next(at now: WallTime, using replica: Replica? = nil) -> SessionStep {
         precondition(!isAwaitingAnswer, "a command waits for its answer")
-        isIdle = false
+        directByteCount = 0
         while true {
             if hasWaited, followUp == nil { noteDuration(at: now) }
             if callBeganAt != nil || client.reply.hasErrors { endCall() }
@@ -154,8 +156,10 @@ package struct CommandSession: ~Copyable {
             }
             if let replica, answerBufferedRequests(by: replica, at: now) { continue }
             do throws(RESPProtocolError) {
-                isIdle = try !parser.nextRequest()
-                if isIdle { return .needsInput }
+                guard try parser.nextRequest() else {
+                    if parser.isDrained { directByteCount = plainByteCount }
+                    return .needsInput
+                }
             } catch {
                 client.latestCommand = CommandPlace()
                 client.write(CommandError(message: error.message))

@@ -10,8 +10,6 @@ private import Synchronization
 /// The thread of the loop counts; any thread may read.
 package final class CommandTally: Sendable {
     /// What is known of one command.
-    ///
-    /// One thread changes it, so it loads, adds and stores: an atomic addition would take several times as long.
     private struct Row: ~Copyable {
         let callCount = Atomic<UInt64>(0)
         let nanoseconds = Atomic<UInt64>(0)
@@ -51,16 +49,20 @@ package final class CommandTally: Sendable {
     }
 
     /// Counts plain calls that were carried out together.
+    @inline(__always)
     func countPlainCalls(_ count: Int, of command: CommandPlace, since start: Instant?) {
         let count = UInt64(count)
-        if let start {
-            let duration = clock().elapsed(since: start).wholeNanoseconds / count
-            rows[Int(command.number)].sampleInNanoseconds.store(duration, ordering: .relaxed)
-            note(duration, of: command)
-        }
+        if let start { takeSample(of: command, count: count, since: start) }
         let sample = rows[Int(command.number)].sampleInNanoseconds.load(ordering: .relaxed)
         rows[Int(command.number)].nanoseconds.increase(by: sample * count)
         rows[Int(command.number)].callCount.increase(by: count)
+    }
+
+    @inline(never)
+    private func takeSample(of command: CommandPlace, count: UInt64, since start: Instant) {
+        let duration = clock().elapsed(since: start).wholeNanoseconds / count
+        rows[Int(command.number)].sampleInNanoseconds.store(duration, ordering: .relaxed)
+        note(duration, of: command)
     }
 
     /// Counts a call that has ended.
@@ -137,12 +139,5 @@ package final class CommandTally: Sendable {
             statistics.latencies[command.name] = latencies.withLock { $0[number] }
         }
         return statistics
-    }
-}
-
-extension Atomic<UInt64> {
-    /// Adds a number; no other thread may change the value.
-    fileprivate func increase(by number: UInt64) {
-        store(load(ordering: .relaxed) &+ number, ordering: .relaxed)
     }
 }

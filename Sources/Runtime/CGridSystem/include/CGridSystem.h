@@ -8,6 +8,7 @@
 
 #include <stdint.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <sys/types.h>
 
 // A number that differs between all living threads and is never zero.
@@ -138,7 +139,11 @@ int cgrid_socket_send(int descriptor, const void *bytes, size_t count);
 /// The wall clock in milliseconds since 1970; 0 before that.
 ///
 /// Every request reads it, and the way through libuv takes three times as many instructions.
-uint64_t cgrid_wall_milliseconds(void);
+static inline uint64_t cgrid_wall_milliseconds(void) {
+    struct timeval now;
+    (void)gettimeofday(&now, 0);
+    return now.tv_sec < 0 ? 0 : (uint64_t)now.tv_sec * 1000 + (uint32_t)now.tv_usec / 1000;
+}
 
 /// The whole seconds of the wall clock as of the system's last tick, which takes no look at the processor's counter.
 ///
