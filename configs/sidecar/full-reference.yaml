@@ -330,7 +330,7 @@ resp:
 
   # How much of this node's memory the values of a key space may take before its own are evicted;
   # give all nodes the same.
-  # Permitted: a list of up to 15 elements, each a number from 1 to 15 and a size of 64KiB or more,
+  # Permitted: a list of up to 16 elements, each a number from 0 to 15 and a size of 64KiB or more,
   # such as '1:100MiB'.
   key_space_limits: []
 

@@ -8,8 +8,7 @@
 package struct KeySpace: Hashable, Sendable {
     @inlinable package static var count: Int { 16 }
     @inlinable package static var zero: KeySpace { KeySpace(0) }
-    /// All but number 0.
-    package static let others = (1..<UInt8(count)).map { KeySpace($0) }
+    package static let all = (0..<UInt8(count)).map { KeySpace($0) }
     /// What the names of keys begin with that are not in number 0.
     @inlinable package static var firstByte: UInt8 { 0xFF }
 

@@ -14,7 +14,9 @@ package struct KeySpaceUsage: Hashable, Sendable {
     }
 }
 
-/// What each key space but number 0 takes and may take; all shards of a store share it.
+/// What each key space takes and may take; all shards of a store share it.
+///
+/// Nothing is added up for number 0 before it has a limit, so that writers of different shards have no counter in common.
 final class KeySpaceLedger: Sendable {
     /// Where the eviction from a key space goes on.
     struct Hand {
@@ -29,7 +31,7 @@ final class KeySpaceLedger: Sendable {
         let hand = Locked(Hand())
     }
 
-    private let accounts = FixedTable(count: KeySpace.count) { _ in Account() }
+    private let accounts = InlineArray<16, Account> { _ in Account() }
 
     func usage(of space: KeySpace) -> KeySpaceUsage {
         KeySpaceUsage(
@@ -50,9 +52,11 @@ final class KeySpaceLedger: Sendable {
 
     /// The longest value that the key space of a key could hold under it, if it held nothing else.
     func maximumValueByteCount(forKey key: Span<UInt8>) -> Int {
-        let space = KeySpace(of: key)
-        return space == .zero ? .max : max(0, self[limitOf: space] - Entry.headerByteCount - key.count)
+        max(0, self[limitOf: KeySpace(of: key)] - Entry.headerByteCount - key.count)
     }
+
+    @inline(__always)
+    func isLimited(_ space: KeySpace) -> Bool { self[limitOf: space] != .max }
 
     func isOverLimit(_ space: KeySpace) -> Bool { usage(of: space).byteCount > self[limitOf: space] }
 

@@ -8,9 +8,26 @@ extension Shard {
     @inline(__always)
     mutating func adjustKeySpace(of entry: Entry, at reference: EntryReference, by sign: Int) {
         let space = entry.keySpace
-        guard space != .zero, !entry.isTombstone else { return }
+        guard isAccountedFor(entry) else { return }
         keySpaces.add(entryCount: sign, byteCount: sign * arena.placeByteCount(of: reference), to: space)
         arena.pages[arena.pageNumber(of: reference)].keySpaces |= 1 << space.number
+    }
+
+    @inline(__always)
+    private func isAccountedFor(_ entry: Entry) -> Bool {
+        (accountsForSpaceZero || entry.keySpace != .zero) && !entry.isTombstone
+    }
+
+    /// Gives key space 0 an account, unless it has one, and adds up what is held.
+    mutating func openAccountOfSpaceZero() {
+        guard !exchange(&accountsForSpaceZero, with: true) else { return }
+        for number in 0..<arena.pageCount {
+            var placeIndex = 0
+            while let reference = arena.nextEntry(inPage: number, from: &placeIndex) {
+                let entry = arena.entry(at: reference)
+                if entry.keySpace == .zero { adjustKeySpace(of: entry, at: reference, by: 1) }
+            }
+        }
     }
 
     /// Takes all values from the accounts of their key spaces, because they are about to go.
@@ -29,7 +46,7 @@ extension Shard {
             var placeIndex = 0
             while let reference = arena.nextEntry(inPage: number, from: &placeIndex) {
                 let entry = arena.entry(at: reference)
-                guard entry.keySpace != .zero, !entry.isTombstone else { continue }
+                guard isAccountedFor(entry) else { continue }
                 precondition(
                     arena.pages[number].keySpaces >> entry.keySpace.number & 1 == 1,
                     "page \(number) does not know a key space")

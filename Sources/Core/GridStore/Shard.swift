@@ -93,6 +93,8 @@ struct Shard: ~Copyable {
     var retired = RetiredPlaces()
     var counters = ShardCounters()
     var digests: DigestLedger
+    /// Whether key space 0 has an account like the others, which it gets with its first limit.
+    var accountsForSpaceZero = false
     var probation = Probation()
     var observer: EntryEvent.Observer?
     /// What time it was at the last sweep, if there was one.
@@ -203,14 +205,18 @@ struct Shard: ~Copyable {
     /// Adds the entry's share to the counters.
     @inline(__always)
     mutating func count(_ entry: Entry, at reference: EntryReference) {
-        if digests.isKept || !entry.isOrdinary { adjustCounters(for: entry, at: reference, by: 1) }
+        if digests.isKept || accountsForSpaceZero || !entry.isOrdinary {
+            adjustCounters(for: entry, at: reference, by: 1)
+        }
         arena.noteEnd(of: entry, at: reference)
     }
 
     /// Takes the entry's share from the counters, before it changes or goes.
     @inline(__always)
     mutating func uncount(_ entry: Entry, at reference: EntryReference) {
-        if digests.isKept || !entry.isOrdinary { adjustCounters(for: entry, at: reference, by: -1) }
+        if digests.isKept || accountsForSpaceZero || !entry.isOrdinary {
+            adjustCounters(for: entry, at: reference, by: -1)
+        }
     }
 
     @inline(never)

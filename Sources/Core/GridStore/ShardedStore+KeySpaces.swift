@@ -6,11 +6,11 @@ package import GridIdentity
 ///
 /// Each has a hand that goes round all shards and passes over the pages on which it has nothing; see <doc:0043-key-spaces>.
 extension ShardedStore {
-    /// What the values of a key space take; number 0 has all of the arena that the others do not have.
+    /// What the values of a key space take; without a limit, number 0 has all of the arena that the others do not have.
     package func usage(of space: KeySpace) -> KeySpaceUsage {
-        guard space == .zero else { return keySpaces.usage(of: space) }
+        guard space == .zero, !keySpaces.isLimited(space) else { return keySpaces.usage(of: space) }
         let total = statistics
-        return KeySpace.others.map(keySpaces.usage).reduce(
+        return KeySpace.all.dropFirst().map(keySpaces.usage).reduce(
             KeySpaceUsage(entryCount: total.liveEntryCount, byteCount: total.arenaByteCount)
         ) { rest, other in
             KeySpaceUsage(
@@ -26,14 +26,15 @@ extension ShardedStore {
 
     /// Lets a key space take so many bytes of the store's limit at most, or any part of it, and evicts what is too much.
     ///
-    /// - Precondition: it is not number 0.
+    /// - Complexity: the first limit of number 0 looks at every entry, a shard at a time.
     package func setMemoryLimit(_ byteCount: Int?, of space: KeySpace, at now: WallTime) {
-        precondition(space != .zero, "key space 0 has no limit of its own")
+        if space == .zero, byteCount != nil {
+            for shard in shards { shard.withLock { $0.openAccountOfSpaceZero() } }
+        }
         let target = byteCount ?? .max
         // A mebibyte at a time, because writers of the key space wait meanwhile.
-        for limit in Array(stride(from: keySpaces.usage(of: space).byteCount, to: target, by: -(1 << 20))) + [
-            target
-        ] {
+        let steps = stride(from: keySpaces.usage(of: space).byteCount, to: target, by: -(1 << 20))
+        for limit in steps + [target] {
             keySpaces[limitOf: space] = limit
             trim(space, sparing: Span(), at: now)
         }
@@ -43,7 +44,7 @@ extension ShardedStore {
     @inline(__always)
     func trimKeySpace(of key: Span<UInt8>, at now: WallTime) {
         let space = KeySpace(of: key)
-        if space != .zero, keySpaces.isOverLimit(space) { trim(space, sparing: key, at: now) }
+        if keySpaces.isOverLimit(space) { trim(space, sparing: key, at: now) }
     }
 
     @inline(never)

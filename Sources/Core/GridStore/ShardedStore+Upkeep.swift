@@ -123,7 +123,7 @@ extension ShardedStore {
             "the shards and the reserve, \(reserve.byteCount) bytes, have \(limitInBytes), not \(memoryLimitInBytes)"
         )
         precondition(
-            KeySpace.others.allSatisfy { keySpaces.usage(of: $0).byteCount == byteCounts[Int($0.number)] },
+            KeySpace.all.allSatisfy { keySpaces.usage(of: $0).byteCount == byteCounts[Int($0.number)] },
             "the key spaces take \(byteCounts) bytes")
         memory.checkInvariants()
     }

@@ -52,7 +52,8 @@ extension ShardedStore {
         expiry: WallTime?, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         try check(key: key, valueByteCount: value.count)
-        guard compressor.isWorthTrying(byteCount: value.count) || KeySpace(of: key) != .zero else {
+        guard compressor.isWorthTrying(byteCount: value.count) || keySpaces.isLimited(KeySpace(of: key))
+        else {
             // Apart from the other merges, so that the compiler leaves out what a raw value does not need.
             @inline(always)
             func mergeRaw(into shard: inout sending Shard) throws(StoreError) -> sending MergeOutcome {

@@ -2,17 +2,19 @@ import GridDocument
 
 /// What holds for one of the key spaces of Redis clients.
 package struct KeySpaceValue<Value: Hashable & Sendable>: Hashable, Sendable {
-    /// From 1 to 15; number 0 has the settings of the node.
+    /// Up to 15.
     package let keySpace: UInt8
     package let value: Value
 
     /// A number, a colon, and what `parse` takes; `expected` says what that is.
-    fileprivate static func kind(expected: String, _ parse: @escaping @Sendable (String) -> Value?)
+    fileprivate static func kind(
+        from first: UInt8, expected: String, _ parse: @escaping @Sendable (String) -> Value?
+    )
         -> ScalarKind<Self>
     {
-        ScalarKind(expected: "a number from 1 to 15 and \(expected)") { text in
+        ScalarKind(expected: "a number from \(first) to 15 and \(expected)") { text in
             let parts = text.split(separator: ":", maxSplits: 1)
-            guard parts.count == 2, let number = UInt8(parts[0]), (1...15).contains(number),
+            guard parts.count == 2, let number = UInt8(parts[0]), (first...15).contains(number),
                 let value = parse(String(parts[1]))
             else { return .mismatch() }
             return .value(KeySpaceValue(keySpace: number, value: value))
@@ -32,7 +34,7 @@ extension SettingKind where Value == [KeySpaceValue<Duration>] {
 extension SettingKind where Value == [KeySpaceValue<Int>] {
     /// Memory limits of key spaces, in bytes.
     static var keySpaceLimits: SettingKind {
-        SettingKind(listOf: "NUMBER:SIZE", KeySpaceValue.limit, maximumCount: 15) {
+        SettingKind(listOf: "NUMBER:SIZE", KeySpaceValue.limit, maximumCount: 16) {
             "\($0.keySpace):\(ScalarSpelling.byteCount($0.value))"
         }
     }
@@ -40,7 +42,8 @@ extension SettingKind where Value == [KeySpaceValue<Int>] {
 
 extension KeySpaceValue<Duration> {
     fileprivate static var lifetime: ScalarKind<Self> {
-        kind(expected: "a duration, such as '1:10m', or 0 for none") { text in
+        // That of number 0 is the setting `ttl`.
+        kind(from: 1, expected: "a duration, such as '1:10m', or 0 for none") { text in
             if case .success(let duration) = ScalarParser.duration(text), duration >= .zero {
                 duration
             } else {
@@ -52,7 +55,7 @@ extension KeySpaceValue<Duration> {
 
 extension KeySpaceValue<Int> {
     fileprivate static var limit: ScalarKind<Self> {
-        kind(expected: "a size of 64KiB or more, such as '1:100MiB'") { text in
+        kind(from: 0, expected: "a size of 64KiB or more, such as '1:100MiB'") { text in
             if case .success(let byteCount) = ScalarParser.byteCount(text), byteCount >= 64 << 10 {
                 byteCount
             } else {

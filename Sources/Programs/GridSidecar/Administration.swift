@@ -198,7 +198,7 @@ final class Administration: Sendable {
             patternCount: channels.patternCount, trackingClientCount: trackedKeys.clientCount,
             trackedKeyCount: trackedKeys.keyCount,
             scriptCount: facilities.scripts.count, store: store,
-            keySpaces: ([.zero] + KeySpace.others).map(node.replica.store.usage),
+            keySpaces: KeySpace.all.map(node.replica.store.usage),
             memoryLimitInBytes: node.replica.store.memoryLimitInBytes,
             replica: node.replica.statistics, settledSlotCount: node.replica.settledSlotCount,
             planes: planes, commands: commands, percentiles: percentiles.withLock { $0 },

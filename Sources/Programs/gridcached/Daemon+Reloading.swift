@@ -54,7 +54,7 @@ extension Daemon {
     }
 
     func adoptKeySpaceLimits(of configuration: SidecarConfiguration) {
-        for space in KeySpace.others {
+        for space in KeySpace.all {
             let limit = configuration.resp.keySpaceLimits.last { $0.keySpace == space.number }
             node.replica.store.setMemoryLimit(limit?.value, of: space, at: SystemClock().wall)
         }

@@ -6,8 +6,8 @@ import Testing
 @Suite("Limits of key spaces")
 struct KeySpaceTests {
     private let store = makeStore()
-    private let space = KeySpace.others[0]
-    private let neighbour = KeySpace.others[1]
+    private let space = KeySpace.all[1]
+    private let neighbour = KeySpace.all[2]
     /// With header and key it takes a place of 1 KiB.
     private let value = noise(byteCount: 985, seed: 1)
 
@@ -27,6 +27,37 @@ struct KeySpaceTests {
         #expect(store.usage(of: space) == KeySpaceUsage(entryCount: 100, byteCount: 100 << 10))
         #expect([KeySpace.zero, neighbour].map { store.usage(of: $0).entryCount } == [1_000, 1_000])
         store.checkInvariants()
+    }
+
+    @Test("Number 0 can get a limit when it holds values already, lose it, and get one again")
+    func spaceZero() throws {
+        func write(_ numbers: Range<Int>, to space: KeySpace) throws {
+            for number in numbers { try store.put(value, key(number, in: space), version(1)) }
+        }
+        try write(0..<300, to: .zero)
+        try write(0..<300, to: neighbour)
+
+        store.setMemoryLimit(100 << 10, of: .zero, at: start)
+        try write(300..<600, to: .zero)
+        #expect(store.usage(of: .zero) == KeySpaceUsage(entryCount: 100, byteCount: 100 << 10))
+
+        store.setMemoryLimit(nil, of: .zero, at: start)
+        try write(600..<900, to: .zero)
+        #expect(store.usage(of: .zero).entryCount == 400)
+
+        store.setMemoryLimit(70 << 10, of: .zero, at: start)
+        #expect(store.liveEntryCount == 370 && store.usage(of: neighbour).entryCount == 300)
+        store.checkInvariants()
+    }
+
+    @Test("Values that are too short to be compressed keep to a limit, too", arguments: [0, 1])
+    func shortValues(number: Int) throws {
+        let space = KeySpace.all[number]
+        store.setMemoryLimit(4_800, of: space, at: start)
+
+        for number in 0..<1_000 { try store.put(bytes("value"), key(number, in: space), version(1)) }
+
+        #expect(store.liveEntryCount == 100)
     }
 
     @Test("What is read again and again stays")

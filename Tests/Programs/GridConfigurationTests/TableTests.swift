@@ -34,7 +34,7 @@ struct TableTests {
         "log.level": "debug", "log.format": "json", "resp.bind_addr": "127.0.0.1:7007",
         "resp.memcached_addr": "127.0.0.1:7006", "resp.max_clients": "99",
         "resp.users_file": "u", "resp.key_space_ttls": "1:10m,2:0",
-        "resp.key_space_limits": "1:100MiB,2:1GiB",
+        "resp.key_space_limits": "0:100MiB,2:1GiB",
         "resp.key_events": "Ex",
         "resp.cluster": "true",
         "resp.cluster_redirect": "true",
