@@ -5,7 +5,6 @@
 #include "CGridSystem.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>

@@ -1,5 +1,4 @@
 private import CUV
-import GridCollections
 
 extension EventLoop {
     /// Makes the loop run through another iteration; the wake-up handle must be open.

@@ -1,6 +1,5 @@
 private import CGridSystem
 internal import CUV
-private import GridCollections
 private import Synchronization
 
 extension EventLoop {

@@ -1,6 +1,5 @@
 private import CGridSystem
 internal import CUV
-import GridCollections
 package import GridDeterminism
 internal import GridTLS
 internal import Synchronization
@@ -35,8 +34,8 @@ internal import Synchronization
     package let name: String
     let runsPromptly: Bool
 
-    let jobs = Locked(JobQueue())
-    private let lifecycle = Locked(Lifecycle.idle)
+    let jobs = SystemLocked(JobQueue())
+    private let lifecycle = SystemLocked(Lifecycle.idle)
     /// The identity of the thread that may use the loop, or 0.
     let owner = Atomic<UInt>(0)
 

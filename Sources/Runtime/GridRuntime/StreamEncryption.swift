@@ -81,8 +81,7 @@ final class StreamEncryption {
 
     func close() {
         forgetDeadline()
-        if let wire { loop.outputBuffers.giveBack(wire) }
-        wire = nil
+        for case let buffer? in [remainder.take(), wire.take()] { loop.outputBuffers.giveBack(buffer) }
     }
 
     private func forgetDeadline() {

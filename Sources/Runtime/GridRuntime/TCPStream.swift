@@ -273,7 +273,6 @@ extension TCPStream: LoopHandleOwner, LoopStream {
         case .resolving, .connecting, .open, .flushing: report(.loopStopped)
         }
     }
-
 }
 
 // MARK: - Iteration end

@@ -31,7 +31,7 @@ extension Rule {
     }
 
     static let locks = Rule(
-        "There is one kind of lock",
+        "The thread sanitizer sees through every lock",
         in: .swift(in: "Sources", "Simulator").excluding("Sources/Foundations/GridCollections"),
         instead: "use `Locked`; the thread sanitizer does not see a contended `Mutex` work",
         noToken: { code, index in code[index] == "Mutex" })
