@@ -27,7 +27,7 @@ struct PageRecord: BitwiseCopyable {
     ///
     /// Places are chained through their memory.
     var firstFree: UInt16
-    /// A bit for each key space, but number 0, that may have values here.
+    /// A bit for each key space with an account that may have values here.
     var keySpaces: UInt16 = 0
     /// Neighbours among the pages of the class that have a free place, plus one; zero at the ends.
     var nextPage: UInt32

@@ -37,5 +37,4 @@ import Synchronization
         case .expired: unsafe record.pointee.expiredCount.increase(by: 1)
         }
     }
-
 }

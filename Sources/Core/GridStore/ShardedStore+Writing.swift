@@ -24,7 +24,7 @@ extension ShardedStore {
             if settings.dictionary.covers(byteCount: stored.count), metadata.encoding == .raw,
                 !metadata.isTombstone
             {
-                return try store(
+                return try compressAndMerge(
                     stored, forKey: key, in: slot, version: metadata.version, expiry: metadata.expiry, at: now
                 )
             }
@@ -61,6 +61,11 @@ extension ShardedStore {
                     value, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint, at: now)
             }
             return try shard(of: fingerprint.slot).withLock(mergeRaw)
+        }
+        // A refusal within the shard would count as an eviction, of what no other store has.
+        let maximum = maximumValueByteCount(forKey: key)
+        guard value.count <= maximum else {
+            throw .valueTooLarge(byteCount: value.count, maximumByteCount: maximum)
         }
         return try compressAndMerge(
             value, forKey: key, in: fingerprint.slot, version: version, expiry: expiry, at: now)

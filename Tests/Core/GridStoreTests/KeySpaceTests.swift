@@ -60,6 +60,23 @@ struct KeySpaceTests {
         #expect(store.liveEntryCount == 100)
     }
 
+    @Test("What is written together is not evicted before what was read", arguments: [0, 1])
+    func together(number: Int) throws {
+        let (store, space) = (makeStore(shardCount: 1), KeySpace.all[number])
+        store.setMemoryLimit(100 << 10, of: space, at: start)
+        for number in 0..<100 {
+            try store.put(value, key(number, in: space), version(1))
+            _ = store.get(key(number, in: space))
+        }
+        let keys = (100..<105).map { key($0, in: space) }
+
+        _ = store.updateTogether(keys.map { .init(key: $0, newValue: value) }, at: start) { _, _, _ in
+            .store(version: version(1), expiry: nil)
+        }
+
+        #expect(keys.allSatisfy { store.get($0) == value })
+    }
+
     @Test("What is read again and again stays")
     func use() throws {
         for number in 0..<1_000 {
@@ -70,12 +87,14 @@ struct KeySpaceTests {
 
     @Test("A value that is larger than the limit is refused, and nothing is evicted for it")
     func refusal() throws {
+        #expect(store.prepareDigests(at: start))
         try store.put(value, key(0, in: space), version(1))
 
         #expect(throws: StoreError.valueTooLarge(byteCount: 102_400, maximumByteCount: 102_369)) {
             try store.put(noise(byteCount: 100 << 10, seed: 1), key(0, in: space), version(2))
         }
         #expect(store.get(key(0, in: space)) == value)
+        #expect(store.digests(asOf: start).evicting.sorted.isEmpty)
     }
 
     @Test("The account follows values that are replaced, deleted, expired, moved, evicted and forgotten")

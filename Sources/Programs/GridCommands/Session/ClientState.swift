@@ -83,7 +83,6 @@ struct ClientState: Sendable {
     var actsPlainly: Bool {
         !isRestricted && keySpace == .zero && tracking.mode == nil && !transaction.isQueueing
             && subscriptions.isEmpty && configuration.dialect == .redis && mutedCommandCount == 0
-
     }
 
     private var defaultTimeToLive: Duration? {
