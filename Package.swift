@@ -363,7 +363,8 @@ let testing: [Target] = [
         ],
         path: "Tests/SimulationTests", swiftSettings: strict),
     .testTarget(
-        name: "IntegrationTests", dependencies: ["gridcached", "gridctl"], path: "Tests/IntegrationTests",
+        name: "IntegrationTests", dependencies: ["GridCollections", "gridcached", "gridctl"],
+        path: "Tests/IntegrationTests",
         swiftSettings: strict),
     .testTarget(name: "HouseRulesTests", path: "Tests/HouseRulesTests", swiftSettings: strict),
 ]

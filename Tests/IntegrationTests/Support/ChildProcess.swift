@@ -18,7 +18,9 @@ final class ChildProcess: Sendable {
         process = Process()
         process.executableURL = program
         process.arguments = arguments
-        process.environment = environment
+        // Or a sanitizer would only print what it finds there.
+        let options = ProcessInfo.processInfo.environment.filter { $0.key.hasSuffix("SAN_OPTIONS") }
+        process.environment = environment.merging(options) { own, _ in own }
         if let folder { process.currentDirectoryURL = URL(fileURLWithPath: folder) }
         process.standardInput = FileHandle.nullDevice
         process.standardOutput = output

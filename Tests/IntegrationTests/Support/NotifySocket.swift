@@ -1,12 +1,12 @@
 import Foundation
-import Synchronization
+import GridCollections
 import Testing
 
 /// The socket at which systemd hears how a service is doing.
 final class NotifySocket: Sendable {
     let path = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString).path
     private let descriptor: Int32
-    private let waiting = Mutex<[String]>([])
+    private let waiting = Locked<[String]>([])
 
     init() throws {
         descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_NONBLOCK.rawValue), 0)

@@ -1,5 +1,5 @@
 import Foundation
-import Synchronization
+import GridCollections
 
 /// A client on a thread of its own that writes one key after the other until it is stopped.
 final class Writer: Sendable {
@@ -11,7 +11,7 @@ final class Writer: Sendable {
     }
 
     private let prefix: String
-    private let state = Mutex(State())
+    private let state = Locked(State())
 
     /// Begins to write `prefix:0`, `prefix:1` and so on, each with its own name as value.
     init(to port: UInt16, prefix: String) {
