@@ -61,4 +61,7 @@ struct OwnWrites {
 extension CacheAnswer {
     /// The answer for a client that did not ask for a floor itself: a miss has it write the key anew, where an error would come again.
     var forClient: CacheAnswer { if case .failed(.outdated) = self { .missing } else { self } }
+
+    /// Whether the node has ceased to serve since the request was taken.
+    var isOfShutdown: Bool { if case .failed(.shuttingDown) = self { true } else { false } }
 }

@@ -200,6 +200,7 @@ final class RESPConnection: @unchecked Sendable {
                 return
             }
         }
+        guard !isClosed else { return }
         isAdvancing = false
         guard !endsAfterReply else { return end() }
         deliverOutput()
@@ -249,6 +250,7 @@ final class RESPConnection: @unchecked Sendable {
         plane.perform(request) { [self] answer in
             note(request, answer)
             guard !isClosed else { return }
+            guard !answer.isOfShutdown else { return end() }
             session.resume(with: answer.forClient)
             advance()
         }
@@ -265,6 +267,7 @@ final class RESPConnection: @unchecked Sendable {
         let requests = requests.map { prepared($0, at: now) }
         RequestGroup.perform(requests, on: plane, of: node, at: now) { [self] answers in
             guard !isClosed else { return }
+            guard !answers.contains(where: \.isOfShutdown) else { return end() }
             for (request, answer) in zip(requests, answers) { note(request, answer) }
             session.resume(with: answers.map(\.forClient))
             advance()
