@@ -80,7 +80,7 @@ struct ClusterTests {
 
         #expect(try await nodes[1].waitForExit() == 0)
         let laterKeys = await writer.stop()
-        #expect(writer.refusedCount == 0)
+        #expect(writer.refusals == [])
         for other in [nodes[0], nodes[2]] {
             try await other.waitFor("member.left", "member=beta")
             #expect(other.line("member.died", ["member=beta"]) == nil)

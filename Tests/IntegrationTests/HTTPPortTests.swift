@@ -41,7 +41,8 @@ extension GridcachedTests {
         @Test("A node that is told to stop says first that it is not ready, and serves on for a while")
         func draining() async throws {
             let other = try ServerProcess.node("alpha")
-            let node = try ServerProcess.node("beta", seeds: [try await other.peerAddress()])
+            let node = try ServerProcess.node(
+                "beta", seeds: [try await other.peerAddress()], "--http-drain-delay", "3s")
             try await node.waitFor("node.ready", "members=2")
             let client = try await node.connect()
             let address = try await node.httpAddress()

@@ -55,6 +55,7 @@ extension GridcachedTests {
         @Test("Clients of a node that is alone do the same with keys of several slots")
         func alone() async throws {
             let node = try ServerProcess.node("alpha")
+            try await node.waitFor("node.ready")
             let port = try await node.clientPort()
 
             let output = try await ExternalProgram.run(

@@ -49,8 +49,8 @@ extension GridcachedTests {
             #expect(try await shown.waitForExit() == 0)
             told += [node.log, shown.log]
 
-            // The environment is empty, nothing else is.
-            #expect(told.indices.filter { told[$0].isEmpty } == [1])
+            // Nothing is empty but the environment, in which only a sanitizer has something.
+            #expect(told.indices.filter { $0 != 1 && told[$0].isEmpty } == [])
             for secret in secrets {
                 #expect(!told.contains { $0.contains(secret) }, "\(secret)")
             }

@@ -7,7 +7,7 @@ final class Writer: Sendable {
         var isStopped = false
         var hasEnded = false
         var acknowledged: [Int] = []
-        var refused = 0
+        var refusals: [String] = []
     }
 
     private let prefix: String
@@ -25,8 +25,8 @@ final class Writer: Sendable {
     /// How many writes were acknowledged so far.
     var acknowledgedCount: Int { state.withLock { $0.acknowledged.count } }
 
-    /// How many writes were answered by an error.
-    var refusedCount: Int { state.withLock { $0.refused } }
+    /// The errors by which writes were answered.
+    var refusals: [String] { state.withLock { $0.refusals } }
 
     /// Stops, and returns the keys whose writes were acknowledged.
     func stop() async -> [String] {
@@ -43,7 +43,11 @@ final class Writer: Sendable {
             // A connection that breaks ends the load; the test sees that too little was acknowledged.
             guard let reply = try? client.call("SET", key, key) else { return }
             state.withLock { state in
-                if reply == .status("OK") { state.acknowledged.append(number) } else { state.refused += 1 }
+                if reply == .status("OK") {
+                    state.acknowledged.append(number)
+                } else {
+                    state.refusals.append("\(reply)")
+                }
             }
             number += 1
         }
