@@ -204,7 +204,9 @@ import Synchronization
         unsafe base.storeBytes(of: slotIndex, toByteOffset: 26, as: UInt16.self)
         self.marks = marks
         writeVersion(metadata.version, expiry: metadata.expiry, keyByteCount: key.count)
-        unsafe copy(key, toByteOffset: Self.headerByteCount)
+        unsafe key.withUnsafeBytes {
+            unsafe grid_copy_key(base + Self.headerByteCount, $0.baseAddress, $0.count)
+        }
         if case .lz4(let uncompressedByteCount) = metadata.encoding {
             unsafe base.storeBytes(
                 of: UInt32(uncompressedByteCount), toByteOffset: Self.headerByteCount + key.count,

@@ -32,6 +32,8 @@ final class KeySpaceLedger: Sendable {
     }
 
     private let accounts = InlineArray<16, Account> { _ in Account() }
+    /// Mostly no key space has ever had a limit, and a write then pays for one look.
+    private let hasHadLimit = Atomic(false)
 
     func usage(of space: KeySpace) -> KeySpaceUsage {
         KeySpaceUsage(
@@ -47,7 +49,10 @@ final class KeySpaceLedger: Sendable {
 
     subscript(limitOf space: KeySpace) -> Int {
         get { accounts[Int(space.number)].limitInBytes.load(ordering: .relaxed) }
-        set { accounts[Int(space.number)].limitInBytes.store(newValue, ordering: .relaxed) }
+        set {
+            if newValue != .max { hasHadLimit.store(true, ordering: .relaxed) }
+            accounts[Int(space.number)].limitInBytes.store(newValue, ordering: .relaxed)
+        }
     }
 
     /// The longest value that the key space of a key could hold under it, if it held nothing else.
@@ -57,6 +62,11 @@ final class KeySpaceLedger: Sendable {
 
     @inline(__always)
     func isLimited(_ space: KeySpace) -> Bool { self[limitOf: space] != .max }
+
+    @inline(__always)
+    func isLimited(spaceOf key: Span<UInt8>) -> Bool {
+        _slowPath(hasHadLimit.load(ordering: .relaxed)) && isLimited(KeySpace(of: key))
+    }
 
     func isOverLimit(_ space: KeySpace) -> Bool { usage(of: space).byteCount > self[limitOf: space] }
 

@@ -61,7 +61,7 @@ extension ShardedStore {
                         _ = try shard.make(
                             change, ofKey: update.key.span, fingerprint, stored.span, encoding, at: now)
                         // What is written together does not make room for itself.
-                        if keySpaces.isLimited(KeySpace(of: update.key.span)) {
+                        if keySpaces.isLimited(spaceOf: update.key.span) {
                             shard.entry(update.key.span, fingerprint)?.noteUse()
                         }
                     }

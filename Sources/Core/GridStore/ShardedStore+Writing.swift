@@ -52,7 +52,7 @@ extension ShardedStore {
         expiry: WallTime?, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         try check(key: key, valueByteCount: value.count)
-        guard compressor.isWorthTrying(byteCount: value.count) || keySpaces.isLimited(KeySpace(of: key))
+        guard compressor.isWorthTrying(byteCount: value.count) || keySpaces.isLimited(spaceOf: key)
         else {
             // Apart from the other merges, so that the compiler leaves out what a raw value does not need.
             @inline(always)
@@ -62,13 +62,21 @@ extension ShardedStore {
             }
             return try shard(of: fingerprint.slot).withLock(mergeRaw)
         }
+        return try storeWithinLimit(
+            value, forKey: key, in: fingerprint.slot, version: version, expiry: expiry, at: now)
+    }
+
+    @inline(never)
+    private func storeWithinLimit(
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, version: Version, expiry: WallTime?,
+        at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
         // A refusal within the shard would count as an eviction, of what no other store has.
         let maximum = maximumValueByteCount(forKey: key)
         guard value.count <= maximum else {
             throw .valueTooLarge(byteCount: value.count, maximumByteCount: maximum)
         }
-        return try compressAndMerge(
-            value, forKey: key, in: fingerprint.slot, version: version, expiry: expiry, at: now)
+        return try compressAndMerge(value, forKey: key, in: slot, version: version, expiry: expiry, at: now)
     }
 
     @inline(never)

@@ -45,6 +45,21 @@ static inline __attribute__((always_inline)) bool grid_same_bytes(const void *le
     return count == 0 || !__builtin_memcmp(first, second, count);
 }
 
+/// Copies a key to another place; most keys, as above, in two pieces and without the C library.
+static inline __attribute__((always_inline)) void grid_copy_key(void *target, const void *source, size_t count) {
+    char *const to = target;
+    const char *const from = source;
+    if (count - 8 <= 8) {
+        __builtin_memcpy(to, from, 8);
+        __builtin_memcpy(to + count - 8, from + count - 8, 8);
+    } else if (count - 16 <= 16) {
+        __builtin_memcpy(to, from, 16);
+        __builtin_memcpy(to + count - 16, from + count - 16, 16);
+    } else if (count != 0) {
+        __builtin_memcpy(to, from, count);
+    }
+}
+
 /// How many threads can have a number at a time.
 enum { grid_thread_number_count = 64 };
 
