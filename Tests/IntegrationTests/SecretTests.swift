@@ -50,7 +50,9 @@ extension GridcachedTests {
             told += [node.log, shown.log]
 
             // Nothing is empty but the environment, in which only a sanitizer has something.
-            #expect(told.indices.filter { $0 != 1 && told[$0].isEmpty } == [])
+            #expect(
+                told.indices.filter { told[$0].isEmpty } == (ChildProcess.sanitizerOptions.isEmpty ? [1] : [])
+            )
             for secret in secrets {
                 #expect(!told.contains { $0.contains(secret) }, "\(secret)")
             }

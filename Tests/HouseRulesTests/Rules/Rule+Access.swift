@@ -10,7 +10,8 @@ extension Rule {
         instead: "write `package` for what other modules need, and nothing or `private` otherwise",
         noToken: { code, index in
             switch code[index] {
-            case "public": !code.isMember(at: index) && code[index + 1] != "import"
+            case "public":
+                !code.isMember(at: index) && !code.reads("import", "Synchronization", at: index + 1)
             case "open": ["class", "func", "var", "subscript"].contains(code[index + 1])
             default: false
             }

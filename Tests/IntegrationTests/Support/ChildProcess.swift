@@ -5,6 +5,11 @@ import Foundation
 /// A file, because the end of a pipe is only seen when every process has closed it, those included that were started
 /// meanwhile and inherited it.
 final class ChildProcess: Sendable {
+    /// What every child inherits, or a sanitizer would only print what it finds there.
+    static let sanitizerOptions = ProcessInfo.processInfo.environment.filter {
+        $0.key.hasSuffix("SAN_OPTIONS")
+    }
+
     private let process: Process
     private let outputFile: URL
 
@@ -18,9 +23,7 @@ final class ChildProcess: Sendable {
         process = Process()
         process.executableURL = program
         process.arguments = arguments
-        // Or a sanitizer would only print what it finds there.
-        let options = ProcessInfo.processInfo.environment.filter { $0.key.hasSuffix("SAN_OPTIONS") }
-        process.environment = environment.merging(options) { own, _ in own }
+        process.environment = environment.merging(Self.sanitizerOptions) { own, _ in own }
         if let folder { process.currentDirectoryURL = URL(fileURLWithPath: folder) }
         process.standardInput = FileHandle.nullDevice
         process.standardOutput = output
