@@ -36,6 +36,13 @@ static int new_stream_socket(int family) {
 #endif
 }
 
+// Closes a socket on which a call has just failed; returns the errno value of that call, made negative.
+static int give_up(int descriptor) {
+    int reason = errno;
+    close(descriptor);
+    return -reason;
+}
+
 int cgrid_socket_listen(const struct sockaddr *address, socklen_t address_byte_count, int backlog) {
     int descriptor = new_stream_socket(address->sa_family);
     if (descriptor < 0) return descriptor;
@@ -49,10 +56,7 @@ int cgrid_socket_listen(const struct sockaddr *address, socklen_t address_byte_c
     if (!failed) failed = bind(descriptor, address, address_byte_count);
     if (!failed) failed = listen(descriptor, backlog);
     if (!failed) return descriptor;
-
-    int reason = errno;
-    close(descriptor);
-    return -reason;
+    return give_up(descriptor);
 }
 
 int cgrid_socket_accept(int listener) {
@@ -75,10 +79,7 @@ int cgrid_socket_connect(const struct sockaddr *address, socklen_t address_byte_
     int failed = fcntl(descriptor, F_SETFL, O_NONBLOCK);
     if (!failed) failed = connect(descriptor, address, address_byte_count);
     if (!failed || errno == EINPROGRESS || errno == EINTR) return descriptor;
-
-    int reason = errno;
-    close(descriptor);
-    return -reason;
+    return give_up(descriptor);
 }
 
 int cgrid_socket_take_error(int descriptor) {

@@ -41,8 +41,8 @@ package struct SocketAddress: Sendable {
     }
 
     /// Has `fill` write an address, as `getsockname` does; `nil` when it fails.
-    init?(filledBy fill: (UnsafeMutablePointer<sockaddr>, inout Int32) -> Int32) {
-        var byteCount = Int32(MemoryLayout<sockaddr_storage>.size)
+    private init?(filledBy fill: (UnsafeMutablePointer<sockaddr>, inout socklen_t) -> Int32) {
+        var byteCount = socklen_t(MemoryLayout<sockaddr_storage>.size)
         let result = unsafe withUnsafeMutablePointer(to: &storage) { pointer in
             unsafe fill(UnsafeMutableRawPointer(pointer).assumingMemoryBound(to: sockaddr.self), &byteCount)
         }
@@ -64,18 +64,12 @@ package struct SocketAddress: Sendable {
 
     /// The address that a socket is bound to.
     init?(localEndOf descriptor: Int32) {
-        unsafe self.init(filledBy: { pointer, byteCount in
-            var length = socklen_t(byteCount)
-            return unsafe getsockname(descriptor, pointer, &length)
-        })
+        unsafe self.init(filledBy: { unsafe getsockname(descriptor, $0, &$1) })
     }
 
     /// The address of the peer of a connected socket; `nil` when it is gone already.
     init?(remoteEndOf descriptor: Int32) {
-        unsafe self.init(filledBy: { pointer, byteCount in
-            var length = socklen_t(byteCount)
-            return unsafe getpeername(descriptor, pointer, &length)
-        })
+        unsafe self.init(filledBy: { unsafe getpeername(descriptor, $0, &$1) })
     }
 
     /// Lends the address to a call of the operating system.

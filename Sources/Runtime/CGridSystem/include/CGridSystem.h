@@ -138,7 +138,7 @@ int cgrid_socket_send(int descriptor, const void *bytes, size_t count);
 
 /// The wall clock in milliseconds since 1970; 0 before that.
 ///
-/// Every request reads it, and the way through libuv takes three times as many instructions.
+/// Every request reads it, and the way through libuv takes more than twice as many instructions.
 static inline uint64_t cgrid_wall_milliseconds(void) {
     struct timeval now;
     (void)gettimeofday(&now, 0);
