@@ -1,5 +1,6 @@
 # The runs that `gridsim repeat` makes after every change: each scenario in configs/simulator, and every run that once broke
-# a promise, with the cause that was mended.
+# a promise, with the cause that was mended. A run of `random` is stored in Simulator/regressions, as `gridsim run --record`
+# writes it, because the scenario that a seed chooses changes with the generator.
 runs:
   - { scenario: broken-link, seed: 42 }
   - scenario: changing-sides
@@ -44,129 +45,129 @@ runs:
     cause: a new owner that could not reach the former one took its keys for missing after ten seconds
   - { scenario: zone-loss, seed: 42 }
 
-  - scenario: random
+  - scenario: Simulator/regressions/random-425.json
     seed: 425
     cause: the checker took an entry for present that had expired by the reader's clock
-  - scenario: random
+  - scenario: Simulator/regressions/random-28.json
     seed: 28
     cause: a member that left did not hand over what it alone owned
-  - scenario: random
+  - scenario: Simulator/regressions/random-107.json
     seed: 107
     cause: a former owner that read a key did not look at what it still held
-  - scenario: random
+  - scenario: Simulator/regressions/random-87.json
     seed: 87
     cause: the checker wanted a former owner to save what its only successor lost
   - scenario: small-outbox
     seed: 10
     cause: a slot was placed again before those who were to receive it had it from its only owner
-  - scenario: random
+  - scenario: Simulator/regressions/random-8.json
     seed: 8
     cause: who was taken for an owner kept what the real one had carried to it
-  - scenario: random
+  - scenario: Simulator/regressions/random-42.json
     seed: 42
     cause: the checker wanted owners that never compare to have what a third one had evicted
-  - scenario: random
+  - scenario: Simulator/regressions/random-335.json
     seed: 335
     cause: what a member was given before it had joined was forgotten, and no owner had it
-  - scenario: random
+  - scenario: Simulator/regressions/random-174.json
     seed: 174
     cause: an outbox whose flusher was never told waited for ever
-  - scenario: random
+  - scenario: Simulator/regressions/random-125.json
     seed: 125
     cause: a full outbox dropped what another one had carried for an owner that was gone
-  - scenario: random
+  - scenario: Simulator/regressions/random-192.json
     seed: 192
     cause: an owner proved the age of an answer although a member had just been given up
-  - scenario: random
+  - scenario: Simulator/regressions/random-288.json
     seed: 288
     cause: an owner proved the age of an answer before its cluster had met the other one
   - scenario: crash-loop
     seed: 102
     cause: the reset of a connection to a former process counted against the present one
-  - scenario: random
+  - scenario: Simulator/regressions/random-20040.json
     seed: 20040
     cause: the checker wanted outboxes to be empty at one moment, while owners went on comparing what one had evicted
-  - scenario: random
+  - scenario: Simulator/regressions/random-20295.json
     seed: 20295
     cause: what a member was given before it had joined was handed over too late, and called missing meanwhile
-  - scenario: random
+  - scenario: Simulator/regressions/random-20406.json
     seed: 20406
     cause: the checker wanted a deletion to outlive everybody who knew of it
-  - scenario: random
+  - scenario: Simulator/regressions/random-20490.json
     seed: 20490
     cause: the checker took a write for carried that had arrived, and was given up after a long absence
-  - scenario: random
+  - scenario: Simulator/regressions/random-23155.json
     seed: 23155
     cause: a batch waited five seconds on a connection that was dead, and its member left meanwhile
-  - scenario: random
+  - scenario: Simulator/regressions/random-23159.json
     seed: 23159
     cause: the checker did not see that an owner had settled before it was given an old copy
-  - scenario: random
+  - scenario: Simulator/regressions/random-81107.json
     seed: 81107
     cause: the checker wanted a read with a bound on its age to find what was written after the bound
-  - scenario: random
+  - scenario: Simulator/regressions/random-81165.json
     seed: 81165
     cause: the checker did not see that owners were given a carried write and evicted it between two looks
-  - scenario: random
+  - scenario: Simulator/regressions/random-81191.json
     seed: 81191
     cause: the same, and an owner that had restarted was asked for the write
-  - scenario: random
+  - scenario: Simulator/regressions/random-82055.json
     seed: 82055
     cause: the checker wanted a read with a bound to find what had ended with the only process that held it
-  - scenario: random
+  - scenario: Simulator/regressions/random-82094.json
     seed: 82094
     cause: the checker did not see that a later change kept the time at which an earlier value was to end
-  - scenario: random
+  - scenario: Simulator/regressions/random-83158.json
     seed: 83158
     cause: the checker wanted members to know what somebody accepted who had left, and began anew behind a partition
-  - scenario: random
+  - scenario: Simulator/regressions/random-82101.json
     seed: 82101
     cause: a former owner kept a copy that it could not hand over until its deletion was forgotten, and then did
-  - scenario: random
+  - scenario: Simulator/regressions/random-120403.json
     seed: 120403
     cause: the checker did not see that a member carried out an old deletion after a pause of half a minute
-  - scenario: random
+  - scenario: Simulator/regressions/random-500010.json
     seed: 500010
     cause: the checker did not see that an owner had dropped the older version of a key whose newer one was on its way
-  - scenario: random
+  - scenario: Simulator/regressions/random-319.json
     seed: 319
     cause: a member that was held down kept copies until their deletion was forgotten
-  - scenario: random
+  - scenario: Simulator/regressions/random-564.json
     seed: 564
     cause: a former owner that was cut off for a moment took its old copies for current again
-  - scenario: random
+  - scenario: Simulator/regressions/random-2706.json
     seed: 2706
     cause: a member that was held down counted members to its side that were long gone
-  - scenario: random
+  - scenario: Simulator/regressions/random-701103.json
     seed: 701103
     cause: a deletion was forgotten just before a former owner offered the older value
-  - scenario: random
+  - scenario: Simulator/regressions/random-701271.json
     seed: 701271
     cause: a write came after more than a minute on its way, when its deletion was forgotten
-  - scenario: random
+  - scenario: Simulator/regressions/random-702886.json
     seed: 702886
     cause: the checker asked that a deletion be kept for a member that had started behind a partition, and that nobody knew of
-  - scenario: random
+  - scenario: Simulator/regressions/random-706584.json
     seed: 706584
     cause: in a rolling deploy a slot that was regained and lost again was given up before it was handed over
-  - scenario: random
+  - scenario: Simulator/regressions/random-706968.json
     seed: 706968
     cause: the checker did not see that an entry expired and was written anew while its reader was paused
-  - scenario: random
+  - scenario: Simulator/regressions/random-710425.json
     seed: 710425
     cause: the checker compared evictions with a later stamp of the same value, not with the acknowledged one
-  - scenario: random
+  - scenario: Simulator/regressions/random-800168.json
     seed: 800168
     cause: a former owner put an old value in place of one that was evicted, and its slot had to wait for its turn
-  - scenario: random
+  - scenario: Simulator/regressions/random-800565.json
     seed: 800565
     cause: the answer to a write was held back beyond its deadline
-  - scenario: random
+  - scenario: Simulator/regressions/random-801273.json
     seed: 801273
     cause: the smaller side prevailed because it had been slower to miss the other one
-  - scenario: random
+  - scenario: Simulator/regressions/random-803723.json
     seed: 803723
     cause: a read repaired all owners with what its member had given up meanwhile
-  - scenario: random
+  - scenario: Simulator/regressions/random-808456.json
     seed: 808456
     cause: the checker missed a new placement between two looks, and judged in the middle of the hand-over
