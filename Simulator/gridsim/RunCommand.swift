@@ -14,9 +14,10 @@ struct RunCommand {
 
     func run() throws(CommandProblem) -> ExitStatus {
         let scenario = source.scenario
-        if let followedKey, followedKey >= scenario.workload.keyCount {
+        let keyCount = scenario.workload.keyCount + (scenario.workload.sequences?.keyCount ?? 0)
+        if let followedKey, followedKey >= keyCount {
             throw CommandProblem(
-                message: "the workload has \(scenario.workload.keyCount) keys, from 0 on")
+                message: "the workload has \(keyCount) keys, from 0 on")
         }
         let report = try output.run(scenario, seed: source.seed, path: source.path) { world in
             world.followedKey = followedKey

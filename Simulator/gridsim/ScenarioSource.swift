@@ -51,6 +51,9 @@ struct ScenarioSource: Sendable {
         }
     }
 
+    /// Whether the seeds choose everything, so that enough of them give every rule its cases.
+    var exercisesAllRules: Bool { arguments == [Scenario.randomName] }
+
     func scenario(for seed: UInt64) -> Scenario {
         switch origin {
         case .file(let scenario): return scenario

@@ -33,7 +33,7 @@ struct SwarmCommand {
         print(tally.account(of: runner.source))
         junitFile?.write(junit.xml)
         try junitFile?.close()
-        return tally.failedSeeds.isEmpty ? .passed : .violated
+        return tally.hasPassed(runner.source) ? .passed : .violated
     }
 
     /// One screen about a failure, or one line for each when they are collected.

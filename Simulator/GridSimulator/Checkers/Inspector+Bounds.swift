@@ -23,10 +23,11 @@ extension Inspector {
 
     /// Checks an answer against what was noted, unless that was evicted or is being given up.
     func checkBound(of entry: FoundEntry, readBy operation: OperationRecord, in world: World) {
-        guard let required = operation.context.versionBeforeBound, entry.version < required,
-            !hasAnybodyEvicted(required.timestamp, of: operation.key, in: world),
+        guard let required = operation.context.versionBeforeBound else { return }
+        guard entry.version < required else { return report(.staleness, nil, in: world) }
+        guard !hasAnybodyEvicted(required.timestamp, of: operation.key, in: world),
             !mayBeGivenUp(required, in: world)
-        else { return }
+        else { return excuse(.staleness, in: world) }
         // What somebody has who said good-bye before he had handed it over is lost.
         let isHeld = holdings(of: operation.key, in: world, withContents: false).contains { holding in
             guard let version = holding.version, let life = world.members[holding.member].life else {
@@ -35,6 +36,6 @@ extension Inspector {
             return version >= required && !life.node.membership.isLeaving
         }
         let finding = staleness.check(entry, key: operation.key, required: required, isHeld: isHeld)
-        report(.staleness, finding, in: world)
+        if isHeld { report(.staleness, finding, in: world) } else { excuse(.staleness, in: world) }
     }
 }

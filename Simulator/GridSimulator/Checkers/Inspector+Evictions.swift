@@ -16,9 +16,18 @@ extension Inspector {
 
     /// Whether a life may have dropped a version of a key, or a newer one, for lack of room.
     ///
-    /// It then lacked room after it was last seen to hold that, or, if it never was, after the version was made.
+    /// It then evicted from the key's slot, and lacked room after it was last seen to hold that version, or, if it never
+    /// was, after the version was made.
     func mayHaveEvicted(_ version: HybridTimestamp, of key: Int, _ life: MemberLife) -> Bool {
         guard let evicted = life.latestEvictionStamp else { return false }
+        let slot = keys[key].slot
+        // A store tells nobody of an evicted tombstone, and keeps stamps of slots only with digests.
+        let statistics = life.storeStatistics
+        guard
+            life.evictions[slot].clock >= version
+                || life.replica.store.evictedStamp(in: slot) >= version.packed
+                || statistics.evictedTombstoneCount > 0 && statistics.digestByteCount == 0
+        else { return false }
         guard let sighting = sightings[key, life.member], sighting.life == life.number,
             sighting.version.timestamp >= version
         else { return version <= evicted }
@@ -36,10 +45,9 @@ extension Inspector {
         hasAnybodyEvicted(write.stamp, of: write.key, in: world)
     }
 
-    /// How many entries all stores have dropped for lack of room up to this moment.
-    func evictionCount(in world: World) -> UInt64 {
-        noteStores(of: world)
-        return lives.reduce(0) { $0 + $1.evictionCount }
+    /// How many entries of a key's slot all stores have dropped up to this moment.
+    func evictionCount(of key: Int) -> UInt64 {
+        UInt64(lives.reduce(0) { $0 + $1.evictions[keys[key].slot].count })
     }
 
     /// The living processes that held a write or something newer of its slot, and dropped that for lack of room.

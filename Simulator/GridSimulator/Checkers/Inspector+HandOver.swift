@@ -63,9 +63,7 @@ extension Inspector {
     /// A life has given up what is old, because it was apart from others, or stood still, for too long.
     func gaveUp(_ life: MemberLife, in world: World) {
         guard let index = index(of: life) else { return }
-        if !life.hasBeenApart {
-            report(.majority, "\(life.id.name) has given up its old entries", in: world)
-        }
+        report(.majority, life.hasBeenApart ? nil : "\(life.id.name) has given up its old entries", in: world)
         carriage.giveUp(by: index, olderThan: world.separationLimit, at: horizon(world))
         gaveUp(.all, by: life, in: world)
         excuseForgottenDeletions(without: life.member, in: world)
@@ -118,12 +116,14 @@ extension Inspector {
     /// Checks that nobody who has been no owner for a while still holds a key.
     func checkLeftovers(of key: Int, in world: World) {
         for holding in holdings(of: key, in: world, withContents: false)
-        where holding.version != nil && !holding.isOwner && world.members[holding.member].isInCore {
+        where !holding.isOwner && world.members[holding.member].isInCore {
             guard let life = world.members[holding.member].life,
                 life.hasRested(for: Self.disposalTime, at: world.now),
                 !life.node.membershipCondition.isHeldDown
             else { continue }
-            report(.leftover, "key-\(key): \(holding), which is no owner", in: world)
+            report(
+                .leftover, holding.version.map { _ in "key-\(key): \(holding), which is no owner" }, in: world
+            )
         }
     }
 
@@ -133,10 +133,16 @@ extension Inspector {
     /// Checks that no owner holds a value that all owners had replaced or deleted.
     func checkReturn(of key: Int, among holdings: [Holding], in world: World) {
         for holding in holdings where holding.isOwner && world.members[holding.member].isInCore {
-            guard let finding = returns.check(holding, of: key), let version = returns[key],
-                !hasAnybodyEvicted(version.timestamp, of: key, in: world)
-            else { continue }
-            report(.comeback, finding, in: world)
+            guard let version = returns[key] else { continue }
+            let finding = returns.check(holding, of: key)
+            // Only a fault keeps a member with an older copy from hearing of a version before the owners evict it.
+            if finding != nil, world.model.windows.hasHadFault,
+                hasAnybodyEvicted(version.timestamp, of: key, in: world)
+            {
+                excuse(.comeback, in: world)
+            } else {
+                report(.comeback, finding, in: world)
+            }
         }
     }
 

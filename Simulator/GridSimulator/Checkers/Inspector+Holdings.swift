@@ -41,11 +41,43 @@ extension Inspector {
         return digest.value
     }
 
+    /// Notes whether a read that begins now must find its key.
+    func notePresence(for operation: OperationRecord, _ context: inout OperationContext, in world: World) {
+        noteStores(of: world)
+        let copies = holdings(of: operation.key, in: world, withContents: false)
+        let versions = copies.compactMap(\.version)
+        let newest = versions.max()
+        context.isPresent = copies.contains { $0.version == newest && $0.isLive }
+        context.oldestVersion = versions.min()
+        context.earliestExpiry = copies.compactMap(\.expiry).min() ?? .maximum
+        context.evictionCount = evictionCount(of: operation.key)
+        context.membersWithoutKey = membersWithoutPresentKey(operation, among: copies, in: world)
+    }
+
+    /// Judges a read of a key that was present at its beginning.
+    ///
+    /// A read counts as excused whenever "missing" would have passed, even if it found the entry.
+    func checkPresence(for operation: OperationRecord, in world: World) {
+        let context = operation.context
+        guard context.isPresent, let oldest = context.oldestVersion else { return }
+        guard context.membersWithoutKey != nil else { return excuse(.miss, in: world) }
+        guard operation.answer == .missing else { return report(.miss, nil, in: world) }
+        noteStores(of: world)
+        let copies = holdings(of: operation.key, in: world, withContents: false)
+        let finding = MissChecker().check(
+            key: operation.key, wasSurelyPresent: true,
+            isSurelyPresent: context.evictionCount == evictionCount(of: operation.key)
+                && membersWithoutPresentKey(operation, among: copies, in: world) != nil,
+            wasRemoved: world.history.mayBeRemoved(operation.key, from: oldest, at: horizon(world)))
+        if finding == nil { excuse(.miss, in: world) } else { report(.miss, finding, in: world) }
+    }
+
     /// Who does not hold the key, if the member that takes a read cannot rightly call it missing.
-    func membersWithoutPresentKey(_ operation: OperationRecord, in world: World) -> [Int]? {
+    private func membersWithoutPresentKey(
+        _ operation: OperationRecord, among holdings: [Holding], in world: World
+    ) -> [Int]? {
         guard let reader = world.members[operation.member].life else { return nil }
         let table = reader.replica.ownership.table
-        let holdings = holdings(of: operation.key, in: world, withContents: false)
         // Nothing is served past its expiry on the reader's own clock, whatever the holders' clocks say.
         let wall = world.members[operation.member].wall(at: world.now)
         guard wall < operation.context.earliestExpiry,
@@ -57,19 +89,24 @@ extension Inspector {
         // Nor is it wrong who had to drop the entry for lack of room, or who is told of one that is being given up. The dropped
         // version may be the oldest: others may hold a newer one that has yet to arrive.
         let versions = holdings.compactMap(\.version)
+        let isHealthy = world.model.windows.isHealthy(since: operation.begunAt)
         // For a read that names a write, what is older counts as nothing.
         if case .read(_, _, let floor?) = operation.request, versions.contains(where: { $0 < floor }) {
             return nil
         }
         guard let newest = versions.max(), let oldest = versions.min(), !mayBeGivenUp(newest, in: world),
             !holdings.contains(where: { holding in
-                holding.version == nil
+                holding.version == nil && (holding.isOwner || !isHealthy)
                     && world.members[holding.member].life.map { life in
                         mayHaveEvicted(oldest.timestamp, of: operation.key, life)
                     } ?? false
             })
         else { return nil }
-        let isSurelyPresent = MissChecker().isSurelyPresent(holdings) { index in
+        // On a healthy cluster every owner has an entry after the replication delay, or asks for it.
+        let mayLag =
+            !isHealthy
+            || oldest.timestamp.wall + ModelChecker.replicationDelay + world.scenario.clockSpread > wall
+        let isSurelyPresent = MissChecker().isSurelyPresent(holdings, mayLag: mayLag) { index in
             world.members[index].life.map { table.index(of: $0.id) != nil } ?? false
         }
         return isSurelyPresent ? holdings.filter { $0.version == nil }.map(\.member) : nil

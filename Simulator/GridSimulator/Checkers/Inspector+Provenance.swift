@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
@@ -22,15 +23,28 @@ extension Inspector {
                 let copy = copy(of: key, heldBy: life)
             else { continue }
             report(.clock, clocks.check(copy.version, heldBy: member.index, latest: latest), in: world)
-            guard let name = copy.name, name.operation < world.history.operations.count else { continue }
-            let operation = world.history.operations[name.operation]
-            let writer = lives.first { $0.member == operation.member && $0.number == operation.life }
-            guard let writer else { continue }
-            let finding = ProvenanceChecker().check(
-                copy.version, of: operation, writtenBy: writer.origin,
-                mayBeStampedAnew: world.history.mayHaveBeenStampedAnew(key))
-            report(.provenance, finding, in: world)
+            checkProvenance(of: copy.version, named: copy.name, in: world)
         }
+    }
+
+    /// Checks the version of a value that says which operation wrote it.
+    func checkProvenance(of version: Version, named name: ValueContent?, in world: World) {
+        guard let name, name.operation < world.history.operations.count else { return }
+        let operation = world.history.operations[name.operation]
+        let writer = lives.first { $0.member == operation.member && $0.number == operation.life }
+        guard let writer, operation.kind == .write else { return }
+        guard !world.history.mayHaveBeenStampedAnew(operation.key) else {
+            return excuse(.provenance, in: world)
+        }
+        report(
+            .provenance, ProvenanceChecker().check(version, of: operation, writtenBy: writer.origin),
+            in: world)
+    }
+
+    /// The furthest that any clock has come: no stamp that was given until now is later.
+    func stampCeiling(in world: World) -> WallTime {
+        let stamps = lives.lazy.map(\.replica.clock.latest.wall).max() ?? .maximum
+        return world.members.reduce(stamps) { max($0, $1.wall(at: world.now)) }
     }
 
     private struct Copy {

@@ -36,9 +36,10 @@ extension Inspector {
         // The answer tells the version: another change may have given the same value a later one.
         guard case .updated(let result)? = operation.answer, let version = result.version else { return }
         let heldCount = holdings.count { $0.isOwner && $0.version.map { $0 >= version } ?? false }
-        guard heldCount < copyCount, !hasAnybodyEvicted(version.timestamp, of: write.key, in: world),
+        guard heldCount < copyCount else { return report(.copies, nil, in: world) }
+        guard !hasAnybodyEvicted(version.timestamp, of: write.key, in: world),
             !world.history.mayBeGone(write.operation, at: horizon(world))
-        else { return }
+        else { return excuse(.copies, in: world) }
         report(
             .copies,
             "operation \(write.operation) was acknowledged with \(copyCount) copies of key-\(write.key), "

@@ -16,6 +16,7 @@ final class Inspector {
     private static let maximumViolationCount = 5
 
     private(set) var violations: [Violation] = []
+    private(set) var coverage = RuleCoverage()
     private(set) var isSettling = false
     private(set) var settlingBeganAt = Instant.zero
     /// When, while settling, the cluster was first found to agree for good.
@@ -40,18 +41,15 @@ final class Inspector {
     /// In how many of the inspections, which are a second apart, members were kept from each other.
     var dividedSecondCount = 0
     let keyCount: Int
-    /// The keys of the workload and their slots.
+    /// The keys of all clients and their slots; those from ``keyCount`` on are left to the model.
     let keys: [(bytes: [UInt8], slot: KeySlot)]
     private var inspectionCount = 0
     private(set) var epochOfLatestInspection = -1
     private(set) var hasStableViews = false
 
-    init(_ scenario: Scenario) {
+    init(_ scenario: Scenario, keys: [[UInt8]]) {
         keyCount = scenario.workload.keyCount
-        keys = (0..<keyCount).map { key in
-            let bytes = World.keyBytes(key)
-            return (bytes, KeySlot(of: bytes.span))
-        }
+        self.keys = keys.map { ($0, KeySlot(of: $0.span)) }
         clocks = ClockChecker(memberCount: scenario.nodeCount)
         survival = SurvivalChecker(keyCount: keyCount)
         recency = RecencyChecker(keyCount: keyCount)
@@ -70,9 +68,24 @@ final class Inspector {
 
     var hasFailed: Bool { !violations.isEmpty }
 
+    /// Counts a case that a rule has checked; `details` says what is wrong with it.
     func report(_ rule: Violation.Rule, _ details: String?, in world: World) {
+        coverage[rule, isHealthy: world.model.windows.isHealthy(since: world.now)].checked += 1
         guard let details, violations.count < Self.maximumViolationCount else { return }
         violations.append(Violation(rule: rule, time: world.now, details: details))
+    }
+
+    /// Counts a case that a rule lets pass for a reason that the contract gives.
+    func excuse(_ rule: Violation.Rule, in world: World) {
+        coverage[rule, isHealthy: world.model.windows.isHealthy(since: world.now)].excused += 1
+    }
+
+    func report(_ verdict: Verdict, about subject: @autoclosure () -> String, in world: World) {
+        switch verdict.outcome {
+        case .held: report(verdict.rule, nil, in: world)
+        case .excused: excuse(verdict.rule, in: world)
+        case .violated(let details): report(verdict.rule, "\(subject()): \(details)", in: world)
+        }
     }
 
     /// From now on everything has to become right in the core.
@@ -97,13 +110,7 @@ final class Inspector {
         var context = OperationContext()
         context.epochOfViews = world.epochOfViews
         guard operation.kind == .read else { return context }
-        context.evictionCount = evictionCount(in: world)
-        // When the key may have been removed lately, "missing" is no violation whoever holds something.
-        if !mayHaveBeenRemoved(before: operation, in: world) {
-            context.membersWithoutKey = membersWithoutPresentKey(operation, in: world)
-            let copies = holdings(of: operation.key, in: world, withContents: false)
-            context.earliestExpiry = copies.compactMap(\.expiry).min() ?? .maximum
-        }
+        notePresence(for: operation, &context, in: world)
         noteBound(of: operation, &context, in: world)
         context.requiredVersion = requiredVersion(of: operation, in: world)
         return context
@@ -115,15 +122,9 @@ final class Inspector {
         switch operation.answer {
         case .found(let entry):
             checkFound(entry, by: operation, in: world)
+            checkPresence(for: operation, in: world)
         case .missing:
-            let wasSurelyPresent = operation.context.membersWithoutKey != nil
-            let finding = MissChecker().check(
-                key: operation.key, wasSurelyPresent: wasSurelyPresent,
-                isSurelyPresent: wasSurelyPresent
-                    && operation.context.evictionCount == evictionCount(in: world)
-                    && membersWithoutPresentKey(operation, in: world) != nil,
-                wasRemoved: mayHaveBeenRemoved(before: operation, in: world))
-            report(.miss, finding, in: world)
+            checkPresence(for: operation, in: world)
         case .updated(let result):
             if let previous = result.previous {
                 report(.value, check(previous, key: operation.key, world), in: world)
@@ -139,18 +140,11 @@ final class Inspector {
                 {
                     returns.acknowledge(deletion: version, of: operation.key)
                 }
-                acknowledge(operation, in: world)
+                acknowledge(operation, as: version, in: world)
             }
         case .decided, .failed, nil:
             break
         }
-    }
-
-    /// Whether the key was perhaps removed while the operation was under way or a short time before.
-    private func mayHaveBeenRemoved(before operation: OperationRecord, in world: World) -> Bool {
-        let time = operation.begunAt.nanoseconds
-        let start = Instant(nanoseconds: time - min(time, 15_000_000_000))
-        return world.history.mayHaveBeenRemoved(operation.key, since: start)
     }
 
     private func check(_ entry: FoundEntry, key: Int, _ world: World) -> String? {
@@ -162,28 +156,28 @@ final class Inspector {
         let wall = world.members[operation.member].wall(at: world.now)
         report(.expiry, ExpiryChecker().check(entry, key: operation.key, servedAt: wall), in: world)
         checkBound(of: entry, readBy: operation, in: world)
-        if case .read(_, _, let floor?) = operation.request, entry.version < floor {
-            report(
-                .token, "key-\(operation.key) was read at \(entry.version), and \(floor) was named", in: world
-            )
+        checkProvenance(of: entry.version, named: ValueContent(naming: entry.value), in: world)
+        if case .read(_, _, let floor?) = operation.request {
+            let finding = "key-\(operation.key) was read at \(entry.version), and \(floor) was named"
+            report(.token, entry.version < floor ? finding : nil, in: world)
         }
-        if let required = operation.context.requiredVersion,
-            operation.context.epochOfViews == world.epochOfViews,
-            let finding = recency.check(entry, key: operation.key, required: required),
-            !hasAnybodyEvicted(required, of: operation.key, in: world)
-        {
-            report(.recency, finding, in: world)
+        guard let required = operation.context.requiredVersion,
+            operation.context.epochOfViews == world.epochOfViews
+        else { return }
+        let finding = recency.check(entry, key: operation.key, required: required)
+        if finding != nil, hasAnybodyEvicted(required, of: operation.key, in: world) {
+            return excuse(.recency, in: world)
         }
+        report(.recency, finding, in: world)
     }
 
     /// Remembers what an acknowledgement promises.
-    private func acknowledge(_ operation: OperationRecord, in world: World) {
+    private func acknowledge(_ operation: OperationRecord, as version: Version, in world: World) {
         guard case .update(_, let concern) = operation.request else { return }
         let holdings = holdings(of: operation.key, in: world, withContents: false)
-        let floor = operation.versionFloor
         let write = SurvivalChecker.AcknowledgedWrite(
-            operation: operation.number, key: operation.key, floor: floor,
-            version: version(writtenBy: operation, among: holdings, in: world), holders: [])
+            operation: operation.number, key: operation.key,
+            floor: HybridTimestamp(packed: version.timestamp.packed - 1), version: version, holders: [])
         let holders = lives(holding: write, among: holdings, in: world)
         if concern == .local, let life = world.members[operation.member].life, let index = index(of: life),
             !holders.contains(index)
@@ -194,22 +188,6 @@ final class Inspector {
         survival.acknowledge(write.held(by: holders))
         world.observer.acknowledged(write, by: operation, in: world)
         noteCopies(of: write, by: operation, concern, among: holdings, in: world)
-    }
-
-    /// The version that a write was given, if anybody holds its value.
-    ///
-    /// It is greater than the floor, so the values of older versions need not be looked at.
-    private func version(
-        writtenBy operation: OperationRecord, among holdings: [Holding], in world: World
-    ) -> Version? {
-        guard let value = operation.newValue else { return nil }
-        let hash = Self.contentHash(of: value)
-        return holdings.first { holding in
-            guard holding.isLive, let version = holding.version, version.timestamp > operation.versionFloor,
-                let life = world.members[holding.member].life
-            else { return false }
-            return contentHash(of: operation.key, heldBy: life) == hash
-        }?.version
     }
 
     /// The process of a member is about to end: what it holds of carried writes may end with it.
@@ -371,9 +349,12 @@ final class Inspector {
                 return .some(lives[index].replica.store.metadata(forKey: bytes.span, in: slot)?.version)
             },
             isExcused: { write, index, held in
-                mayHaveEvicted(write.stamp, of: key, lives[index])
+                let isExcused =
+                    mayHaveEvicted(write.stamp, of: key, lives[index])
                     || held.map(writesOfStrangers.contains) ?? true
                         && world.history.mayBeGone(write.operation, at: horizon(world))
+                if isExcused { excuse(.monotony, in: world) }
+                return isExcused
             })
         report(.monotony, finding, in: world)
     }

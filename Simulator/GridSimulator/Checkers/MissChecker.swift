@@ -6,13 +6,17 @@ package struct MissChecker {
     /// owner lacks it, and nobody holds anything else.
     ///
     /// Members that the reader has declared dead do not count: what only they hold is gone as far as it knows.
-    package func isSurelyPresent(_ holdings: [Holding], isCountedOn: (_ member: Int) -> Bool) -> Bool {
+    /// `mayLag`: whether the entry may still be on its way to an owner. If not, an owner that lacks it has settled too early,
+    /// and its claim excuses nothing.
+    package func isSurelyPresent(_ holdings: [Holding], mayLag: Bool, isCountedOn: (_ member: Int) -> Bool)
+        -> Bool
+    {
         var isHeld = false
         for holding in holdings {
             if holding.version != nil {
                 guard holding.isLive else { return false }
                 if isCountedOn(holding.member) { isHeld = true }
-            } else if holding.isSettled {
+            } else if mayLag, holding.isSettled {
                 return false
             }
         }

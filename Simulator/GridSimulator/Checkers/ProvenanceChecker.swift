@@ -1,21 +1,30 @@
+import GridDeterminism
+import GridReplication
 package import GridVersioning
 
-/// Checks that a copy carries the stamp that its write was given: nobody who passes an entry on stamps it anew.
+/// Checks that a copy carries a stamp that its write was given before it was acknowledged.
+///
+/// Nobody who passes an entry on stamps it anew, and neither does a primary at which the request waited while a stand-in
+/// served it: the write would overtake those that were acknowledged after it.
 package struct ProvenanceChecker {
     package init() {}
 
-    /// Looks at the version of a copy whose value names `operation`.
+    /// Looks at the version of a copy whose value names `operation`, a blind write.
     ///
-    /// `origin`: the process that accepted the operation; it stamps what does not depend on the current entry.
-    /// `mayBeStampedAnew`: whether a change was begun that keeps the value and gives it another version.
-    package func check(
-        _ version: Version, of operation: OperationRecord, writtenBy origin: OriginTag, mayBeStampedAnew: Bool
-    ) -> String? {
-        guard operation.kind == .write, !mayBeStampedAnew else { return nil }
-        let isItsOwn = version.origin == origin && version.timestamp > operation.versionFloor
-        guard !isItsOwn else { return nil }
-        return
-            "key-\(operation.key): a copy of operation \(operation.number) carries \(version), which its writer "
-            + "\(origin) did not give it"
+    /// `origin`: the process that accepted the operation; it stamps writes of concern `local`.
+    package func check(_ version: Version, of operation: OperationRecord, writtenBy origin: OriginTag)
+        -> String?
+    {
+        var copy: String {
+            "key-\(operation.key): a copy of operation \(operation.number) carries \(version)"
+        }
+        if case .update(_, .local) = operation.request {
+            let isItsOwn = version.origin == origin && version.timestamp > operation.versionFloor
+            return isItsOwn ? nil : "\(copy), which its writer \(origin) did not give it"
+        }
+        guard let acknowledged = operation.knownVersion, let ceiling = operation.stampCeiling,
+            version.timestamp.wall > ceiling
+        else { return nil }
+        return "\(copy), which it was given after it was acknowledged as \(acknowledged)"
     }
 }

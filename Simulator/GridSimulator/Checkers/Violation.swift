@@ -34,6 +34,18 @@ package struct Violation: Hashable, Sendable {
         case stability = "connections stay while the network is healthy"
         case expectation = "the run comes to what the scenario expects"
         case endlessRun = "the world comes to rest"
+        case order = "a change that was acknowledged before another began takes effect before it"
+        case conditional = "a conditional change sees every earlier change, and none is lost or applied twice"
+        case ownWrites = "a node reads its own writes"
+        case existence = "what any owner can serve exists for conditional changes and listings"
+        case olderValue =
+            "a read gets nothing older than the replication delay allows, even after an eviction"
+        case presence = "an entry is missing only if it was removed or evicted"
+        case content = "a read gets the value and the expiry that the model has under that version"
+        case flush = "nothing survives a flush"
+        case primaryRead = "a read from the primary does not lag"
+        case service = "a healthy cluster answers without errors"
+        case standIn = "one silent owner does not fail a write that another owner can take"
     }
 
     package let rule: Rule

@@ -49,8 +49,12 @@ final class MemberLife {
     let number: Int
     /// Whether it has ever stood still, or taken part with no more than half of the members.
     var hasBeenApart = false
+    var startedAt = Instant.zero
+    /// Whether the process has been told to leave.
+    var isLeaving = false
     let identity: LinkIdentity
     let replica: Replica
+    let evictions: EvictionLog
     let configuration: NodeConfiguration
     @safe @exclusivity(unchecked) var node: Node
     let planes: [PlaneBox]
@@ -104,6 +108,7 @@ final class MemberLife {
             node: identity.node, store: ShardedStore(store), clock: clock,
             hotCache: HotCache(
                 capacity: configuration.hotCacheCapacity, lifetime: configuration.hotCacheLifetime))
+        evictions = EvictionLog(watching: replica)
         node = Node(
             configuration: configuration, replica: replica, random: random, placements: placements)
         (id, incarnation) = (node.id, node.incarnation)

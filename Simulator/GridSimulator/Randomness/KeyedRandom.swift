@@ -32,6 +32,7 @@ package struct KeyedRandom: Sendable {
         case staleness
         case flapping
         case token
+        case sequence
     }
 
     package let seed: UInt64

@@ -16,7 +16,7 @@ extension SimulationReport {
         lines += answerLines
         lines += ["", "outcomes"] + outcomes.lines(expecting: scenario.expectations)
         lines += [
-            "",
+            "", coverage.table, "",
             "events     \(eventCount) in \(endedAt.inSeconds.trimmingSpaces) s of virtual time",
             "converged  \(convergenceTime.map { "\($0) after the last fault" } ?? "never for good")",
             "digest     \(digestText)",

@@ -19,6 +19,8 @@ package struct SimulationReport: Sendable {
     package let unavailableCount: Int
     /// Which rare states were reached.
     package let marks: Marks
+    /// How many cases each rule checked and excused.
+    package let coverage: RuleCoverage
     /// What the run came to, in numbers.
     package let outcomes: Outcomes
     /// How many requests each client drew, whether or not they were issued.
@@ -47,6 +49,7 @@ package struct SimulationReport: Sendable {
             $0.elapsed(since: world.inspector.settlingBeganAt)
         }
         marks = world.marks
+        coverage = world.inspector.coverage
         unavailableCount = world.history.unavailableCount
         outcomes = world.observer.outcomes
         requestCounts = world.clients.map(\.requestCount)

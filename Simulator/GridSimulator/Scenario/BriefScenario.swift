@@ -19,6 +19,9 @@ extension Scenario {
         scenario.startInterval = min(scenario.startInterval, .milliseconds(100))
         scenario.randomFaults?.interval = .seconds(1)
         scenario.workload.operationsPerSecond = min(scenario.workload.operationsPerSecond, 100)
+        scenario.workload.beginning = .zero
+        scenario.lateNodes = []
+        scenario.timeline = []
         scenario.duration = .seconds(6)
         scenario.settleTime = .zero
         return scenario

@@ -19,6 +19,8 @@ package struct RandomFaults: Hashable, Sendable {
 
     /// How much time there is for each fault.
     package var interval: Duration = .seconds(5)
+    /// When the faults end, if not at the end of the scenario.
+    package var end: Duration?
     package var kinds: [Kind] = Kind.allCases
     /// How far a wall clock steps at most.
     package var maximumClockStep: Duration = .milliseconds(300)
@@ -28,12 +30,13 @@ package struct RandomFaults: Hashable, Sendable {
     /// Chooses the faults of a run, sorted by time.
     func timeline(of scenario: Scenario, random: KeyedRandom) -> [TimedFault] {
         var timeline: [TimedFault] = []
-        let count = Int(scenario.duration.wholeNanoseconds / max(1, interval.wholeNanoseconds))
+        let duration = min(end ?? scenario.duration, scenario.duration)
+        let count = Int(duration.wholeNanoseconds / max(1, interval.wholeNanoseconds))
         for number in 0..<count where !kinds.isEmpty {
             var chance = random.stream(.schedule, UInt64(number))
             let start = interval * number + chance.duration(in: .zero...interval)
             let length = chance.duration(in: .milliseconds(200)...interval * 3)
-            let end = min(start + length, scenario.duration)
+            let end = min(start + length, duration)
             let kind = kind(&chance, random.stream(.flapping, UInt64(number)))
             timeline += faults(kind, of: scenario, from: start, to: end, &chance)
         }

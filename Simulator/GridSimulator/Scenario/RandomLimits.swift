@@ -18,8 +18,8 @@ extension Scenario {
             clockSpread = min(clockSpread, .milliseconds(50))
             configuration.replication.maximumClockOffset = .milliseconds(100)
         }
-        // Which of several owners was not told for lack of room, nobody finds out; with one owner the client is told.
-        if replicaCount == 1, chance.next(below: 2) == 0 {
+        // With one owner the client is told of a full outbox; which of several was not told, only a comparison finds out.
+        if replicaCount == 1 || comparesCopies, chance.next(below: 2) == 0 {
             outboxByteCount = 1 << (10 + chance.next(below: 6))
         }
         if chance.next(below: 4) == 0 { configuration.replication.hotCacheCapacity = 64 }
@@ -45,13 +45,18 @@ extension Scenario {
         workload.conditionalPercentage = 0
     }
 
-    /// Makes the values several times as large as the memory together.
-    private mutating func overfillMemory(_ chance: inout RandomStream) {
+    /// Gives each member the least memory that it can have.
+    mutating func limitMemory() {
         configuration.storage.memoryLimitInMebibytes = 2
         configuration.storage.maximumValueInMebibytes = 1
         configuration.storage.shardCount = StoreConfiguration.shardCount(
             memoryLimitInBytes: 2 << 20, maximumValueByteCount: 1 << 20)
         configuration.storage.compresses = false
+    }
+
+    /// Makes the values several times as large as the memory together.
+    private mutating func overfillMemory(_ chance: inout RandomStream) {
+        limitMemory()
         workload.keyCount = 500 + chance.next(below: 500)
         workload.valueSizes = ValueSizes(1_024...(16 << 10))
         workload.operationsPerSecond = 100 + chance.next(below: 150)

@@ -7,7 +7,7 @@ import GridReplication
 ///
 /// A run with every feature at once hides what one of them would show alone: a fault that restarts members heals what
 /// another one broke. So each feature is left out of about half of the scenarios. Most clusters are small, because most
-/// failures need no more than three nodes.
+/// failures need no more than three nodes. Two scenarios in five are healthy; see `HealthyScenario`.
 ///
 /// Sources: Groce, Zhang, Eide, Chen, Regehr, "Swarm Testing" (ISSTA 2012); Yuan et al., "Simple Testing Can Prevent
 /// Most Critical Failures" (OSDI 2014).
@@ -20,6 +20,10 @@ extension Scenario {
     /// `hasLimits`: whether some scenarios have limits so small that they are met.
     package static func random(seed: UInt64, hasLimits: Bool = true) -> Scenario {
         let random = KeyedRandom(seed: seed)
+        var kind = random.stream(.scenario, 8)
+        guard kind.next(below: 5) >= 2 else {
+            return HealthyScenario(random.stream(.scenario, 9), hasLimits: hasLimits).scenario
+        }
         var shape = random.stream(.scenario, 0)
         var scenario = Scenario(name: randomName)
         scenario.summary = "Everything chosen by the seed."
@@ -33,7 +37,7 @@ extension Scenario {
         if shape.next(below: 3) == 0 { scenario.outboxKeyCount = 1 + shape.next(below: 20) }
         scenario.network = network(random.stream(.scenario, 1))
         scenario.workload = workload(random.stream(.scenario, 2))
-        scenario.randomFaults = faults(random.stream(.scenario, 3), flapping: random.stream(.flapping))
+        scenario.randomFaults = faults(random.stream(.scenario, 3))
         scenario.healing = shape.next(below: 2) == 0 ? .everybody : .core
         if shape.next(below: 2) == 0 { relyOnOutboxes(&scenario) }
         scenario.duration = .seconds(60)
@@ -48,9 +52,25 @@ extension Scenario {
         if scenario.comparesCopies, tokens.next(below: 2) == 0 {
             scenario.workload.tokenPercentage = 1 + tokens.next(below: 60)
         }
-        // By the seed itself: those that are kept for what they once found leave other remainders.
-        if hasLimits, seed % 7 == 4 { scenario.outlastTombstones(random.stream(.scenario, 7)) }
+        if kind.next(below: 7) == 0 {
+            if hasLimits { scenario.outlastTombstones(random.stream(.scenario, 7)) }
+        } else if kind.next(below: 3) == 0 {
+            scenario.healEarly()
+        }
         return scenario
+    }
+
+    /// Ends the faults early on a good network, so that the model judges a cluster that has healed.
+    private mutating func healEarly() {
+        randomFaults?.end = .seconds(20)
+        network.lossPartsPerMillion = 0
+        network.corruptionPartsPerMillion = 0
+        network.meanDelay = min(network.meanDelay, .milliseconds(5))
+        var sequences = Sequences()
+        sequences.pause = .milliseconds(400)
+        sequences.flushInterval = .seconds(10)
+        sequences.listingInterval = .seconds(10)
+        workload.sequences = sequences
     }
 
     /// Three to five nodes in seven of ten scenarios, six to sixteen in the others.
@@ -76,8 +96,7 @@ extension Scenario {
     private static func workload(_ stream: RandomStream) -> Workload {
         var chance = stream
         var workload = Workload()
-        // Seeds are kept for what they once found, and other requests would be other runs.
-        workload.failsOver = false
+        workload.failsOver = chance.next(below: 2) == 0
         workload.clientCount = 1 + chance.next(below: 8)
         workload.operationsPerSecond = 20 + chance.next(below: 300)
         workload.keyCount = 1 + chance.next(below: 300)
@@ -110,18 +129,12 @@ extension Scenario {
     }
 
     /// About half of all kinds of faults, rare or frequent; none in one of ten scenarios.
-    ///
-    /// Links flap in one of fifteen only, by a decision of their own: seeds are kept for what they once found, and none of
-    /// those that are older than this fault has it.
-    private static func faults(_ stream: RandomStream, flapping: RandomStream) -> RandomFaults? {
-        var (chance, flapping) = (stream, flapping)
-        let hasFlaps = flapping.next(below: 15) == 0
+    private static func faults(_ stream: RandomStream) -> RandomFaults? {
+        var chance = stream
         guard chance.next(below: 10) > 0 else { return nil }
         var faults = RandomFaults()
         faults.interval = chance.duration(in: .seconds(2) ... .seconds(15))
-        faults.kinds = RandomFaults.Kind.allCases.filter {
-            $0 == .flap ? hasFlaps : chance.next(below: 2) == 0
-        }
+        faults.kinds = RandomFaults.Kind.allCases.filter { _ in chance.next(below: 2) == 0 }
         faults.maximumClockStep = chance.duration(in: .zero ... .milliseconds(300))
         return faults
     }

@@ -14,6 +14,7 @@ extension Scenario {
         [
             ("The cluster", clusterLines), ("The network", ["Bytes take \(network.account)."]),
             ("The clients", workload.accountLines(until: workload.end ?? duration)),
+            ("The sequences", workload.sequences?.accountLines ?? []),
             ("What happens", timelineLines),
             ("What is expected", expectations.sentences),
         ].filter { !$0.1.isEmpty }
@@ -25,6 +26,10 @@ extension Scenario {
             "\(nodeCount) nodes, \(names), that start \(startInterval.spelling) apart; each has \(planeCount) data planes.",
             "Their wall clocks are up to \(clockSpread.spelling) apart.",
         ]
+        if !lateNodes.isEmpty {
+            lines.append(
+                "Only the timeline starts \(lateNodes.map(Self.memberName).joined(separator: ", ")).")
+        }
         if !zones.isEmpty { lines.append("They are in the zones \(zones.joined(separator: ", ")), in turn.") }
         let differences = configuration.differences(from: .simulated)
         lines +=
@@ -43,8 +48,9 @@ extension Scenario {
         var lines = timeline.map { "at \($0.at.spelling): \($0.fault.account)" }
         if let randomFaults {
             let kinds = randomFaults.kinds.map(\.rawValue).joined(separator: ", ")
+            let end = randomFaults.end.map { " until \($0.spelling)" } ?? ""
             lines.append(
-                "about every \(randomFaults.interval.spelling), chosen by the seed: \(kinds.isEmpty ? "nothing" : kinds)"
+                "about every \(randomFaults.interval.spelling)\(end), chosen by the seed: \(kinds.isEmpty ? "nothing" : kinds)"
             )
         }
         if lines.isEmpty { lines.append("nothing goes wrong") }
@@ -138,6 +144,17 @@ extension Workload {
         let parts = ([(reads, "reads")] + changes).filter { $0.0 > 0 }.map { "\($0.0)% \($0.1)" }
         return parts.joined(separator: ", ")
             + "; \(embeddedPercentage)% are made by threads of the nodes' own processes."
+    }
+}
+
+extension Sequences {
+    fileprivate var accountLines: [String] {
+        [
+            "\(clientCount) clients change one of \(keyCount) keys through several nodes in a row, "
+                + "each about every \(pause.spelling).",
+            flushInterval.map { "They flush about every \($0.spelling)." },
+            listingInterval.map { "They list all keys about every \($0.spelling)." },
+        ].compactMap(\.self)
     }
 }
 

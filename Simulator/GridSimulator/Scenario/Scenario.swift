@@ -14,6 +14,8 @@ package struct Scenario: Hashable, Sendable {
     package var nodeCount = 3
     /// Members that never start: they are left away, and everything that is random stays as it is for the others.
     package var absentNodes: [Int] = []
+    /// Members that do not start with the others; they join when the timeline restarts them.
+    package var lateNodes: [Int] = []
     /// The zones of the members, in turn; empty for none.
     package var zones: [String] = []
     /// What all members are told, as `gridcached` is.

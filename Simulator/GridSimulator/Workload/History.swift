@@ -1,6 +1,6 @@
 package import GridDeterminism
 import GridReplication
-import GridVersioning
+package import GridVersioning
 
 /// Everything that clients asked and were told, in the order in which they asked.
 ///
@@ -62,15 +62,40 @@ package final class History {
     /// Whether what an operation wrote may rightly be gone at `wall`: somebody deleted it, or its time has come.
     package func mayBeGone(_ operation: Int, at wall: WallTime) -> Bool {
         let write = operations[operation]
-        guard write.key < removals.count else { return false }
         // Whoever keeps the time that an entry has may keep that of any earlier change, and may have come after the write.
-        let keeper = expiryKeepers[write.key].map { operations[$0].stamp + Self.margin }
-        let start = keeper.map { $0 >= write.stamp } ?? false ? WallTime(milliseconds: 0) : write.stamp
+        let isKept =
+            expiryKeepers[write.key].map { operations[$0].stamp + Self.margin >= write.stamp } ?? false
+        guard write.key < removals.count else { return false }
         return removals[write.key].reversed().contains { number in
             let removal = operations[number]
-            let delay = removal.knownStamp == nil ? longestPause : .zero
-            return removal.stamp + Self.margin + delay >= start && removal.removes(by: wall)
+            guard removal.removes(by: wall) else { return false }
+            if isKept, !removal.isDeletion { return true }
+            guard let version = write.knownVersion else { return mayBeStamped(removal, from: write.stamp) }
+            return mayBeOrdered(removal, from: version)
         }
+    }
+
+    /// Whether a change that removes the entry of `key` by `wall` may have `version` or a later one.
+    package func mayBeRemoved(_ key: Int, from version: Version, at wall: WallTime) -> Bool {
+        guard key < removals.count else { return false }
+        return removals[key].reversed().contains { number in
+            operations[number].removes(by: wall) && mayBeOrdered(operations[number], from: version)
+        }
+    }
+
+    /// Whether an operation may have been given `version` or a later one.
+    private func mayBeOrdered(_ operation: OperationRecord, from version: Version) -> Bool {
+        if let known = operation.knownVersion, !operation.mayHaveTwoVersions { return known >= version }
+        // A change that was answered has all its stamps, even a skipped deletion that leaves a tombstone.
+        guard case .updated? = operation.answer, let ceiling = operation.stampCeiling else {
+            return mayBeStamped(operation, from: version.timestamp.wall)
+        }
+        return ceiling >= version.timestamp.wall
+    }
+
+    /// Whether an operation may have been given a stamp from `start` on, for all that is known of its time.
+    private func mayBeStamped(_ operation: OperationRecord, from start: WallTime) -> Bool {
+        operation.stamp + Self.margin + (operation.knownVersion == nil ? longestPause : .zero) >= start
     }
 
     /// By how much the stamp of a change may exceed the one that is known of it: clocks differ, and changes are carried.
@@ -84,14 +109,24 @@ extension OperationRecord {
         return update.value == .keep
     }
 
-    /// The time in the stamp that the operation was given, which a wrong clock may have set far ahead.
-    fileprivate var knownStamp: WallTime? {
+    /// The version that the answer names.
+    var knownVersion: Version? {
         guard case .updated(let result)? = answer else { return nil }
-        return result.version?.timestamp.wall
+        return result.version
     }
 
-    /// The same; if it is not known, an earlier one.
-    fileprivate var stamp: WallTime { knownStamp ?? versionFloor.wall }
+    /// The time in that version, which a wrong clock may have set far ahead; if it is not known, an earlier one.
+    fileprivate var stamp: WallTime { (knownVersion?.timestamp ?? versionFloor).wall }
+
+    /// Whether the answer took so long that the primary and a stand-in may each have stamped the change.
+    fileprivate var mayHaveTwoVersions: Bool {
+        answeredAt.map { $0.elapsed(since: begunAt) > .milliseconds(100) } ?? false
+    }
+
+    fileprivate var isDeletion: Bool {
+        guard case .update(let update, _) = request else { return false }
+        return update.value == .delete
+    }
 
     fileprivate var keepsExpiry: Bool {
         guard case .update(let update, _) = request else { return false }

@@ -28,6 +28,8 @@ package struct OperationRecord: Sendable {
     package let versionFloor: HybridTimestamp
     package var answeredAt: Instant?
     package var answer: CacheAnswer?
+    /// The furthest that any clock had come when the answer was given: no stamp given until then is later.
+    package var stampCeiling: WallTime?
     /// Whether the process was suspended or ended while the request was under way.
     package var isExcused = false
     /// What the client does when a read finds nothing, if it does anything.
@@ -64,7 +66,11 @@ package struct OperationContext: Sendable {
     package var membersWithoutKey: [Int]?
     /// When the first of these copies expires: from then on "missing" is right, whatever is written afterwards.
     package var earliestExpiry = WallTime.maximum
-    /// How many entries all stores together had dropped for lack of room.
+    /// The oldest of these copies.
+    package var oldestVersion: Version?
+    /// Whether the newest version that anybody holds is a live entry, so that "missing" needs a reason.
+    package var isPresent = false
+    /// How many entries of the key's slot all stores together had dropped.
     package var evictionCount: UInt64 = 0
     /// Changes with every ownership that any member publishes, and with every start and crash.
     package var epochOfViews = 0

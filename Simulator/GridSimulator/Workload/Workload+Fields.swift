@@ -71,6 +71,10 @@ extension Workload {
             "Whether the clients of a node that is down go to the next one, as a load balancer makes them; otherwise they ask nobody meanwhile."
         ),
         Field(
+            optionalMap: "sequences", \.sequences, Sequences.fields, standard: Sequences(),
+            "Further clients that make several requests about one key back to back through different nodes: counters, appends, conditional changes, expiry changes and transactions."
+        ),
+        Field(
             "trace", \.trace, .trace,
             "A file with recorded requests, which are made instead; its path begins where `gridsim` runs."),
         Field(

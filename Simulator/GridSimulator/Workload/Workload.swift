@@ -40,6 +40,8 @@ package struct Workload: Hashable, Sendable {
     package var end: Duration?
     /// How long clients take at the beginning to write every key once; zero writes none so.
     package var fillTime: Duration = .zero
+    /// Further clients, which change one key through several nodes in a row.
+    package var sequences: Sequences?
     /// Requests that were recorded, in place of those that the seed chooses.
     package var trace: RequestTrace?
     /// Which requests are issued; `nil` for all.

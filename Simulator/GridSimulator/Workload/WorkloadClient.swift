@@ -140,7 +140,7 @@ final class WorkloadClient {
 
 extension ValueSizes {
     /// The sizes of which a value has one.
-    fileprivate func draw(_ stream: inout RandomStream) -> ClosedRange<Int> {
+    func draw(_ stream: inout RandomStream) -> ClosedRange<Int> {
         var roll = stream.next(below: 100)
         for choice in choices {
             if roll < choice.percentage { return choice.byteCounts }

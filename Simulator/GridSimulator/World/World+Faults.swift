@@ -4,6 +4,7 @@ import GridDeterminism
 extension World {
     func inflict(_ fault: Fault) {
         note("fault: \(fault.account)", .fault)
+        model.note(fault, in: self)
         switch fault {
         case .partition(let groups): separate(groups)
         case .oneWayPartition(let sources, let targets): block(sources, targets)

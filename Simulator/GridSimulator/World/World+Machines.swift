@@ -153,14 +153,16 @@ extension World {
         }
         body(&box.plane, members[life.member].moment(at: now), &effects)
         perform(effects.links, of: .plane(number), life)
-        for completed in effects.completed {
+        for completed in effects.completed
+        where !sequences.take(completed, from: life, plane: number, in: self) {
             guard let operation = box.operations.removeValue(forKey: completed.operation.rawValue) else {
                 inspector.report(.unknownAnswer, "\(life.id) answered an operation twice", in: self)
                 continue
             }
             finish(operation, with: completed.answer)
         }
-        for completed in effects.surveyed { finish(completed) }
+        for completed in effects.surveyed
+        where !sequences.take(completed, from: life, plane: number, in: self) { finish(completed) }
         if let dissenter = effects.dissenter {
             queue.schedule(.dissent(life, dissenter), at: now + Self.mailTime)
         }

@@ -31,6 +31,7 @@ extension World {
             planeCount: scenario.planeCount, store: store,
             clock: HybridLogicalClock(maximumOffset: settings.maximumClockOffset),
             random: SeededRandom(seed: seeds.next()), placements: placements)
+        life.startedAt = now
         member.life = life
         // Whoever knew the former process may not know of this one yet.
         if member.lifeCount > 1 { disturb([member], until: now) }
@@ -95,6 +96,7 @@ extension World {
             }
         }
         abandonOperations(of: life)
+        sequences.abandonCalls(of: life, in: self)
     }
 
     /// How long a process that leaves waits at most for its outboxes to drain.
@@ -106,6 +108,7 @@ extension World {
     /// Says good-bye and then ends, once nothing is left to hand on.
     func leave(_ member: SimulatedMember) {
         guard let life = member.life else { return }
+        life.isLeaving = true
         disturb([member], until: now + Self.leavePatience + Self.farewellPatience)
         driveNode(of: life) { node, moment, effects in
             node.leave(handingOverFor: Self.leavePatience, at: moment, into: &effects)

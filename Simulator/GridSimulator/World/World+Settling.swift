@@ -7,6 +7,7 @@ extension World {
     func beginSettling() {
         note("the faults end and the clients stop", .phase)
         noteHamperedMembers()
+        model.observe(self)
         if scenario.healing == .core { chooseCore() }
         inspector.beginSettling(in: self)
         for member in members where member.isInCore {

@@ -71,6 +71,7 @@ extension World {
         record.isExcused = member.isSlow(at: now)
         if scenario.workload.isCacheAside, intention.kind == .read { record.intention = intention }
         record.context = inspector.context(of: record, in: self)
+        tickets[record.number] = model.begin(.request(request, keys: [record.key]), at: life, in: self)
         history.begin(record)
         self.record(.request, life, machine: .control, text: record.kind.rawValue)
         if followedKey == intention.key {
@@ -98,7 +99,7 @@ extension World {
 
     /// What a thread of the process does without any data plane: read and write what this node owns; `nil` when it
     /// needs one.
-    private func answerDirectly(_ request: CacheRequest, by life: MemberLife) -> CacheAnswer? {
+    func answerDirectly(_ request: CacheRequest, by life: MemberLife) -> CacheAnswer? {
         let replica = life.replica
         let wall = members[life.member].wall(at: now)
         life.isStoreUsed = true
@@ -130,6 +131,10 @@ extension World {
         markAnswer(answer, to: history[operation].request)
         trace.record(
             .answer, at: now, member: history[operation].member, machine: .control, text: answer.account)
+        history[operation].stampCeiling = inspector.stampCeiling(in: self)
+        if let ticket = tickets.removeValue(forKey: operation) {
+            model.end(ticket, with: .answer(answer), in: self)
+        }
         inspector.answered(history[operation], in: self)
         observer.answered(history[operation])
         if answer == .missing, history[operation].intention != nil {
@@ -143,6 +148,7 @@ extension World {
         where history[number].member == life.member && history[number].life == life.number {
             history[number].isExcused = true
             history.removePending(number)
+            if let ticket = tickets.removeValue(forKey: number) { model.end(ticket, with: .lost, in: self) }
             marks.reach(.coordinatorEnded)
         }
     }

@@ -44,6 +44,10 @@ package final class World {
     package let history = History()
     let inspector: Inspector
     let observer: OutcomeObserver
+    let model: ModelChecker
+    /// What the model knows of the operations in the history that are under way.
+    var tickets: [Int: ModelChecker.Ticket] = [:]
+    let sequences: SequenceDriver
     /// How many events have happened.
     @safe @exclusivity(unchecked) package internal(set) var eventCount = 0
     /// Counts whatever may change who owns what in anybody's view.
@@ -94,7 +98,10 @@ package final class World {
         network = Network(memberCount: scenario.nodeCount, conditions: scenario.network, random: random)
         alarms = AlarmClock(ownerCount: scenario.nodeCount * (scenario.planeCount + 1))
         deaths = DeathLedger(memberCount: scenario.nodeCount)
-        inspector = Inspector(scenario)
+        let keys = scenario.workload.allKeys
+        inspector = Inspector(scenario, keys: keys)
+        model = ModelChecker(scenario, keys: keys)
+        sequences = SequenceDriver(scenario.workload, keys: keys, random: random)
         observer = OutcomeObserver(scenario, timeline: timeline)
         trace = Trace(sink: traceSink)
     }
@@ -125,7 +132,8 @@ package final class World {
     }
 
     private func prepare() {
-        for member in members {
+        model.observe(self)
+        for member in members where !scenario.lateNodes.contains(member.index) {
             let start = Instant.zero + scenario.startInterval * member.index
             queue.schedule(.start(member: member.index), at: start)
         }
@@ -134,6 +142,7 @@ package final class World {
         }
         clients = WorkloadClient.all(of: scenario, random: random)
         for client in clients { scheduleNextRequest(of: client) }
+        sequences.start(in: self)
         queue.schedule(.observe, at: now + Self.observationInterval)
     }
 
@@ -183,6 +192,7 @@ package final class World {
         case .datagram(let datagram, let bit): receive(datagram, damagedBit: bit)
         case .reset(let connection, let side): reset(connection, side)
         case .request(let client): issueRequest(of: clients[client])
+        case .sequenceStep(let client): sequences.step(client, in: self)
         case .refill(let operation): refill(after: operation)
         case .lookAtWrite(let number): observer.look(at: number, in: self)
         case .fault(let index): inflict(timeline[index].fault)
@@ -198,6 +208,7 @@ package final class World {
             observationCount += 1
             // Pages show more than checkers need.
             if observationCount % 2 == 0 {
+                model.observe(self)
                 inspector.observe(self)
                 sweepFilledStores()
             }

@@ -21,6 +21,8 @@ enum WorldEvent {
     case reset(Connection, Connection.Side)
     /// A client issues its next request.
     case request(client: Int)
+    /// A client of the sequences goes on.
+    case sequenceStep(client: Int)
     /// A client writes what it read in vain.
     case refill(operation: Int)
     /// The observer looks who holds a write that it follows.

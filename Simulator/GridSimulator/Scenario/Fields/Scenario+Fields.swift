@@ -63,6 +63,9 @@ extension Scenario {
             "absent", \.absentNodes, .members,
             "Nodes that are left away, while chance treats the others as if they were there; `gridsim shrink` writes it."
         ),
+        Field(
+            "late", \.lateNodes, .members,
+            "Nodes that do not start with the others; they join when the timeline restarts them."),
         Field("zones", \.zones, .texts, "The zones of the nodes, in turn."),
         Field(
             "start_interval", \.startInterval, .duration(in: .zero ... .seconds(60)),
@@ -125,6 +128,9 @@ extension RandomFaults {
         Field(
             "every", \.interval, .duration(in: .milliseconds(100) ... .seconds(3_600)),
             "How much time there is for each fault."),
+        Field(
+            "until", \.end, .optional(.duration(in: .zero ... .seconds(86_400))),
+            "When the faults end, if not at the end of `duration`."),
         Field("kinds", \.kinds, .words(), "Which kinds of faults there are."),
         Field(
             "maximum_clock_step", \.maximumClockStep, .duration(in: .zero ... .seconds(3_600)),

@@ -1,0 +1,38 @@
+import GridCollections
+import GridIdentity
+import GridNode
+import GridStore
+import GridVersioning
+
+/// In which slots a store has evicted, and when: an eviction excuses nothing outside its slot.
+///
+/// The slot is the unit because an owner also refuses entries of a slot that are older than what it has evicted there.
+final class EvictionLog: Sendable {
+    struct Entry {
+        /// How many entries of the slot were evicted, or dropped after their expiry.
+        var count = 0
+        /// What the member's clock had come to at the latest of them; no later version was dropped.
+        var clock = HybridTimestamp.zero
+        /// The same, without the entries that had expired.
+        var clockOfLiveEntry: HybridTimestamp?
+    }
+
+    private let entries = Locked<[UInt16: Entry]>([:])
+
+    /// Begins to watch the store of `replica`.
+    init(watching replica: Replica) {
+        replica.store.observeEntries { [weak self, weak replica] event, key in
+            guard event != .added, let self, let clock = replica?.clock.latest else { return }
+            let slot = KeySlot(of: key).index
+            entries.withLock { entries in
+                var entry = entries[slot] ?? Entry()
+                entry.count += 1
+                entry.clock = clock
+                if event == .evicted { entry.clockOfLiveEntry = clock }
+                entries[slot] = entry
+            }
+        }
+    }
+
+    subscript(slot: KeySlot) -> Entry { entries.withLock { $0[slot.index] ?? Entry() } }
+}

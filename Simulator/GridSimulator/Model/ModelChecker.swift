@@ -1,0 +1,148 @@
+import GridConfiguration
+import GridDeterminism
+import GridIdentity
+import GridNode
+import GridPlacement
+import GridReplication
+import GridVersioning
+
+/// Compares every reply of a healthy cluster with a sequential model of each key.
+///
+/// The verdicts rest on the replies. Stores are looked at for two things: what was evicted, and the state from which the
+/// model of a key resumes after a fault.
+final class ModelChecker {
+    /// A call that is under way.
+    struct Ticket {
+        fileprivate let call: ClientCall
+        fileprivate let life: MemberLife
+        fileprivate let begin: KeyEvent.Point
+        fileprivate let earliestWall: WallTime
+        /// The keys that the call concerns, and what owners held of each at the beginning.
+        fileprivate let keys: [(number: Int, copies: [KeyCopies.Copy])]
+    }
+
+    /// How long a change may take to reach every owner of a healthy cluster.
+    static let replicationDelay: Duration = .seconds(1)
+
+    private var health: HealthWatch
+    private let copies: [KeyCopies]
+    private var models: [KeyModel]
+    private let freshness: KeyEvent.Freshness
+    private var tick = 0
+
+    /// `keys`: those of all clients, by number.
+    init(_ scenario: Scenario, keys: [[UInt8]]) {
+        let settings = scenario.configuration.memberSettings
+        let lag = Self.replicationDelay + (settings.hotCacheCapacity > 0 ? settings.hotCacheLifetime : .zero)
+        health = HealthWatch(scenario)
+        copies = keys.map(KeyCopies.init)
+        models = Array(repeating: KeyModel(lag: lag), count: keys.count)
+        freshness = .lagging
+    }
+
+    var windows: FaultWindows { health.windows }
+
+    /// A fault of the timeline is about to happen.
+    func note(_ fault: Fault, in world: World) { health.note(fault, in: world) }
+
+    /// Looks for faults that last.
+    func observe(_ world: World) { health.look(at: world) }
+
+    /// A client makes a call; the node has not seen it yet.
+    func begin(_ call: ClientCall, at life: MemberLife, in world: World) -> Ticket {
+        let (before, begin) = (nextPoint(at: world.now), nextPoint(at: world.now))
+        let isHealthy = windows.isHealthy(since: world.now)
+        let keys = keys(of: call).map { key in
+            suspendAfterFault(key, at: world.now)
+            if call.isUnordered {
+                models[key].suspend(at: world.now)
+            } else if isHealthy, models[key].canResume(at: world.now),
+                let state = copies[key].agreedState(in: world, at: before)
+            {
+                models[key].resume(from: state)
+            }
+            models[key].begin(isChange: call.isChange)
+            return (key, models[key].isKnown ? copies[key].served(in: world) : [])
+        }
+        let wall = health.walls(in: world).lowerBound
+        return Ticket(call: call, life: life, begin: begin, earliestWall: wall, keys: keys)
+    }
+
+    /// The client has its reply, or will never get one.
+    func end(_ ticket: Ticket, with reply: ClientCall.Reply, in world: World) {
+        checkService(ticket, reply, in: world)
+        let (end, latestWall) = (nextPoint(at: world.now), health.walls(in: world).upperBound)
+        let node = world.inspector.index(of: ticket.life) ?? 0
+        var listed: Set<[UInt8]> = []
+        if case .listed(let keys) = reply { listed = Set(keys) }
+        for (position, (key, held)) in ticket.keys.enumerated() {
+            suspendAfterFault(key, at: world.now)
+            let isListed = !listed.isEmpty && listed.contains(copies[key].bytes)
+            var event: KeyEvent?
+            switch ticket.call.effect(of: reply, at: position, isListed: isListed, freshness: freshness) {
+            case .unordered:
+                models[key].endUnordered(at: world.now)
+                continue
+            case .judged(let action) where models[key].isKnown:
+                event = KeyEvent(
+                    action: action, node: node, begin: ticket.begin, end: end,
+                    earliestWall: ticket.earliestWall, latestWall: latestWall,
+                    evictedThrough: copies[key].evictedThrough(in: world),
+                    heldVersion: copies[key].newestKept(of: held))
+            case .judged, .nothing: break
+            }
+            let verdicts = models[key].end(
+                event, begunAt: ticket.begin, isChange: ticket.call.isChange, at: world.now)
+            for verdict in verdicts { world.inspector.report(verdict, about: "key-\(key)", in: world) }
+        }
+    }
+
+    private func keys(of call: ClientCall) -> [Int] {
+        switch call {
+        case .request(_, let keys): keys
+        case .listing, .flush(nil): Array(copies.indices)
+        case .flush(let space?): copies.indices.filter { copies[$0].space == space }
+        }
+    }
+
+    private func nextPoint(at now: Instant) -> KeyEvent.Point {
+        tick += 1
+        return KeyEvent.Point(tick: tick, time: now)
+    }
+
+    private func suspendAfterFault(_ key: Int, at now: Instant) {
+        guard let resumedAt = models[key].resumedAt, !windows.isHealthy(since: resumedAt.time) else { return }
+        models[key].suspend(at: now)
+    }
+
+    private func checkService(_ ticket: Ticket, _ reply: ClientCall.Reply, in world: World) {
+        if case .lost = reply { return }
+        let (life, start) = (ticket.life, ticket.begin.time)
+        var circumstances = ServiceChecker.Circumstances(
+            isHealthy: windows.isHealthy(since: start),
+            isJoining: start < life.startedAt + FaultWindows.joiningTime,
+            isLeaving: life.isLeaving, isReshaping: start < windows.reshapingUntil,
+            hasTinyOutboxes: world.scenario.outboxByteCount != nil)
+        if let silent = windows.soleSilentMember(since: start), silent != life.member,
+            world.members[silent].isSilent(in: world), case .request(let request, _) = ticket.call
+        {
+            let table = life.replica.ownership.table
+            let owners = table.owners(of: KeySlot(of: request.key.span)).map {
+                table.members[Int($0)].id.name
+            }
+            circumstances.isOneOwnerSilent = owners.count > 1 && owners.contains(world.members[silent].name)
+        }
+        guard let verdict = ServiceChecker().check(ticket.call, failure: reply.failure, circumstances) else {
+            return
+        }
+        world.inspector.report(verdict, about: "at \(world.members[life.member].name)", in: world)
+    }
+}
+
+extension SimulatedMember {
+    /// Whether the process is gone or paused, or nothing reaches it.
+    fileprivate func isSilent(in world: World) -> Bool {
+        life == nil || isPaused(at: world.now)
+            || world.members.contains { world.network[$0.index, index].cloggedUntil > world.now }
+    }
+}

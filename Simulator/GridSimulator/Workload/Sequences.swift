@@ -1,0 +1,50 @@
+import GridDocument
+import GridIdentity
+
+/// Clients that make several requests about one key back to back, each through a node of its own.
+///
+/// Each request begins as the one before is answered, while its replication is still under way. They use every kind of
+/// change, on keys of their own: counters and texts, in pairs that share a slot, in two key spaces.
+package struct Sequences: Hashable, Sendable {
+    package var clientCount = 4
+    package var keyCount = 40
+    /// How long a client waits between two sequences, on average.
+    package var pause: Duration = .milliseconds(100)
+    /// How much time passes between two flushes, and two listings, on average; `nil` for none.
+    package var flushInterval: Duration?
+    package var listingInterval: Duration?
+
+    package init() {}
+
+    static let fields: [Field<Sequences>] = [
+        Field("clients", \.clientCount, .count(in: 1...1_000), "How many such clients there are."),
+        Field(
+            "keys", \.keyCount, .count(in: 1...100_000),
+            "How many keys they have, numbered after those of the other clients."),
+        Field(
+            "pause", \.pause, .duration(in: .milliseconds(1) ... .seconds(3_600)),
+            "How long a client waits between two sequences, on average."),
+        Field(
+            "flush_every", \.flushInterval, .optional(.duration(in: .milliseconds(10) ... .seconds(3_600))),
+            "How often one of their key spaces is flushed, on average; all of them only if there are no other clients."
+        ),
+        Field(
+            "list_every", \.listingInterval, .optional(.duration(in: .milliseconds(10) ... .seconds(3_600))),
+            "How often all keys are listed, on average."),
+    ]
+}
+
+extension Workload {
+    /// The key spaces of the sequences; number 0 only if no other clients use it.
+    var sequenceSpaces: [KeySpace] { Array(KeySpace.all.dropFirst(clientCount == 0 ? 0 : 1).prefix(2)) }
+
+    /// The keys of all clients, by number: those of the sequences come last.
+    var allKeys: [[UInt8]] {
+        let spaces = sequenceSpaces
+        return (0..<keyCount).map(World.keyBytes)
+            + (0..<(sequences?.keyCount ?? 0)).map { key in
+                spaces[key / 2 % spaces.count].name(
+                    of: Array("{pair-\(key / 2)}".utf8) + World.keyBytes(keyCount + key))
+            }
+    }
+}
