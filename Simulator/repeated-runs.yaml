@@ -2,6 +2,7 @@
 # a promise, with the cause that was mended. A run of `random` is stored in Simulator/regressions, as `gridsim run --record`
 # writes it, because the scenario that a seed chooses changes with the generator.
 runs:
+  - { scenario: back-to-back, seed: 42 }
   - { scenario: broken-link, seed: 42 }
   - scenario: changing-sides
     seed: 1

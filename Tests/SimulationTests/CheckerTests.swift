@@ -267,6 +267,36 @@ struct CheckerTests {
         #expect(isGone == [true, true, true, false])
     }
 
+    @Test("A deletion with a lower version does not excuse the loss of a value, however close the two are")
+    func olderRemoval() {
+        let history = History(keyCount: 1)
+        change(.delete, at: 59_999, in: history)
+        change(.store([2]), at: 60_000, in: history)
+
+        #expect(!history.mayBeGone(1, at: WallTime(milliseconds: 200_000)))
+    }
+
+    @Test("A write that expires excuses a miss only once its time has come")
+    func pendingExpiry() {
+        let history = History(keyCount: 1)
+        change(.store([1]), .at(WallTime(milliseconds: 150_000)), at: 10_000, in: history)
+        let version = Self.version(milliseconds: 10_000)
+
+        #expect(!history.mayBeRemoved(0, from: version, at: WallTime(milliseconds: 149_999)))
+        #expect(history.mayBeRemoved(0, from: version, at: WallTime(milliseconds: 150_000)))
+    }
+
+    @Test("An owner that calls itself settled excuses a miss only while the entry may be on its way")
+    func prematureSettling() {
+        let holdings = [
+            Holding(member: 0, version: Self.version(milliseconds: 500), isLive: true),
+            Holding(member: 1, version: nil, isLive: false, isSettled: true),
+        ]
+
+        #expect(!MissChecker().isSurelyPresent(holdings, mayLag: true) { _ in true })
+        #expect(MissChecker().isSurelyPresent(holdings, mayLag: false) { _ in true })
+    }
+
     @Test("A value may end with the time of an earlier one, when a later change keeps that time")
     func keptExpiry() {
         let history = History(keyCount: 1)

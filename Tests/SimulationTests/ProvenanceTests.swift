@@ -17,26 +17,38 @@ struct ProvenanceTests {
         )
     }
 
-    private static func operation(_ kind: OperationRecord.Kind) -> OperationRecord {
+    private static func write(_ concern: WriteConcern) -> OperationRecord {
         OperationRecord(
-            number: 5, client: 0, member: 1, life: 1, kind: kind, key: 9,
-            request: .update(EntryUpdate(key: [1], value: .store([1])), concern: .one), begunAt: .zero,
+            number: 5, client: 0, member: 1, life: 1, kind: .write, key: 9,
+            request: .update(EntryUpdate(key: [1], value: .store([1])), concern: concern), begunAt: .zero,
             versionFloor: floor)
     }
 
-    @Test("A copy carries the stamp of the process that accepted the write, above what its clock had reached")
+    @Test("A local write carries the stamp of the process that accepted it, above what its clock had reached")
     func ownStamp() {
-        let checker = ProvenanceChecker()
-        func finding(_ version: Version, _ kind: OperationRecord.Kind = .write, anew: Bool = false) -> String?
-        {
-            checker.check(version, of: Self.operation(kind), writtenBy: Self.origin, mayBeStampedAnew: anew)
+        func finding(_ version: Version) -> String? {
+            ProvenanceChecker().check(version, of: Self.write(.local), writtenBy: Self.origin)
         }
 
         #expect(finding(Self.version(1_001)) == nil)
         #expect(finding(Self.version(1_000))?.contains("operation 5") == true)
         #expect(finding(Self.version(1_001, OriginTag(rawValue: 8)))?.contains("did not give it") == true)
-        #expect(finding(Self.version(1_001, OriginTag(rawValue: 8)), anew: true) == nil)
-        #expect(finding(Self.version(1_001, OriginTag(rawValue: 8)), .conditional) == nil)
+    }
+
+    @Test("Any owner may stamp an ordered write, but not after it was acknowledged")
+    func lateStamp() {
+        var write = Self.write(.one)
+        func finding(_ milliseconds: UInt64) -> String? {
+            let version = Self.version(milliseconds, OriginTag(rawValue: 8))
+            return ProvenanceChecker().check(version, of: write, writtenBy: Self.origin)
+        }
+        #expect(finding(9_000) == nil)
+
+        write.answer = .updated(UpdateResult(version: Self.version(1_200)))
+        write.stampCeiling = WallTime(milliseconds: 1_300)
+
+        #expect(finding(1_300) == nil)
+        #expect(finding(1_301)?.contains("after it was acknowledged") == true)
     }
 
     @Test("A node that holds a stamp which its clock has not reached is found")

@@ -18,7 +18,7 @@ struct RandomScenarioTests {
 
         for kind in RandomFaults.Kind.allCases {
             let count = scenarios.count { $0.randomFaults?.kinds.contains(kind) ?? false }
-            #expect((kind == .flap ? 5...25 : 40...160).contains(count), "\(kind) is in \(count) of 200")
+            #expect((20...100).contains(count), "\(kind) is in \(count) of 200")
         }
         #expect(scenarios.contains { $0.randomFaults == nil })
         #expect((100...180).contains(scenarios.count { $0.nodeCount <= 5 }))
@@ -46,12 +46,30 @@ struct RandomScenarioTests {
         let scenarios = (0..<200).map { Scenario.random(seed: $0) }
 
         #expect(
-            (30...70).contains(
+            (15...50).contains(
                 scenarios.count { (.seconds(60) ... .seconds(80)).contains($0.tombstoneGracePeriod) }))
-        #expect(scenarios.count { $0.duration > $0.tombstoneGracePeriod * 3 } == 28)
-        #expect((10...60).contains(scenarios.count { $0.configuration.storage.memoryLimitInMebibytes == 2 }))
-        #expect((5...60).contains(scenarios.count { $0.outboxByteCount != nil }))
-        #expect((30...100).contains(scenarios.count { $0.network.maximumDatagramByteCount != nil }))
+        #expect((8...30).contains(scenarios.count { $0.duration > $0.tombstoneGracePeriod * 3 }))
+        #expect((30...90).contains(scenarios.count { $0.configuration.storage.memoryLimitInMebibytes == 2 }))
+        #expect((5...60).contains(scenarios.count { $0.outboxByteCount != nil && $0.replicaCount > 1 }))
+        #expect((20...70).contains(scenarios.count { $0.network.maximumDatagramByteCount != nil }))
+    }
+
+    @Test(
+        "Many scenarios are healthy, with more nodes than copies, full memory, clock offsets, joins and leaves"
+    )
+    func healthy() {
+        let scenarios = (0..<200).map { Scenario.random(seed: $0) }
+        let healthy = scenarios.filter { $0.workload.beginning > .zero }
+        func leaves(_ scenario: Scenario) -> Bool {
+            scenario.timeline.contains { if case .leave = $0.fault { true } else { false } }
+        }
+
+        #expect((60...100).contains(healthy.count))
+        #expect(healthy.allSatisfy { $0.nodeCount > $0.replicaCount && $0.workload.sequences != nil })
+        #expect(healthy.count { $0.configuration.storage.memoryLimitInMebibytes == 2 } >= 20)
+        #expect(healthy.count { $0.clockSpread > .milliseconds(100) } >= 10)
+        #expect(healthy.count { !$0.lateNodes.isEmpty && leaves($0) } >= 10)
+        #expect(scenarios.contains { $0.workload.failsOver && $0.randomFaults != nil })
     }
 
     @Test("A brief scenario is the random one of its seed with few members and little time")

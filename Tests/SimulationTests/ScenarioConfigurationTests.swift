@@ -64,10 +64,12 @@ struct ScenarioConfigurationTests {
     @Test("Settings that contradict the limits of a random scenario suit it without them")
     func limits() throws {
         let file = Array("storage: {max_value_mb: 8}".utf8)
-        var scenario = Scenario.random(seed: 8)
+        let seed = try #require(
+            (1...100).first { Scenario.random(seed: $0).configuration.storage.memoryLimitInMebibytes == 2 })
+        var scenario = Scenario.random(seed: seed)
         #expect(throws: DocumentProblems.self) { try scenario.configure(with: file, fileName: "x.yaml") }
 
-        scenario = .random(seed: 8, hasLimits: false)
+        scenario = .random(seed: seed, hasLimits: false)
         try scenario.configure(with: file, fileName: "x.yaml")
         #expect(scenario.configuration.storage.maximumValueInMebibytes == 8)
     }
