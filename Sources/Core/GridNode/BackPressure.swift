@@ -7,7 +7,7 @@ private import Synchronization
 /// Slows writers down to the pace of an owner that takes changes, but more slowly than they are made.
 ///
 /// A write is made at once, so the order of writes stays. Its answer is held back, the longer the fuller the outbox is; writers that
-/// wait for their answers then come to rest at the rate at which it empties. See <doc:0042-pace>.
+/// wait for their answers then come to rest at the rate at which it empties. See <doc:Replication>.
 final class BackPressure: Sendable {
     /// An owner that confirms nothing for so long is not slow but gone.
     private static let patience = Duration.seconds(1)

@@ -10,7 +10,7 @@ import GridWire
 ///                      ╲                    deletions from when they parted are soon forgotten
 ///     d, e              ◇──◇──◇──◇──◇
 ///
-/// Whoever takes a lineage from which it is estranged gives up its old entries. See design note 39.
+/// Whoever takes a lineage from which it is estranged gives up its old entries. See <doc:Tombstones>.
 struct Lineage: Hashable, Sendable {
     /// Names a generation and all before it; zero stands for none.
     typealias Mark = UInt32

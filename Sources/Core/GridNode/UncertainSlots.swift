@@ -3,7 +3,7 @@ import GridIdentity
 /// The slots from which one of two owners has evicted something, taken up a few at a time.
 ///
 /// The digests of such slots differ anyway, so what else differs is found by comparing the versions: a deletion, for example,
-/// that one owner missed. Slots in which that is likely do not wait for their turn; see <doc:0041-gaps>.
+/// that one owner missed. Slots in which that is likely do not wait for their turn; see <doc:Replication>.
 struct UncertainSlots: Sendable {
     /// After how many checks every slot has had its turn: ten minutes as a rule, and deletions are remembered for longer.
     private static let roundCount = 60

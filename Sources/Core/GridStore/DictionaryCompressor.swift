@@ -23,7 +23,7 @@ private import Synchronization
 /// Compresses small values by what they have in common with others, such as the names of fields.
 ///
 /// The dictionary is a sample of the first values, and never changes once it is full. It stays within its store: what refers to it is
-/// expanded before it leaves. See <doc:0044-dictionaries>.
+/// expanded before it leaves. See <doc:Store>.
 @safe final class DictionaryCompressor: Sendable {
     /// Shorter values cannot save a granule, and longer ones repeat themselves.
     static var valueByteCounts: Range<Int> { 32..<1_024 }

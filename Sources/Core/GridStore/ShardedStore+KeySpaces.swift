@@ -4,7 +4,7 @@ package import GridIdentity
 
 /// Limits of key spaces: who writes beyond one evicts from the same key space, in whatever shard.
 ///
-/// Each has a hand that goes round all shards and passes over the pages on which it has nothing; see <doc:0043-key-spaces>.
+/// Each has a hand that goes round all shards and passes over the pages on which it has nothing; see <doc:Store>.
 extension ShardedStore {
     /// What the values of a key space take; without a limit, number 0 has all of the arena that the others do not have.
     package func usage(of space: KeySpace) -> KeySpaceUsage {

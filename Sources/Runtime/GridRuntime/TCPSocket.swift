@@ -3,7 +3,7 @@ internal import CUV
 
 /// The descriptor of one TCP connection, of which libuv says when it can be read or written to.
 ///
-/// It is read and written here, not by a stream of libuv; see design note 45. What each read uses goes without checks for
+/// It is read and written here, not by a stream of libuv; see <doc:Transports>. What each read uses goes without checks for
 /// overlapping access, as in ``TCPStream``.
 @safe final class TCPSocket: LoopHandle {
     // Memory safety: the handle was made for polling, and keeps this object until libuv calls back no more.

@@ -1,6 +1,6 @@
 # Node b of three on one machine; start all of configs/sidecar/three-nodes-tls.
 #
-# The certificates are made by gridctl; see "Run it as a sidecar" in the README. Paths are relative to the folder in which
+# The certificates are made by gridctl; see the page Security of the manual. Paths are relative to the folder in which
 # gridcached is started.
 
 local_node_id: b
