@@ -41,6 +41,7 @@ package struct Hello: Hashable, Sendable {
         writer.write(identity.node)
         writer.write(identity.address)
         identity.settings.encode(into: &writer)
+        writer.writeVariableInteger(identity.capabilities.rawValue)
     }
 
     /// Reads a hello; what a newer minor version appended is skipped.
@@ -81,7 +82,11 @@ package struct Hello: Hashable, Sendable {
         let node = try reader.readNodeID()
         let address = try reader.readNodeAddress()
         let settings = try SharedSettings(from: &reader)
-        let identity = LinkIdentity(cluster: cluster, node: node, address: address, settings: settings)
+        // A hello of wire 1.0 ends here.
+        let capabilities = reader.remainingByteCount > 0 ? try reader.readVariableInteger() : 0
+        let identity = LinkIdentity(
+            cluster: cluster, node: node, address: address, settings: settings,
+            capabilities: Capabilities(rawValue: capabilities))
         return Hello(version: version, identity: identity, lane: lane)
     }
 }

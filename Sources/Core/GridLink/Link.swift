@@ -35,6 +35,8 @@ struct Link: Sendable {
     let isDialled: Bool
     /// The nodes that the peer may be, where the transport has found out.
     var provenNames: [MemberURI]?
+    /// What the peer understands; nothing before the handshake is done.
+    var capabilities: Capabilities = []
     /// Absent while received bytes are being read.
     var decoder: FrameDecoder?
     /// What was sent since the last flush.
@@ -45,6 +47,8 @@ struct Link: Sendable {
     var unansweredSince: Instant?
     /// Whether a sign of life was asked for since then.
     var isPinged = false
+    /// Since when a probe has been without a sign of life.
+    var probedAt: Instant?
     /// Whether the table looks after the connection.
     var isWatched = false
     /// The largest datagram that the connection carries beside its stream; 0 when it carries none.
@@ -83,6 +87,7 @@ struct Link: Sendable {
     mutating func noteSignOfLife() {
         unansweredSince = nil
         isPinged = false
+        probedAt = nil
     }
 
     /// At how many waiting bytes further messages are refused.

@@ -8,24 +8,31 @@ package struct LinkIdentity: Hashable, Sendable {
     package let address: NodeAddress
     /// What the node was configured with and its peers must have been, too.
     package let settings: SharedSettings
+    /// What the node understands.
+    package let capabilities: Capabilities
 
-    package init(cluster: ClusterName, node: NodeID, address: NodeAddress, settings: SharedSettings) {
+    package init(
+        cluster: ClusterName, node: NodeID, address: NodeAddress, settings: SharedSettings,
+        capabilities: Capabilities = .current
+    ) {
         self.cluster = cluster
         self.node = node
         self.address = address
         self.settings = settings
+        self.capabilities = capabilities
     }
 
     /// The same for another process of the node.
     func renewed(as node: NodeID) -> LinkIdentity {
-        LinkIdentity(cluster: cluster, node: node, address: address, settings: settings)
+        LinkIdentity(
+            cluster: cluster, node: node, address: address, settings: settings, capabilities: capabilities)
     }
 }
 
 /// The protocol that two members speak on a connection.
 ///
-/// A different major version is refused. A newer minor version is accepted: it may append fields to messages and
-/// send kinds of frames that an older node skips.
+/// A different major version is refused. A newer minor version is accepted: it may append fields to messages.
+/// Which kinds of frames a peer is sent depends on its ``GridIdentity/Capabilities``, not on the minor version.
 package struct ProtocolVersion: Hashable, Sendable {
     package let major: UInt16
     package let minor: UInt16
@@ -36,5 +43,5 @@ package struct ProtocolVersion: Hashable, Sendable {
     }
 
     /// What this code speaks.
-    package static let current = ProtocolVersion(major: 1, minor: 0)
+    package static let current = ProtocolVersion(major: 1, minor: 1)
 }

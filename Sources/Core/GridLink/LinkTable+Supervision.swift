@@ -1,5 +1,6 @@
 import GridCollections
 package import GridDeterminism
+package import GridIdentity
 
 /// Connections that never come about, and peers that fall silent.
 extension LinkTable {
@@ -33,6 +34,23 @@ extension LinkTable {
         supervisableAt = supervisableAt.map { max($0, now + .milliseconds(250)) }
         nextDeadline = nextDeadline.map { max($0, now + .milliseconds(250)) }
         return lost
+    }
+
+    /// Asks the member at `address` for a sign of life, unless that question is open.
+    ///
+    /// While the connection is being made, its handshake is the question.
+    package mutating func probe(_ address: NodeAddress, at now: Instant) {
+        guard let link = usableLink(to: address), links.read(link.key, { $0.probedAt == nil }) == true else {
+            return
+        }
+        _ = links.update(link.key) { $0.probedAt = now }
+        guard isEstablished(link) else { return }
+        _ = append(kind: HandshakeKind.ping, on: link, .signOfLife, unansweredSince: now) { _ in }
+    }
+
+    /// Since when the member at `address` has left a ``probe(_:at:)`` without any sign of life.
+    package func probeStart(at address: NodeAddress) -> Instant? {
+        usableLink(to: address).flatMap { links.read($0.key) { $0.probedAt } ?? nil }
     }
 
     private mutating func pingIfSilent(_ link: LinkID, at now: Instant) {

@@ -120,7 +120,7 @@ package struct LinkTable: ~Copyable, Sendable {
     }
 
     /// The connection that takes messages to `address`: one that stands before one that is being made.
-    private func usableLink(to address: NodeAddress) -> LinkID? {
+    func usableLink(to address: NodeAddress) -> LinkID? {
         routes.link(to: address) { isEstablished($0) }
     }
 
@@ -149,6 +149,7 @@ package struct LinkTable: ~Copyable, Sendable {
     {
         let address = peer.hello.identity.address
         var link = Link(address: address, phase: .established(peer.hello.identity.node), openedAt: now)
+        link.capabilities = peer.hello.identity.capabilities
         link.decoder = FrameDecoder(maximumPayloadByteCount: configuration.maximumPayloadByteCount)
         let id = LinkID(links.insert(link))
         routes.add(id, to: address, at: now)
@@ -315,42 +316,11 @@ package struct LinkTable: ~Copyable, Sendable {
         return lost
     }
 
-    // MARK: What is known of a link
-
-    /// Whether the connection is there, in any phase.
-    package func contains(_ link: LinkID) -> Bool { links.contains(link.key) }
-
-    /// Whether the handshake is done.
-    package func isEstablished(_ link: LinkID) -> Bool {
-        links.read(link.key) { $0.phase.isEstablished } ?? false
-    }
-
-    /// The member at the other end, once the handshake is done.
-    package func peer(of link: LinkID) -> NodeID? {
-        guard case .established(let node) = phase(of: link) else { return nil }
-        return node
-    }
-
-    /// The address that the other end is known by.
-    package func address(of link: LinkID) -> NodeAddress? {
-        links.read(link.key) { $0.address }
-    }
-
-    /// Whether there is a connection to `address`, in any phase.
-    package func hasLink(to address: NodeAddress) -> Bool { usableLink(to: address) != nil }
-
-    /// Whether a connection to `address` stands.
-    package func isConnected(to address: NodeAddress) -> Bool {
-        usableLink(to: address).map { isEstablished($0) } ?? false
-    }
-
     // MARK: Private
 
     private func provenNames(on link: LinkID) -> [MemberURI]? {
         links.read(link.key) { $0.provenNames } ?? nil
     }
-
-    private func phase(of link: LinkID) -> Link.Phase? { links.read(link.key) { $0.phase } }
 
     private mutating func open(
         _ address: NodeAddress, at now: Instant, into effects: inout [LinkEffect]
@@ -369,6 +339,7 @@ package struct LinkTable: ~Copyable, Sendable {
         let isExpected = links.update(link.key) { link -> Bool in
             guard case .greeting = link.phase else { return false }
             link.phase = .established(hello.identity.node)
+            link.capabilities = hello.identity.capabilities
             link.unansweredSince = link.output.bytes.isEmpty ? nil : now
             return true
         }

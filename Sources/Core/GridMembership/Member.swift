@@ -54,6 +54,10 @@ package struct Member: Hashable, Sendable {
     package var isOnTrial: Bool
     /// How many times more than is forgiven a process of this name came back; at most ``Trial/maximumRelapseCount``.
     package var relapseCount: UInt8
+    /// What the member is known to understand.
+    ///
+    /// It never changes within an epoch, but a member of wire 1.0 drops it from what it passes on.
+    package var capabilities: Capabilities
 
     /// No incarnation is higher, so that counting one up never overflows.
     package static let maximumIncarnation: UInt64 = 1 << 48
@@ -66,7 +70,8 @@ package struct Member: Hashable, Sendable {
     ///   ``maximumIncarnation``.
     package init(
         id: NodeID, address: NodeAddress, state: MemberState = .alive, incarnation: UInt64 = 0,
-        zone: String = "", weight: UInt16 = 1, isOnTrial: Bool = false, relapseCount: UInt8 = 0
+        zone: String = "", weight: UInt16 = 1, isOnTrial: Bool = false, relapseCount: UInt8 = 0,
+        capabilities: Capabilities = []
     ) {
         precondition(zone.utf8.count <= Self.maximumZoneByteCount, "a zone has at most 255 bytes: \(zone)")
         precondition(weight >= 1, "a weight is at least 1: \(weight)")
@@ -81,6 +86,7 @@ package struct Member: Hashable, Sendable {
         self.weight = weight
         self.isOnTrial = isOnTrial
         self.relapseCount = relapseCount
+        self.capabilities = capabilities
     }
 }
 
@@ -103,7 +109,7 @@ extension Member {
         Member(
             id: NodeID(name: id.name, epoch: epoch), address: address, state: state, zone: zone,
             weight: weight,
-            isOnTrial: isOnTrial, relapseCount: relapseCount)
+            isOnTrial: isOnTrial, relapseCount: relapseCount, capabilities: capabilities)
     }
 
     /// Whether `other` says the same about address, zone, weight and trial.
@@ -120,6 +126,7 @@ extension Member {
     package static func == (left: Member, right: Member) -> Bool {
         left.id == right.id && left.state == right.state && left.incarnation == right.incarnation
             && left.describesSameNode(as: right) && left.relapseCount == right.relapseCount
+            && left.capabilities == right.capabilities
     }
 }
 

@@ -217,6 +217,13 @@ package struct MemberTable: Sendable {
         body(&records[place])
     }
 
+    /// Adds what a claim that is no news otherwise says about the capabilities of the member at `place`.
+    mutating func learnCapabilities(of member: Member, at place: Int) {
+        if records[place].member.id == member.id {
+            records[place].member.capabilities.formUnion(member.capabilities)
+        }
+    }
+
     /// Forgets the tombstones that have expired, and returns where they were, which can be read until somebody else comes.
     package mutating func removeExpired(at now: Instant) -> [Int] {
         let expired = places.filter { records[$0].expiresAt <= now }

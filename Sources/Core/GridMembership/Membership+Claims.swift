@@ -63,6 +63,7 @@ extension Membership {
         let wasGivenUp = known.map { table[$0].member.state == .dead && !table[$0].isGivenUpBlindly } ?? false
         switch table.merge(claim, at: now) {
         case .ignored:
+            if let known { table.learnCapabilities(of: claim.member, at: known) }
             if source == .news, let known { heardAgain(claim.member, at: known) }
         case .refused:
             statistics.refusedMemberCount += 1

@@ -148,6 +148,7 @@ extension WireWriter {
         writeVariableInteger(claim.secondsSinceDeparture)
         write(claim.accuserCount)
         write(member.relapseCount | (member.isOnTrial ? Self.trialBit : 0))
+        if !member.capabilities.isEmpty { writeVariableInteger(member.capabilities.rawValue) }
     }
 
     /// Writes the content after its byte count.
@@ -206,6 +207,9 @@ extension WireReader {
         let trial = try readUInt8()
         claim.member.relapseCount = trial & ~WireWriter.trialBit
         claim.member.isOnTrial = trial & WireWriter.trialBit != 0
+        if remainingByteCount > 0 {
+            claim.member.capabilities.formUnion(Capabilities(rawValue: try readVariableInteger()))
+        }
         return claim
     }
 

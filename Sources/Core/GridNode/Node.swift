@@ -82,7 +82,7 @@ package struct Node: ~Copyable, LinkOwner {
         membership = Membership(
             local: Member(
                 id: identity.node, address: identity.address, zone: configuration.zone,
-                weight: configuration.weight),
+                weight: configuration.weight, capabilities: identity.capabilities),
             configuration: configuration.membership, random: random)
     }
 

@@ -11,12 +11,15 @@ package import GridWire
 ///     │ variable  │     │ 8         │ 4      │ 1     │ 8        │ variable      │ variable   │       │
 ///     └───────────┴─────┴───────────┴────────┴───────┴──────────┴───────────────┴────────────┴───────┘
 ///
-/// The fields in brackets are there when the flags say so.
+/// The fields in brackets are there when the flags say so. With the flag `extended` a counted extension area precedes the value: a
+/// list of fields, each a number and counted bytes. A reader ignores an even field that it does not know; with an odd one it
+/// cannot serve the entry, and skips it. Field 1 is reserved for a type other than string, and field 2 for tags.
 private enum EntryFlags {
     static let tombstone: UInt8 = 1
     static let expires: UInt8 = 2
     static let compressed: UInt8 = 4
-    static let known: UInt8 = 7
+    static let extended: UInt8 = 8
+    static let known: UInt8 = 15
 }
 
 /// The longest value that a message may claim to hold; the store checks its own, smaller limit.
@@ -80,7 +83,22 @@ extension WireReader {
             let byteCount = try readCount(of: "uncompressed value", maximum: maximumStoredByteCount)
             encoding = .lz4(uncompressedByteCount: byteCount)
         }
+        if flags & EntryFlags.extended != 0, try !skipExtensionArea() {
+            // What is held under the key is outdated all the same.
+            return .tombstone(version: version.predecessor)
+        }
         guard flags & EntryFlags.tombstone == 0 else { return .tombstone(version: version) }
         return EntryMetadata(version: version, expiry: expiry, encoding: encoding)
+    }
+
+    /// Returns whether the entry can be served without the fields of its extension area.
+    @_lifetime(self: copy self)
+    private mutating func skipExtensionArea() throws(WireError) -> Bool {
+        var area = WireReader(try readCountedBytes("entry extension", maximum: maximumStoredByteCount))
+        while area.remainingByteCount > 0 {
+            guard try area.readVariableInteger().isMultiple(of: 2) else { return false }
+            _ = try area.readCountedBytes("entry field", maximum: maximumStoredByteCount)
+        }
+        return true
     }
 }

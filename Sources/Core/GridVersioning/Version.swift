@@ -18,6 +18,15 @@ package struct Version: Hashable, Sendable {
         self.timestamp = timestamp
         self.origin = origin
     }
+
+    /// The greatest version with an earlier stamp.
+    ///
+    /// A tombstone of it removes every older value of a key, and yields to the write itself.
+    package var predecessor: Version {
+        Version(
+            timestamp: HybridTimestamp(packed: max(timestamp.packed, 1) - 1),
+            origin: OriginTag(rawValue: .max))
+    }
 }
 
 extension Version: Comparable {

@@ -1,0 +1,21 @@
+/// What a member understands beyond wire 1.0.
+///
+/// A member announces them in every handshake and in gossip, and is sent only what it has announced. Unknown bits are kept, so
+/// that gossip passes them on. The numbers are part of the protocol.
+package struct Capabilities: OptionSet, Hashable, Sendable {
+    package let rawValue: UInt64
+
+    package init(rawValue: UInt64) { self.rawValue = rawValue }
+
+    /// The reply to a request that its receiver does not understand.
+    package static let unsupportedReply = Capabilities(rawValue: 1)
+    /// Entries with an extension area.
+    package static let extendedEntries = Capabilities(rawValue: 2)
+    /// Orders for the primary of a slot, and the inquiries that precede them.
+    package static let ordering = Capabilities(rawValue: 4)
+    /// Flushes as fences.
+    package static let flushFences = Capabilities(rawValue: 8)
+
+    /// What this code understands.
+    package static let current: Capabilities = [.unsupportedReply, .extendedEntries, .ordering, .flushFences]
+}
