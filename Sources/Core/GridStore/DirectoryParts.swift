@@ -10,12 +10,15 @@ struct DirectoryParts: ~Copyable, Sendable {
     let entryPages: PageDirectory
     let granuleBitCount: UInt32
     let granuleMask: UInt32
+    /// The packed stamp up to which entries may be flushed and still in the index; zero when none is.
+    let unsweptFence = Atomic<UInt64>(0)
     let overflows: BucketPages
     /// How often a reference was about to leave a lane that readers may count on.
     let moveCount = Atomic<UInt64>(0)
     /// The hash, made odd, of the key whose entry is out of the index while it is replaced; zero when there is none.
     let hiddenHash = Atomic<UInt64>(0)
-    private let padding = InlineArray<2, UInt64>(repeating: 0)
+    /// Whether an entry was ever evicted, or refused for lack of room.
+    let hasEvicted = Atomic(false)
 
     init(pageByteCount: Int, memory: MemoryPool) {
         homes = BucketPages(pageByteCount: pageByteCount, memory: memory)

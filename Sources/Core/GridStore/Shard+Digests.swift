@@ -8,6 +8,7 @@ extension Shard {
     ///
     /// Nobody knows any more what was evicted before, so all of it may have been.
     mutating func beginDigests(at now: WallTime) {
+        countsEveryEntry = true
         let hasEvicted = counters.evictionCount + counters.evictedTombstoneCount > 0
         digests.begin(evictedStamp: hasEvicted ? HybridTimestamp(wall: now, counter: .max).packed : 0)
         for number in 0..<arena.pageCount {
@@ -27,12 +28,22 @@ extension Shard {
     /// Remembers that an entry went before its time.
     mutating func noteEviction(of entry: Entry, at now: WallTime) {
         if !entry.isLive(at: now), isPastGrace(entry.version, at: now) { return }
+        directory.noteEviction()
         digests.noteEviction(of: entry.timestamp, slotIndex: entry.slotIndex)
     }
 
     /// Remembers that there was no room for an entry: it counts as evicted, or peers would send it for ever.
     mutating func noteRefusal(of version: Version, slotIndex: UInt16) {
+        directory.noteEviction()
         digests.noteEviction(of: version.timestamp.packed, slotIndex: slotIndex)
+    }
+
+    /// Whether `key` is not held, and may have been evicted in this version or a later one.
+    @inline(__always)
+    func mayHaveEvicted(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, since version: Version) -> Bool {
+        directory.hasEvicted
+            && version.timestamp.packed <= digests.evictedStamp(slotIndex: fingerprint.slotIndex)
+            && find(key, fingerprint) == nil
     }
 
     /// Whether the entry is to be named in a comparison as of `cutoff`: no node may have forgotten it before.

@@ -239,6 +239,7 @@ extension Shard {
     /// Removes an entry for lack of room.
     mutating func drop(_ reference: EntryReference, at now: WallTime) {
         let entry = arena.entry(at: reference)
+        guard !isFlushed(entry) else { return remove(reference) }
         noteEviction(of: entry, at: now)
         tell(entry.isExpired(at: now) ? .expired : .evicted, of: entry)
         remove(reference)
@@ -261,6 +262,7 @@ extension Shard {
 
     /// Decides about one entry under the hand; takes its mark of use away, or counts its removal.
     private mutating func shouldDrop(_ entry: Entry, under pressure: Pressure, at now: WallTime) -> Bool {
+        if isFlushed(entry) { return true }
         if entry.isTombstone {
             if isPastGrace(entry.version, at: now) { return true }
             guard pressure == .slight || pressure == .extreme else { return false }
@@ -284,6 +286,8 @@ extension Shard {
     /// Moves the entries of a page into free places of other pages of its class, so that the page can go; does nothing
     /// when those do not suffice.
     mutating func evacuate(page number: Int) {
+        // Moved, they might end up on a page that the sweep has passed.
+        if directory.unsweptFence != 0 { removeFlushed(fromPage: number) }
         reclaimAll()
         guard retired.isEmpty, arena.canBeEvacuated(page: number) else { return }
         arena.beginEvacuation(ofPage: number)

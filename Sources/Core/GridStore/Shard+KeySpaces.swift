@@ -21,6 +21,7 @@ extension Shard {
     /// Gives key space 0 an account, unless it has one, and adds up what is held.
     mutating func openAccountOfSpaceZero() {
         guard !exchange(&accountsForSpaceZero, with: true) else { return }
+        countsEveryEntry = true
         for number in 0..<arena.pageCount {
             var placeIndex = 0
             while let reference = arena.nextEntry(inPage: number, from: &placeIndex) {

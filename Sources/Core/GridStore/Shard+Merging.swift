@@ -1,5 +1,6 @@
 private import GridCollections
 import GridDeterminism
+import GridIdentity
 import GridVersioning
 
 /// The join by which replicas agree.
@@ -50,6 +51,8 @@ extension Shard {
             }
         } else if !metadata.isLive(at: now), isPastGrace(metadata.version, at: now) {
             // Nothing is left that it could supersede. Taking it would let two replicas hand it to and fro.
+            return .superseded
+        } else if fences.covers(metadata.version.timestamp.packed, in: KeySpace(of: key)) {
             return .superseded
         }
         try makeRoomAndWrite(value, metadata, over: location, forKey: key, fingerprint, at: now)
@@ -208,7 +211,8 @@ extension Shard {
             throw .entryExceedsShard(byteCount: byteCount, maximumByteCount: largestEntryByteCount)
         }
         let isHuge = location.map { $0.entry.byteCount > hugeEntryByteCount } ?? false
-        let isAdded = !metadata.isTombstone && location?.entry.isTombstone ?? true
+        let isAdded =
+            !metadata.isTombstone && location.map { $0.entry.isTombstone || isFlushed($0.entry) } ?? true
         if let location, !isHuge, let place = freePlace(byteCount: byteCount) {
             write(stored, metadata, to: place, over: location, forKey: key, fingerprint)
             if isAdded { observer?(.added, key) }

@@ -34,7 +34,7 @@ extension Shard {
             for lane in 0..<bucket.count {
                 let reference = bucket.reference(at: lane)
                 let entry = arena.entry(at: reference)
-                if part.contains(KeySlot(index: entry.slotIndex)), entry.isLive(at: now) {
+                if part.contains(KeySlot(index: entry.slotIndex)), entry.isLive(at: now), !isFlushed(entry) {
                     references.append(reference)
                 }
             }
@@ -74,7 +74,8 @@ extension Shard {
             var lanes = bucket.lanes(matching: slotBits, mask: KeyFingerprint.slotMask)
             while let lane = lanes.next() {
                 let reference = bucket.reference(at: lane)
-                if arena.entry(at: reference).slotIndex == slotIndex { references.append(reference) }
+                let entry = arena.entry(at: reference)
+                if entry.slotIndex == slotIndex, !isFlushed(entry) { references.append(reference) }
             }
             next = directory.overflow(of: bucket)
         }

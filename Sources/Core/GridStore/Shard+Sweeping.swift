@@ -22,6 +22,7 @@ extension Shard {
     ) -> Bool {
         defer { reclaimAll() }
         sweptAt = now
+        guard sweepFlushed(budget: budget, result: &result) else { return true }
         let bounds = PageEnds(expiry: now.milliseconds, deletion: forgottenStamp(at: now - extra))
         while result.visitedCount < budget {
             if position.placeIndex == 0 {
@@ -78,7 +79,7 @@ extension Shard {
     }
 
     /// Gives a page back of which little is left, when that fits elsewhere.
-    private mutating func compact(page number: Int) {
+    mutating func compact(page number: Int) {
         reclaimAll()
         if arena.isSparse(page: number) { evacuate(page: number) }
     }

@@ -87,6 +87,7 @@ struct Shard: ~Copyable {
     let readers: ReaderRegistry
     let horizon: DeletionHorizon
     let keySpaces: KeySpaceLedger
+    let fences: FenceLedger
     var budget: MemoryBudget
     var arena: EntryArena
     var index: HashIndex
@@ -95,6 +96,8 @@ struct Shard: ~Copyable {
     var digests: DigestLedger
     /// Whether key space 0 has an account like the others, which it gets with its first limit.
     var accountsForSpaceZero = false
+    /// Whether ordinary entries are counted, too: for digests, for key space 0, or because some are flushed.
+    var countsEveryEntry = false
     var probation = Probation()
     var observer: EntryEvent.Observer?
     /// What time it was at the last sweep, if there was one.
@@ -103,10 +106,12 @@ struct Shard: ~Copyable {
     var handPageNumber = 0
     /// The page at which the eviction of tombstones goes on.
     var tombstoneHandPageNumber = 0
+    /// The page at which the removal of flushed entries goes on.
+    var flushedPageNumber = 0
 
     init(
         _ settings: ShardSettings, number: Int, directory: ShardDirectory, readers: ReaderRegistry,
-        horizon: DeletionHorizon, reserve: MemoryReserve, keySpaces: KeySpaceLedger
+        horizon: DeletionHorizon, reserve: MemoryReserve, keySpaces: KeySpaceLedger, fences: FenceLedger
     ) {
         self.settings = settings
         self.number = number
@@ -114,6 +119,7 @@ struct Shard: ~Copyable {
         self.readers = readers
         self.horizon = horizon
         self.keySpaces = keySpaces
+        self.fences = fences
         budget = MemoryBudget(limitInBytes: settings.equalShareInBytes, reserve: reserve)
         arena = EntryArena(pageByteCount: settings.pageByteCount, directory: directory, budget: &budget)
         index = HashIndex(directory: directory)
@@ -131,7 +137,14 @@ struct Shard: ~Copyable {
 
     /// The entry of `key`, tombstones and expired entries included.
     func entry(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> Entry? {
-        find(key, fingerprint)?.entry
+        findUnflushed(key, fingerprint)?.entry
+    }
+
+    /// Where the entry of `key` is, unless it is flushed.
+    @inline(__always)
+    func findUnflushed(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> HashIndex.Location? {
+        guard let location = find(key, fingerprint), !isFlushed(location.entry) else { return nil }
+        return location
     }
 
     /// Counts a read that was made within the lock.
@@ -205,7 +218,7 @@ struct Shard: ~Copyable {
     /// Adds the entry's share to the counters.
     @inline(__always)
     mutating func count(_ entry: Entry, at reference: EntryReference) {
-        if digests.isKept || accountsForSpaceZero || !entry.isOrdinary {
+        if countsEveryEntry || !entry.isOrdinary {
             adjustCounters(for: entry, at: reference, by: 1)
         }
         arena.noteEnd(of: entry, at: reference)
@@ -214,7 +227,7 @@ struct Shard: ~Copyable {
     /// Takes the entry's share from the counters, before it changes or goes.
     @inline(__always)
     mutating func uncount(_ entry: Entry, at reference: EntryReference) {
-        if digests.isKept || accountsForSpaceZero || !entry.isOrdinary {
+        if countsEveryEntry || !entry.isOrdinary {
             adjustCounters(for: entry, at: reference, by: -1)
         }
     }
@@ -223,6 +236,7 @@ struct Shard: ~Copyable {
     private mutating func adjustCounters(for entry: Entry, at reference: EntryReference, by sign: Int) {
         if digests.isKept { adjustDigest(of: entry, by: sign) }
         adjustKeySpace(of: entry, at: reference, by: sign)
+        if sign < 0, isFlushed(entry), !entry.isTombstone { fences.noteRemoval(from: entry.keySpace) }
         if entry.isTombstone {
             counters.hasHeldTombstone = true
             counters.tombstoneCount += sign

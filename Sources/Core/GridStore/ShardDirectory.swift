@@ -63,6 +63,19 @@ import Synchronization
         @inline(__always) get { unsafe parts.pointee.granuleBitCount }
     }
 
+    /// The packed stamp up to which entries may be flushed and still in the index; a reader asks before it looks for one.
+    var unsweptFence: UInt64 {
+        @inline(__always) get { unsafe parts.pointee.unsweptFence.load(ordering: .acquiring) }
+        nonmutating set { unsafe parts.pointee.unsweptFence.store(newValue, ordering: .releasing) }
+    }
+
+    /// Whether an entry was ever evicted, or refused for lack of room.
+    var hasEvicted: Bool { unsafe parts.pointee.hasEvicted.load(ordering: .relaxed) }
+
+    func noteEviction() {
+        if !hasEvicted { unsafe parts.pointee.hasEvicted.store(true, ordering: .relaxed) }
+    }
+
     /// How many home buckets are in use.
     var homeCount: Int {
         @inline(__always) get { Int(unsafe parts.pointee.homeRange.load(ordering: .acquiring) & 0xFFFF_FFFF) }

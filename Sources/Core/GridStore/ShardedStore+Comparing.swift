@@ -74,6 +74,12 @@ extension ShardedStore {
         shard(of: slot).withLock { $0.digests.evictedStamp(slotIndex: slot.index) }
     }
 
+    /// Whether a key of the slot may be missing for lack of room; it takes no lock.
+    package func hasEvicted(near slot: KeySlot) -> Bool { shard(of: slot).directory.hasEvicted }
+
+    /// Whether any key may be missing for lack of room.
+    package var hasEvicted: Bool { shards.contains { $0.directory.hasEvicted } }
+
     /// The node wants everything of a slot that it has lost, because it has become an owner.
     package func forgetEvictions(in slot: KeySlot) {
         shard(of: slot).withLock { $0.digests.forgetEvictions(slotIndex: slot.index) }

@@ -25,7 +25,7 @@ extension ShardedStore {
         let fingerprint = settings.fingerprint(of: key, in: slot)
         var result: Result?
         try shard(of: slot).withLock { (shard) throws(Failure) in
-            let location = shard.find(key, fingerprint)
+            let location = shard.findUnflushed(key, fingerprint)
             if let now {
                 let outcome = ReadOutcome(reading: location?.entry) { $0 <= now }
                 shard.count(outcome)

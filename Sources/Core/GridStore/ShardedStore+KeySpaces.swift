@@ -8,10 +8,17 @@ package import GridIdentity
 extension ShardedStore {
     /// What the values of a key space take; without a limit, number 0 has all of the arena that the others do not have.
     package func usage(of space: KeySpace) -> KeySpaceUsage {
+        var usage = heldUsage(of: space)
+        usage.entryCount = max(0, usage.entryCount - fences.unsweptCount(of: space))
+        return usage
+    }
+
+    /// The same, with the values that are flushed and were not swept yet.
+    func heldUsage(of space: KeySpace) -> KeySpaceUsage {
         guard space == .zero, !keySpaces.isLimited(space) else { return keySpaces.usage(of: space) }
-        let total = statistics
+
         return KeySpace.all.dropFirst().map(keySpaces.usage).reduce(
-            KeySpaceUsage(entryCount: total.liveEntryCount, byteCount: total.arenaByteCount)
+            KeySpaceUsage(entryCount: heldEntryCount, byteCount: statistics.arenaByteCount)
         ) { rest, other in
             KeySpaceUsage(
                 entryCount: max(0, rest.entryCount - other.entryCount),

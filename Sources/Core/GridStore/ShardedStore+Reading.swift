@@ -78,11 +78,16 @@ extension ShardedStore {
             let registration = readers.enterAgain(shard: settings.shardNumber(ofSlot: fingerprint.slotIndex))
         else { return false }
         defer { registration.leave() }
+        let unsweptFence = directory.unsweptFence
         guard let bucket = directory.firstBucket(of: fingerprint),
             let entry = directory.likelyEntry(of: fingerprint, in: bucket)
         else { return false }
         entry.prefetchRest()
-        guard _fastPath(entry.hasKey(key) && !entry.hasExpired(hasPassed) && entry.isRawValue) else {
+        guard
+            _fastPath(
+                entry.timestamp > unsweptFence && entry.hasKey(key) && !entry.hasExpired(hasPassed)
+                    && entry.isRawValue)
+        else {
             return false
         }
         body(entry)
@@ -97,7 +102,8 @@ extension ShardedStore {
         of key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ hasPassed: (WallTime) -> Bool,
         _ body: (Entry) -> Void
     ) -> Bool {
-        func visit(_ entry: Entry?) -> ReadOutcome {
+        func visit(_ entry: Entry?, behind unsweptFence: UInt64) -> ReadOutcome {
+            if let entry, fences.hides(entry, behind: unsweptFence) { return .absent }
             let outcome = ReadOutcome(reading: entry, hasPassed)
             if outcome == .hit, let entry { body(entry) }
             return outcome
@@ -106,14 +112,16 @@ extension ShardedStore {
         if let registration = readers.enter(shard: settings.shardNumber(ofSlot: fingerprint.slotIndex)) {
             // A writer that holds the lock may wait for readers, so nobody asks for the lock before leaving.
             defer { registration.leave() }
+            let unsweptFence = shard.directory.unsweptFence
             if case .settled(let entry) = shard.directory.lookAgain(for: key, fingerprint) {
-                let outcome = visit(entry)
+                let outcome = visit(entry, behind: unsweptFence)
                 count(outcome, of: key, fingerprint, registration)
                 return outcome == .hit
             }
         }
         return shard.withLock { state in
-            let outcome = visit(shard.directory.find(key, fingerprint)?.entry)
+            let outcome = visit(
+                shard.directory.find(key, fingerprint)?.entry, behind: shard.directory.unsweptFence)
             state.count(outcome)
             return outcome == .hit
         }

@@ -31,6 +31,9 @@ extension ShardedStore {
                 result.didCompleteRound = position.shardIndex == 0
             }
             if result.didCompleteRound { exchangeMemory(after: &position.giverIndex, at: now) }
+            if result.didCompleteRound, shards.allSatisfy({ $0.directory.unsweptFence == 0 }) {
+                fences.noteSwept()
+            }
             return result
         }
         // A round is complete when the system has back what it has freed.
@@ -51,6 +54,7 @@ extension ShardedStore {
         for shard in shards {
             shard.withLock { state in state.removeAll() }
         }
+        fences.noteSwept()
         while memory.giveBack() {}
     }
 
@@ -76,7 +80,10 @@ extension ShardedStore {
     }
 
     /// How many entries have a value, those included that have expired but were not swept yet.
-    package var liveEntryCount: Int {
+    package var liveEntryCount: Int { max(0, heldEntryCount - fences.unsweptCount) }
+
+    /// The same, and those that are flushed and were not swept yet.
+    var heldEntryCount: Int {
         shards.reduce(0) { total, shard in total + shard.withLock { $0.liveEntryCount } }
     }
 
@@ -92,6 +99,7 @@ extension ShardedStore {
         var total = StoreStatistics()
         readers.addStatistics(to: &total)
         for shard in shards { shard.withLock { $0.addStatistics(to: &total) } }
+        total.liveEntryCount = max(0, total.liveEntryCount - fences.unsweptCount)
         // Memory goes from shard to shard.
         total.peakByteCount = min(total.peakByteCount, greatestMemoryLimit.load(ordering: .relaxed))
         return total

@@ -8,15 +8,20 @@ extension ShardedStore {
     ///
     /// Merging is a join: it keeps the newer version, and between two contents of one version the greater (a
     /// tombstone before a value). So it is commutative, associative and idempotent, whatever the clock says. The
-    /// value of a tombstone is ignored.
+    /// value of a tombstone is ignored, and so is an entry behind a flush fence.
+    ///
+    /// Without `refillsEvicted`, an entry of a key that is not held is ignored if something as recent was evicted from its slot: that
+    /// may have been a newer version of the same key.
     ///
     /// - Throws: ``StoreError`` when a limit is exceeded or compressed bytes are not what they claim. When there is no room, an
     ///   older entry goes, too: nothing is better than what is outdated.
     package func merge(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
+        refillsEvicted: Bool = true,
         at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         try check(key: key, valueByteCount: stored.count)
+        guard !isFlushed(metadata.version, ofKey: key) else { return .superseded }
         if case .lz4(let claimedByteCount) = metadata.encoding {
             try check(block: stored, claimedByteCount: claimedByteCount)
         }
@@ -25,10 +30,11 @@ extension ShardedStore {
                 !metadata.isTombstone
             {
                 return try compressAndMerge(
-                    stored, forKey: key, in: slot, version: metadata.version, expiry: metadata.expiry, at: now
-                )
+                    stored, forKey: key, in: slot, version: metadata.version, expiry: metadata.expiry,
+                    refillsEvicted: refillsEvicted, at: now)
             }
-            return try mergeChecked(stored, forKey: key, in: slot, metadata: metadata, at: now)
+            return try mergeChecked(
+                stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now)
         } catch {
             let fingerprint = settings.fingerprint(of: key, in: slot)
             shard(of: slot).withLock { $0.evict(key, fingerprint, olderThan: metadata.version) }
@@ -82,11 +88,12 @@ extension ShardedStore {
     @inline(never)
     private func compressAndMerge(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, version: Version, expiry: WallTime?,
-        at now: WallTime
+        refillsEvicted: Bool = true, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         try compressor.withStoredForm(of: value) { (stored, encoding) throws(StoreError) in
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
-            return try mergeChecked(stored, forKey: key, in: slot, metadata: metadata, at: now)
+            return try mergeChecked(
+                stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now)
         }
     }
 
@@ -138,12 +145,15 @@ extension ShardedStore {
 
     private func mergeChecked(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
-        at now: WallTime
+        refillsEvicted: Bool = true, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let fingerprint = settings.fingerprint(of: key, in: slot)
         defer { trimKeySpace(of: key, at: now) }
         return try shard(of: slot).withLock { (shard) throws(StoreError) in
-            try shard.admit(stored, metadata, forKey: key, fingerprint, at: now)
+            if !refillsEvicted, shard.mayHaveEvicted(key, fingerprint, since: metadata.version) {
+                return .superseded
+            }
+            return try shard.admit(stored, metadata, forKey: key, fingerprint, at: now)
         }
     }
 
@@ -174,7 +184,7 @@ extension Shard {
     /// What is held under a key, tombstones and expired entries included.
     @_lifetime(borrow self)
     func held(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> StoredEntry? {
-        guard let location = find(key, fingerprint) else { return nil }
+        guard let location = findUnflushed(key, fingerprint) else { return nil }
         return storedEntry(at: location.reference)
     }
 

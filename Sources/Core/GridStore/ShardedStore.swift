@@ -22,6 +22,7 @@ package final class ShardedStore: Sendable {
     let memory: MemoryPool
     let reserve: MemoryReserve
     let keySpaces: KeySpaceLedger
+    let fences: FenceLedger
     // What ``shards`` shows.
     private let directories: FixedTable<DirectoryParts>
     private let states: FixedTable<Locked<Shard>>
@@ -50,6 +51,7 @@ package final class ShardedStore: Sendable {
         let horizon = DeletionHorizon()
         let reserve = MemoryReserve()
         let keySpaces = KeySpaceLedger()
+        let fences = FenceLedger()
         // What cannot be divided evenly.
         reserve.add(configuration.memoryLimitInBytes % settings.shardCount)
         let states = FixedTable(count: settings.shardCount) { number in
@@ -58,7 +60,7 @@ package final class ShardedStore: Sendable {
             return Locked(
                 Shard(
                     settings, number: number, directory: directory, readers: readers, horizon: horizon,
-                    reserve: reserve, keySpaces: keySpaces))
+                    reserve: reserve, keySpaces: keySpaces, fences: fences))
         }
         shards = (0..<settings.shardCount).map { number in
             unsafe LockedShard(
@@ -70,6 +72,7 @@ package final class ShardedStore: Sendable {
         self.memory = memory
         self.reserve = reserve
         self.keySpaces = keySpaces
+        self.fences = fences
         self.states = states
     }
 

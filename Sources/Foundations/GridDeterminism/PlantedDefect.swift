@@ -30,6 +30,22 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case blindWatermark = "blind-watermark"
     /// A member that was away for very long keeps what others may have deleted.
     case keptAfterAbsence = "kept-after-absence"
+    /// A write that depends on nothing is stamped where it arrives.
+    case unorderedWrite = "unordered-write"
+    /// A delete that finds nothing at the primary asks nobody and leaves no tombstone.
+    case skippedTombstone = "skipped-tombstone"
+    /// A primary that has evicted takes its misses for true.
+    case trustedMiss = "trusted-miss"
+    /// The entry node acknowledges a change without applying it to its own copy.
+    case unappliedOwnWrite = "unapplied-own-write"
+    /// A new primary decides without asking anybody.
+    case hastyTakeover = "hasty-takeover"
+    /// A flush stays at the member that was asked.
+    case localFlush = "local-flush"
+    /// A change that waited at a paused primary gets a fresh stamp.
+    case lateOrder = "late-order"
+    /// A new owner takes its misses for true at once.
+    case prematureSettling = "premature-settling"
 
     #if GRID_PLANTED_DEFECTS
         /// The defect of this task and its children.

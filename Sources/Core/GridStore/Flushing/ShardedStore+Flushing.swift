@@ -1,0 +1,39 @@
+import GridCollections
+import GridIdentity
+package import GridVersioning
+
+/// Flushing by fences, which takes the same time however many entries there are.
+extension ShardedStore {
+    package var flushFences: FlushFences { fences.fences }
+
+    /// Changes whenever ``flushFences`` do; zero before the first flush.
+    package var flushRevision: UInt64 { fences.revision }
+
+    /// Whether an entry of `key` with this version is behind a fence.
+    package func isFlushed(_ version: Version, ofKey key: Span<UInt8>) -> Bool {
+        fences.covers(version.timestamp.packed, in: KeySpace(of: key))
+    }
+
+    /// Hides every entry up to the fence of its key space, and takes none of them again; returns whether a fence has risen.
+    ///
+    /// Their memory comes back with the next sweep.
+    ///
+    /// - Complexity: O(shards).
+    package func raise(_ raised: FlushFences) -> Bool {
+        // Not while a sweep concludes that nothing flushed is left.
+        sweepPosition.withLock { _ in
+            let rising = zip(KeySpace.all, zip(raised.stamps, fences.fences.stamps)).filter { $1.0 > $1.1 }
+            guard !rising.isEmpty else { return false }
+            for (space, (stamp, _)) in rising {
+                fences.raise(space, to: stamp, heldCount: heldUsage(of: space).entryCount)
+            }
+            for shard in shards { shard.withLock { $0.beginFlush(upTo: raised.latest) } }
+            return true
+        }
+    }
+
+    /// Returns when every write has ended that held the lock of a shard at the call.
+    package func waitForWriters() {
+        for shard in shards { shard.withLock { _ in } }
+    }
+}
