@@ -298,6 +298,7 @@ let testing: [Target] = [
         ]),
     tests("Runtime", "GridTLS", ["GridDeterminism", "GridIdentity", "GridTLS"]),
     tests("Runtime", "GridRuntime", ["GridCollections", "GridDeterminism", "GridIdentity", "GridRuntime"]),
+    tests("Runtime", "GridDriver", ["GridCollections", "GridDriver", "GridReplication"]),
     tests(
         "Runtime", "GridTransport",
         [

@@ -167,6 +167,19 @@ extension Specimen {
             let total = Locked(0)
             """),
         Specimen(
+            Rule.lockedClosures,
+            with: ["Sources/Core/GridWire/Job.swift": "typealias Job = @Sendable (Int) throws -> Void"],
+            """
+            let a = Locked<(@Sendable (Change) -> Void)?>(nil)✗
+            let b: SystemLocked<(count: Array<Int>, wake: () -> Void)>✗
+            let c = Locked<Job?>(nil)✗
+            let d = Locked(Job?.none)✗
+            let e = Mutex({ wake() })✗
+            let f = Locked<Observer?>(nil), g: () -> Void
+            let h = Locked<[Int: Job]>([:]), i = Locked<[() -> Void]>([])
+            func make(_ count: Locked<Int>) -> Job
+            """),
+        Specimen(
             Rule.unsafeCode,
             """
             unsafe span.withUnsafeBufferPointer { buffer in

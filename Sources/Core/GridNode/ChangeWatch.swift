@@ -14,7 +14,12 @@ package final class ChangeWatch: Sendable {
         case everything
     }
 
-    private let observer = Locked<(@Sendable (Change) -> Void)?>(nil)
+    /// A closure held bare in `Locked` would gain a reabstraction thunk with every access.
+    private struct Recipient {
+        let receive: @Sendable (Change) -> Void
+    }
+
+    private let observer = Locked<Recipient?>(nil)
     /// Most nodes watch nothing, and a write then pays for one look.
     private let isActive = Atomic(false)
 
@@ -22,7 +27,7 @@ package final class ChangeWatch: Sendable {
 
     /// From now on `observer` is called, on the thread that has made a change known, and must not change anything itself.
     package func begin(_ observer: @escaping @Sendable (Change) -> Void) {
-        self.observer.withLock { $0 = observer }
+        self.observer.withLock { $0 = Recipient(receive: observer) }
         isActive.store(true, ordering: .releasing)
     }
 
@@ -36,7 +41,7 @@ package final class ChangeWatch: Sendable {
         if isWatching { pass(change) }
     }
 
-    private func pass(_ change: Change) { observer.withLock { $0 }?(change) }
+    private func pass(_ change: Change) { observer.withLock { $0 }?.receive(change) }
 
     /// The hash by which changes of `key` are told.
     package static func hash(of key: Span<UInt8>) -> UInt64 { HotCache.hash(of: key) }

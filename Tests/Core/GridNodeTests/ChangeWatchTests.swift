@@ -26,6 +26,22 @@ struct ChangeWatchTests {
         return told.withLock { $0 }
     }
 
+    @Test("The thousandth change reaches the observer at the same stack depth as the first")
+    func constantDepth() {
+        let addresses = Locked<[Int]>([])
+        replica.changeWatch.begin { _ in
+            var marker = 0
+            let address = withUnsafeMutablePointer(to: &marker) { Int(bitPattern: $0) }
+            addresses.withLock { $0.append(address) }
+        }
+
+        for _ in 0..<1_000 { replica.changeWatch.note(.everything) }
+
+        let seen = addresses.withLock { $0 }
+        #expect(seen.count == 1_000)
+        #expect(seen.first == seen.last)
+    }
+
     private func merge(_ milliseconds: UInt64) {
         let stamp = HybridTimestamp(wall: WallTime(milliseconds: milliseconds), counter: 0)
         let version = Version(timestamp: stamp, origin: OriginTag(rawValue: 1))

@@ -9,6 +9,8 @@ struct SourceFile: Sendable {
     let code: Code
     /// The comments of Swift source; empty for other files.
     let comments: [Token]
+    /// The names that the file declares as aliases of function types.
+    let functionTypeNames: [String]
 
     init(path: String, text: String) {
         self.path = path
@@ -19,6 +21,7 @@ struct SourceFile: Sendable {
         let tokens = path.hasSuffix(".swift") ? SwiftLexer.tokens(of: text) : []
         code = Code(tokens: tokens.filter { $0.kind != .comment })
         comments = tokens.filter { $0.kind == .comment }
+        functionTypeNames = code.functionTypeNames
     }
 
     /// The last component of the path.

@@ -34,6 +34,17 @@ struct Code: Sendable {
     /// Whether the token at `index` is the name of a member: it stands behind a dot.
     func isMember(at index: Int) -> Bool { self[index - 1] == "." }
 
+    /// The names in declarations of the form `typealias Name = @Attribute (…) ->`, with or without effects.
+    var functionTypeNames: [String] {
+        tokens.indices.filter { self[$0] == "typealias" && self[$0 + 2] == "=" }.compactMap { index in
+            var start = index + 3
+            while self[start] == "@" { start += 2 }
+            guard self[start] == "(" else { return nil }
+            let isFunction = ["-", "async", "throws"].contains(self[closingBracket(of: start) + 1])
+            return isFunction ? self[index + 1] : nil
+        }
+    }
+
     /// The index of the bracket that closes the one at `index`; the end of the file if none does.
     func closingBracket(of index: Int) -> Int {
         var depth = 0

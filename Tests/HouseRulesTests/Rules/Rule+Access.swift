@@ -1,6 +1,6 @@
 extension Rule {
     /// Who may see what, and what has to be proved.
-    static let access = [publicDeclarations, uncheckedConcurrency, locks, unsafeCode]
+    static let access = [publicDeclarations, uncheckedConcurrency, locks, lockedClosures, unsafeCode]
 
     static let publicDeclarations = Rule(
         "Only the libraries are public",
@@ -37,6 +37,25 @@ extension Rule {
         instead: "use `Locked`; the thread sanitizer does not see a contended `Mutex` work",
         noToken: { code, index in code[index] == "Mutex" })
 
+    /// Each `inout` access to a generic value of function type wraps it in two more reabstraction thunks and writes it back.
+    ///
+    /// Elements of arrays and dictionaries, and properties of structs, keep their representation.
+    static let lockedClosures = Rule(
+        "No lock holds a bare closure", in: .swift(),
+        instead: "put the closure into a struct; held bare, it grows by a thunk with every access"
+    ) { file, repository in
+        let locks = ["Locked", "SystemLocked", "Mutex"]
+        guard file.code.tokens.contains(where: { locks.contains($0.text) }) else { return [] }
+        let aliases = Set(repository.files.flatMap(\.functionTypeNames))
+        return file.findings { code, index in
+            guard locks.contains(code[index]) else { return false }
+            if code.reads("(", "{", at: index + 1) { return true }
+            return code.heldType(ofLockAt: index).contains { position in
+                code.reads("-", ">", at: position) || aliases.contains(code[position])
+            }
+        }
+    }
+
     /// How many lines above an `unsafe` its reason may stand.
     private static let reach = 12
 
@@ -54,5 +73,23 @@ extension Rule {
             let line = code.tokens[index].lines.lowerBound
             return !file.hasComment(in: max(1, line - reach)...line + 2)
         }
+    }
+}
+
+extension Code {
+    /// The tokens of the generic argument of a lock, or else of its initial value, without those in brackets or braces.
+    fileprivate func heldType(ofLockAt index: Int) -> [Int] {
+        guard ["<", "("].contains(self[index + 1]) else { return [] }
+        var (positions, position, depth) = ([Int](), index + 1, 0)
+        repeat {
+            switch self[position] {
+            case "[", "{": position = closingBracket(of: position)
+            case "<", "(": depth += 1
+            case ">" where self[position - 1] != "-", ")": depth -= 1
+            default: positions.append(position)
+            }
+            position += 1
+        } while depth > 0 && position < tokens.count
+        return positions
     }
 }
