@@ -24,6 +24,8 @@ struct Transaction: Sendable {
     }
 
     private(set) var watchedKeys: [WatchedKey] = []
+    /// The index in ``watchedKeys`` at which each key first appears.
+    private var watchedIndices: [[UInt8]: Int] = [:]
     private var phase = Phase.watching
     /// Whether a command was refused that the client meant to be a part of it.
     private(set) var isSpoilt = false
@@ -42,7 +44,20 @@ struct Transaction: Sendable {
         }
     }
 
-    mutating func watch(_ keys: [WatchedKey]) { watchedKeys += keys }
+    /// Adds keys; watching a key again takes no more memory.
+    ///
+    /// One key with two versions is enough to make `EXEC` fail, so only the first such pair is kept.
+    mutating func watch(_ keys: [WatchedKey]) {
+        for watched in keys {
+            if let index = watchedIndices[watched.key] {
+                let hasConflict = watchedKeys.count > watchedIndices.count
+                if hasConflict || watchedKeys[index].version == watched.version { continue }
+            } else {
+                watchedIndices[watched.key] = watchedKeys.count
+            }
+            watchedKeys.append(watched)
+        }
+    }
 
     mutating func begin() { phase = .queueing }
 
