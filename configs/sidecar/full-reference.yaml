@@ -317,6 +317,11 @@ resp:
   # Permitted: an integer from 1 to 1000000.
   max_clients: 10000
 
+  # How many mebibytes of unread replies and messages, and of requests behind them, are buffered for
+  # one client of either protocol; a client that exceeds this and does not read is closed.
+  # Permitted: an integer from 1 to 65536.
+  max_backlog_mb: 256
+
   # A file with a line for each user, as in the access control lists of Redis; then clients have to
   # authenticate.
   # Permitted: a path, from the folder in which gridcached is started.

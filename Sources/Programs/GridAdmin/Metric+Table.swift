@@ -129,6 +129,10 @@ extension Metric {
         Metric(.counter, "gridcache_rejected_clients_total", "Redis clients that were one too many.") {
             .count($0.clients?.rejectedClientCount ?? 0)
         },
+        Metric(
+            .counter, "gridcache_client_backlog_overflows_total",
+            "Clients that were closed because they left more than resp.max_backlog_mb unread."
+        ) { .count($0.clients?.backlogOverflowCount ?? 0) },
         Metric(.counter, "gridcache_commands_total", "Commands of Redis clients, those with errors included.")
         {
             .count($0.clients?.commandCount ?? 0)

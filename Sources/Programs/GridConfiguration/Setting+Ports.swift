@@ -13,6 +13,10 @@ extension Setting {
             "How many clients may be connected, as far as the limit of open files permits; further ones are turned away."
         ),
         Setting(
+            "resp.max_backlog_mb", \.resp.maximumBacklogInMebibytes, .count(in: 1...65_536),
+            "How many mebibytes of unread replies and messages, and of requests behind them, are buffered for one "
+                + "client of either protocol; a client that exceeds this and does not read is closed."),
+        Setting(
             "resp.users_file", \.resp.usersFile, .optionalPath,
             "A file with a line for each user, as in the access control lists of Redis; then clients have to authenticate."
         ),

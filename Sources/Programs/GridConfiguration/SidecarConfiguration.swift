@@ -150,6 +150,8 @@ extension SidecarConfiguration {
         /// Where clients connect, or `nil` when none are served; port 0 picks a free one.
         package var bindAddress: NodeAddress? = .loopback(port: 6379)
         package var maximumClientCount = 10_000
+        /// The setting `resp.max_backlog_mb`.
+        package var maximumBacklogInMebibytes = 256
         /// The setting `resp.users_file`; empty when there is none.
         package var usersFile = ""
         package var keySpaceLifetimes: [KeySpaceValue<Duration>] = []

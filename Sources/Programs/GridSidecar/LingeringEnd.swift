@@ -9,15 +9,19 @@ import GridRuntime
 ///
 /// Confined to the thread of the stream's loop. It lives as long as the stream is open.
 final class LingeringEnd {
-    /// How long a client has to read its last reply and to close.
+    /// How long a client has to read its last reply and to close; it starts anew while the client works off a backlog.
     static let timeout = Duration.seconds(5)
     /// How many more bytes a client may send meanwhile.
     static let maximumDiscardedByteCount = 256 << 20
+    /// How much a client must read within the timeout to get another one.
+    private static let minimumReadByteCount = 1 << 20
 
     private let stream: TCPStream
     private let timer: LoopTimer
     private let onEnded: () -> Void
     private var discardedByteCount = 0
+    /// How much was unread when the timeout started.
+    private var unreadByteCount = 0
 
     /// Sends `reply` after what is queued, and ends the connection; takes over the callbacks of the stream.
     ///
@@ -27,12 +31,12 @@ final class LingeringEnd {
         stream.onRead = { bytes in end.discard(bytes) }
         stream.onDrained = { end.shutDown() }
         stream.onClosed = { _ in end.finish() }
-        end.timer.onFire = { end.cutOff() }
-        end.timer.arm(at: SystemClock().monotonic + timeout)
+        end.timer.onFire = { end.timedOut() }
         stream.resumeReading()
         // The reply is what will be drained.
         stream.lowWaterMark = 0
         stream.write(reply)
+        end.startTimeout()
         if stream.queuedByteCount == 0 { end.shutDown() }
     }
 
@@ -40,6 +44,16 @@ final class LingeringEnd {
         self.stream = stream
         self.onEnded = onEnded
         timer = LoopTimer(on: stream.loop)
+    }
+
+    private func startTimeout() {
+        unreadByteCount = stream.queuedByteCount
+        timer.arm(at: SystemClock().monotonic + Self.timeout)
+    }
+
+    private func timedOut() {
+        let hasRead = unreadByteCount - stream.queuedByteCount >= Self.minimumReadByteCount
+        if hasRead { startTimeout() } else { cutOff() }
     }
 
     private func shutDown() {

@@ -13,7 +13,7 @@ import GridTLS
 /// and requests between the session and the plane.
 ///
 /// Three limits keep a client from filling the memory:
-/// - replies that the client does not read: further requests wait, and nothing more is received;
+/// - replies that the client does not read: see ``BacklogPolicy``;
 /// - requests behind one that is being carried out: nothing more is received;
 /// - one request or reply: the session's own limits.
 ///
@@ -23,13 +23,8 @@ final class RESPConnection: @unchecked Sendable {
     // happens on the loop's thread, as the stream checks.
     // What every request uses goes without checks for overlapping access: nothing that the session calls comes back here.
 
-    /// Below so much unread output a client's further requests are carried out.
-    private static let outputLowWaterByteCount = 256 << 10
-
-    /// How much a client may leave unread that listens to channels; then it is cut off, as by Redis.
-    private static let maximumUnreadMessageByteCount = 32 << 20
-
     private let stream: TCPStream
+    private let backlog: ClientBacklog
     private let plane: PlaneDriver
     private let administration: Administration
     private let replica: Replica
@@ -73,6 +68,7 @@ final class RESPConnection: @unchecked Sendable {
         stream.onRead = { bytes in connection.receive(bytes) }
         stream.onDrained = { connection.outputDrained() }
         stream.onClosed = { _ in connection.closed() }
+        connection.backlog.onDue = { connection.judgeBacklog() }
     }
 
     private init(
@@ -91,7 +87,9 @@ final class RESPConnection: @unchecked Sendable {
         session = CommandSession(
             connection: client, configuration: configuration.session, facilities: administration.facilities,
             tally: roster.tally(of: configuration.session.dialect))
-        stream.lowWaterMark = Self.outputLowWaterByteCount
+        backlog = ClientBacklog(
+            of: stream, limitInBytes: configuration.maximumBacklogByteCount, counters: counters,
+            onOccurrence: onOccurrence)
     }
 
     // MARK: Events
@@ -112,7 +110,17 @@ final class RESPConnection: @unchecked Sendable {
     }
 
     private func outputDrained() {
+        backlog.drained()
         isAwaitingDrain = false
+        advance()
+    }
+
+    private func judgeBacklog() {
+        switch backlog.judge(waitingByteCount: session.bufferedByteCount) {
+        case .wait: break
+        case .runAhead: isAwaitingDrain = false
+        case .close: return cutOff()
+        }
         advance()
     }
 
@@ -122,11 +130,17 @@ final class RESPConnection: @unchecked Sendable {
     }
 
     private func closed() {
+        stopServing()
+        backlog.trim()
+        counters.clientLeft()
+    }
+
+    private func stopServing() {
         isClosed = true
+        backlog.stop()
         roster.remove(self)
         stopListening()
         countCommands()
-        counters.clientLeft()
     }
 
     // MARK: Supervision
@@ -148,9 +162,9 @@ final class RESPConnection: @unchecked Sendable {
         let timeout = Duration.seconds(administration.idleTimeoutInSeconds.withLock { $0 })
         let isOver = progress.hasStalled(
             received: receivedByteCount, unread: stream.queuedByteCount,
-            isBehind: session.isWithinRequest && !isAwaitingDrain || session.isAnonymous,
+            isBehind: session.isWithinRequest && !backlog.hasUnreadReplies || session.isAnonymous,
             isIdle: timeout > .zero && !isMonitoring && session.idleTime(at: clock.wall) > timeout)
-        if isOver { cutOff() }
+        if isOver { cutOff() } else { backlog.trimIfWorkedOff(waitingByteCount: session.bufferedByteCount) }
     }
 
     /// Ends the connection; if the client itself asked for that, after its reply.
@@ -192,12 +206,8 @@ final class RESPConnection: @unchecked Sendable {
                 needsNothing = true
             case .deliverOutput: deliverOutput()
             case .needsInput: needsNothing = true
-            case .close:
-                end()
-                return
-            case .abort:
-                abort()
-                return
+            case .close: return end()
+            case .abort: return abort()
             }
         }
         guard !isClosed else { return }
@@ -217,11 +227,11 @@ final class RESPConnection: @unchecked Sendable {
     private func end() {
         let reply = session.takeOutput()
         roster.traffic.count(sent: reply.count)
-        isClosed = true
-        roster.remove(self)
-        stopListening()
-        countCommands()
-        LingeringEnd.begin(stream, after: reply) { [counters] in counters.clientLeft() }
+        stopServing()
+        LingeringEnd.begin(stream, after: reply) { [counters, backlog] in
+            backlog.trim()
+            counters.clientLeft()
+        }
     }
 
     /// Cuts off a client that speaks HTTP, as Redis does: whatever it sent may not come from its user.
@@ -340,9 +350,7 @@ final class RESPConnection: @unchecked Sendable {
     private func deliver(_ push: (inout CommandSession) -> Void) {
         guard !isClosed else { return }
         push(&session)
-        guard stream.queuedByteCount < Self.maximumUnreadMessageByteCount else {
-            return cutOff()
-        }
+        guard backlog.admitsMessage() else { return cutOff() }
         if !isAdvancing { deliverOutput() }
     }
 
@@ -359,7 +367,7 @@ final class RESPConnection: @unchecked Sendable {
     private func deliverOutput(atOnce: Bool = false) {
         let isSent = pass(session.output, atOnce: atOnce)
         session.forgetOutput()
-        if !isSent { isAwaitingDrain = stream.queuedByteCount > stream.lowWaterMark }
+        if !isSent, !isAwaitingDrain { isAwaitingDrain = backlog.holdsRequestsBack() }
     }
 
     /// Returns whether none of the replies has to wait.
@@ -374,8 +382,10 @@ final class RESPConnection: @unchecked Sendable {
     /// Leaves further input in the kernel while enough of it waits here.
     private func adjustReading() {
         let mustPause =
-            (isAwaitingDrain || session.isAwaitingAnswer || session.isPostponed)
-            && session.bufferedByteCount > inputHighWaterByteCount
+            isAwaitingDrain
+            ? backlog.exceedsLimit(waitingByteCount: session.bufferedByteCount)
+            : (session.isAwaitingAnswer || session.isPostponed)
+                && session.bufferedByteCount > inputHighWaterByteCount
         guard mustPause != isReadingPaused else { return }
         isReadingPaused = mustPause
         if mustPause { stream.pauseReading() } else { stream.resumeReading() }

@@ -15,6 +15,8 @@ package struct RESPServerConfiguration: Hashable, Sendable {
     package var keyEvents: KeyEventSelection = []
     /// How many received bytes of a client may wait behind a request that is being carried out.
     package var inputHighWaterByteCount = 256 << 10
+    /// How many bytes of unread replies, and of requests behind them, are buffered for one client.
+    package var maximumBacklogByteCount = 256 << 20
 
     /// Makes a configuration.
     ///

@@ -9,6 +9,8 @@ package struct ServerStatistics: Hashable, Sendable {
     package var acceptedClientCount: UInt64 = 0
     /// Clients that were turned away, because too many were connected.
     package var rejectedClientCount: UInt64 = 0
+    /// Clients that were closed, because they left too much unread.
+    package var backlogOverflowCount: UInt64 = 0
     /// Commands received, those with errors included.
     package var commandCount: UInt64 = 0
     package var receivedByteCount: UInt64 = 0
@@ -25,6 +27,7 @@ final class ServerCounters: Sendable {
     /// Clients that are being turned away.
     private let turnedAway = Atomic<Int>(0)
     private let rejected = Atomic<UInt64>(0)
+    private let backlogOverflows = Atomic<UInt64>(0)
     private let loops = Locked<[LoopTraffic]>([])
 
     init(maximumClientCount: Int) { maximum = Atomic(maximumClientCount) }
@@ -64,6 +67,10 @@ final class ServerCounters: Sendable {
         connected.wrappingSubtract(1, ordering: .relaxed)
     }
 
+    func countBacklogOverflow() {
+        backlogOverflows.wrappingAdd(1, ordering: .relaxed)
+    }
+
     /// Counters for one more loop.
     func addLoop() -> LoopTraffic {
         let traffic = LoopTraffic()
@@ -76,6 +83,7 @@ final class ServerCounters: Sendable {
         statistics.connectedClientCount = connected.load(ordering: .relaxed)
         statistics.acceptedClientCount = accepted.load(ordering: .relaxed)
         statistics.rejectedClientCount = rejected.load(ordering: .relaxed)
+        statistics.backlogOverflowCount = backlogOverflows.load(ordering: .relaxed)
         for traffic in loops.withLock({ $0 }) { traffic.add(to: &statistics) }
         return statistics
     }

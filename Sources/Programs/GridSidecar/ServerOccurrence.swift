@@ -6,4 +6,6 @@ package enum ServerOccurrence: Hashable, Sendable {
     case crossProtocolRequest(remoteAddress: String)
     /// A client has to wait in the kernel, because the system refused a descriptor for it.
     case clientNotAccepted(SocketError)
+    /// A connection was closed, because the client left more unread than is buffered for it.
+    case backlogOverflow(remoteAddress: String, limitInBytes: Int)
 }

@@ -68,6 +68,11 @@ extension LogEvent {
             )
         case .clientNotAccepted(let failure):
             self = LogEvent(.error, "resp.client_not_accepted").with("reason", failure)
+        case .backlogOverflow(let remoteAddress, let limitInBytes):
+            self = LogEvent(.warn, "resp.backlog_overflow").with("remote", remoteAddress)
+                .with("limit_mb", limitInBytes >> 20)
+                .with(
+                    "reason", "the client does not read its replies and was closed; see resp.max_backlog_mb")
         }
     }
 
@@ -104,6 +109,7 @@ extension LogEvent {
         switch occurrence {
         case .crossProtocolRequest: "http"
         case .clientNotAccepted: "client not accepted"
+        case .backlogOverflow: "backlog overflow"
         }
     }
 

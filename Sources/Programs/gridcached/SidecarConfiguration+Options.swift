@@ -34,6 +34,7 @@ extension SidecarConfiguration {
         var server = RESPServerConfiguration(
             bindAddress: address, maximumClientCount: resp.maximumClientCount, session: session)
         server.memcachedAddress = resp.memcachedAddress
+        server.maximumBacklogByteCount = resp.maximumBacklogInMebibytes << 20
         server.keyEvents = KeyEventSelection(resp.keyEvents) ?? []
         return server
     }

@@ -13,14 +13,22 @@ struct OutputQueue {
     /// From how many bytes on a piece is not copied.
     static let wholeByteCount = 32 * 1024
 
+    /// From how many sent pieces on their places are given up although others still wait.
+    private static let compactedPieceCount = 256
+
     private var pieces: [Piece] = []
     private var firstIndex = 0
     /// How many bytes of the first piece are sent already.
     private var offset = 0
     /// How many bytes wait.
     private(set) var byteCount = 0
+    /// How many bytes have left the queue in all.
+    private(set) var sentByteCount = 0
 
     var isEmpty: Bool { byteCount == 0 }
+
+    /// How many places for pieces are in use, those of sent pieces included.
+    var placeCount: Int { pieces.count }
 
     mutating func append(_ bytes: [UInt8], using buffers: inout OutputBufferPool) {
         guard bytes.count >= Self.wholeByteCount else { return append(bytes.span, using: &buffers) }
@@ -59,6 +67,7 @@ struct OutputQueue {
     mutating func removeFirst(_ removedByteCount: Int, returningTo buffers: inout OutputBufferPool) {
         offset += removedByteCount
         byteCount -= removedByteCount
+        sentByteCount &+= removedByteCount
         switch pieces[firstIndex] {
         case .gathered(let buffer):
             guard offset == buffer.count else { return }
@@ -70,9 +79,14 @@ struct OutputQueue {
         pieces[firstIndex] = .whole([])
         firstIndex += 1
         offset = 0
-        guard firstIndex == pieces.count else { return }
-        pieces.removeAll(keepingCapacity: pieces.count <= 4)
-        firstIndex = 0
+        if firstIndex == pieces.count {
+            pieces.removeAll(keepingCapacity: pieces.count <= 4)
+            firstIndex = 0
+        } else if firstIndex >= max(Self.compactedPieceCount, pieces.count / 2) {
+            // The queue of a peer that is always a little behind never becomes empty.
+            pieces.removeFirst(firstIndex)
+            firstIndex = 0
+        }
     }
 
     mutating func removeAll(returningTo buffers: inout OutputBufferPool) {

@@ -152,6 +152,9 @@ package final class TCPStream: @unchecked Sendable {
         return output.byteCount + (encryption?.waitingByteCount ?? 0)
     }
 
+    /// How many bytes have left the queue; it stands still while the peer does not read.
+    package var dequeuedByteCount: Int { output.sentByteCount }
+
     /// Queues bytes, which are sent together with all others of this iteration.
     @inline(never)
     package func write(_ bytes: Span<UInt8>) {

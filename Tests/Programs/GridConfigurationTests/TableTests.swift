@@ -32,7 +32,7 @@ struct TableTests {
         "storage.compression_dictionary": "true",
         "storage.compression_threshold_bytes": "1024", "storage.tombstone_grace": "2h",
         "log.level": "debug", "log.format": "json", "resp.bind_addr": "127.0.0.1:7007",
-        "resp.memcached_addr": "127.0.0.1:7006", "resp.max_clients": "99",
+        "resp.memcached_addr": "127.0.0.1:7006", "resp.max_clients": "99", "resp.max_backlog_mb": "7",
         "resp.users_file": "u", "resp.key_space_ttls": "1:10m,2:0",
         "resp.key_space_limits": "0:100MiB,2:1GiB",
         "resp.key_events": "Ex",

@@ -150,4 +150,9 @@ static inline uint64_t cgrid_wall_milliseconds(void) {
 /// libuv has no such clock.
 int64_t cgrid_coarse_seconds(void);
 
+/// Returns the free pages of the allocator to the system, where the allocator does not do so by itself.
+///
+/// A shim because only glibc has malloc_trim, and Swift's Glibc module does not declare it.
+void cgrid_heap_trim(void);
+
 #endif

@@ -1,0 +1,44 @@
+import GridDeterminism
+
+/// Decides what happens to a client whose replies have backed up.
+///
+/// The backlog is its unread replies plus the requests that wait behind them.
+///
+/// | The client | Backlog within the limit | Above the limit |
+/// | --- | --- | --- |
+/// | reads | requests are received, and run as it reads | nothing more is received |
+/// | does not read | requests are received and run, replies are buffered | it is closed |
+///
+/// Requests are received in any case because a blocking client reads only after it has written its whole pipeline. They do not
+/// run ahead of a client that reads, because a request is usually much smaller than its reply.
+struct BacklogPolicy {
+    enum Verdict: Hashable {
+        case wait
+        /// Run more requests, although the replies to earlier ones are unread.
+        case runAhead
+        case close
+    }
+
+    /// After how long without reading a client's requests run anyway.
+    static let runAheadDelay = Duration.seconds(1)
+    /// After how long without reading a client above the limit is closed.
+    static let closingDelay = Duration.seconds(3)
+
+    let limitInBytes: Int
+    /// How much the client had read when it was first seen at that count.
+    private var progress: (sentByteCount: Int, seenAt: Instant)?
+
+    init(limitInBytes: Int) { self.limitInBytes = limitInBytes }
+
+    /// Judges a client that was sent `sentByteCount` bytes in all.
+    mutating func judge(sentByteCount: Int, backlogByteCount: Int, at now: Instant) -> Verdict {
+        guard let progress, progress.sentByteCount == sentByteCount else {
+            progress = (sentByteCount, now)
+            return .wait
+        }
+        if backlogByteCount > limitInBytes {
+            return now >= progress.seenAt + Self.closingDelay ? .close : .wait
+        }
+        return now >= progress.seenAt + Self.runAheadDelay ? .runAhead : .wait
+    }
+}
