@@ -1,0 +1,78 @@
+"""A cluster of real processes that never outlives its `with` block."""
+
+import os
+import tempfile
+import time
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Self
+
+from node import ANY_PORT, Node, wait_for
+
+SLOT_COUNT = 16_384
+# A load of some tens of megabytes fills nodes with these flags.
+SMALL_MEMORY = ("--storage-max-memory-mb", "16", "--storage-max-value-mb", "1")
+
+
+class Cluster:
+    def __init__(self, copies: int, flags: Sequence[str] = ()) -> None:
+        # The nodes that take clients. The list is replaced, never changed, so any thread may read it.
+        self.nodes: list[Node] = []
+        # Every process that was started, ended ones included.
+        self.started: list[Node] = []
+        self._copies = copies
+        self._flags = ["--cluster-name", f"check-{os.getpid()}", "--replica-count", str(copies), *flags]
+        self._logs = tempfile.TemporaryDirectory(prefix="gridcache-")
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, failure: type[BaseException] | None, *_: object) -> None:
+        for node in self.started:
+            if failure is not None:
+                print(f"{node.name} (exit status {node.process.poll()}) logged last:")
+                print(*node.log.splitlines()[-5:], sep="\n")
+            node.process.kill()
+            node.process.wait()
+        self._logs.cleanup()
+
+    def start(self, binaries: Path, count: int) -> None:
+        for number in range(count):
+            self.join(f"n{number}", binaries)
+        self.settle()
+
+    def join(self, name: str, binaries: Path, address: str = ANY_PORT) -> Node:
+        """Starts a node; it takes clients as soon as it is ready."""
+        flags = [*self._flags, "--local-address", address]
+        if self.nodes:
+            flags += ["--seed-addrs", ",".join(node.address for node in self.nodes)]
+        node = Node(name, binaries, flags, Path(self._logs.name) / f"{len(self.started)}.log")
+        self.started.append(node)
+        wait_for(f"{name} to be ready", node.is_ready)
+        self.nodes = [*self.nodes, node]
+        return node
+
+    def leave(self, node: Node) -> None:
+        """Stops a node gracefully; it takes clients until it has ended."""
+        try:
+            node.leave()
+        finally:
+            self.nodes = [other for other in self.nodes if other is not node]
+
+    def settle(self) -> None:
+        """Waits until the nodes own all copies of all slots, have received them, and stay that way."""
+        wait_for("a settled cluster", self._is_settled)
+        time.sleep(1)
+        wait_for("a settled cluster", self._is_settled)
+
+    def total(self, metric: str) -> int:
+        return round(sum(node.metrics()[metric] for node in self.nodes))
+
+    def _is_settled(self) -> bool:
+        samples = [node.metrics() for node in self.nodes]
+        copies = min(self._copies, len(samples))
+        return sum(sample["owned_slots"] for sample in samples) == SLOT_COUNT * copies and all(
+            sample["owned_slots"] == sample["settled_slots"] > 0
+            and sample['members{state="alive"}'] == len(samples)
+            for sample in samples
+        )

@@ -1,0 +1,92 @@
+"""One gridcached process on loopback, on ports that the system picks."""
+
+import http.client
+import re
+import subprocess
+import time
+from collections.abc import Callable, Sequence
+from pathlib import Path
+
+from memcached import MemcachedClient
+from resp import CheckError, RESPClient
+
+ANY_PORT = "127.0.0.1:0"
+
+
+def wait_for(what: str, condition: Callable[[], bool], seconds: float = 60) -> None:
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            raise CheckError(f"waited {seconds:g} s in vain for {what}")
+        time.sleep(0.05)
+
+
+class Node:
+    def __init__(self, name: str, binaries: Path, flags: Sequence[str], log: Path) -> None:
+        self.name = name
+        self.is_leaving = False
+        self._log = log
+        self._ports: dict[str, int] = {}
+        command = [str(binaries / "gridcached"), "--local-node-id", name, *flags]
+        for port in ("--resp-bind-addr", "--resp-memcached-addr", "--http-bind-addr"):
+            command += [port, ANY_PORT]
+        with log.open("wb") as output:
+            # The environment is empty so that the caller's GRIDCACHE_ variables change nothing.
+            self.process = subprocess.Popen(command, stdout=output, stderr=output, env={})
+
+    @property
+    def log(self) -> str:
+        return self._log.read_text(errors="replace")
+
+    @property
+    def address(self) -> str:
+        """Where peers reach the node."""
+        return f"127.0.0.1:{self._port('node.started')}"
+
+    def resp(self, database: int = 0) -> RESPClient:
+        return RESPClient(self._port("resp.listening"), database)
+
+    def memcached(self) -> MemcachedClient:
+        return MemcachedClient(self._port("memcached.listening"))
+
+    def get(self, path: str) -> tuple[int, str]:
+        connection = http.client.HTTPConnection("127.0.0.1", self._port("http.listening"), timeout=30)
+        try:
+            connection.request("GET", path)
+            response = connection.getresponse()
+            return response.status, response.read().decode()
+        finally:
+            connection.close()
+
+    def is_ready(self) -> bool:
+        return self.get("/readyz")[0] == http.HTTPStatus.OK
+
+    def metrics(self) -> dict[str, float]:
+        """The samples of /metrics, without the prefix gridcache_."""
+        lines = (line for line in self.get("/metrics")[1].splitlines() if line and line[0] != "#")
+        samples = (line.rsplit(" ", 1) for line in lines)
+        return {name.removeprefix("gridcache_"): float(value) for name, value in samples}
+
+    def require_alive(self) -> None:
+        if (status := self.process.poll()) is not None:
+            raise CheckError(f"{self.name} ended with status {status}")
+
+    def leave(self) -> None:
+        """Stops the node with SIGTERM, and requires an orderly end."""
+        self.is_leaving = True
+        self.process.terminate()
+        wait_for(f"the end of {self.name}", lambda: self.process.poll() is not None)
+        if self.process.returncode != 0:
+            raise CheckError(f"{self.name} left with status {self.process.returncode}")
+
+    def _port(self, event: str) -> int:
+        def is_logged() -> bool:
+            if found := re.search(rf" {re.escape(event)} .*\baddress=127\.0\.0\.1:(\d+)\s", self.log):
+                self._ports[event] = int(found[1])
+            else:
+                self.require_alive()
+            return found is not None
+
+        if event not in self._ports:
+            wait_for(f"{event} of {self.name}", is_logged)
+        return self._ports[event]
