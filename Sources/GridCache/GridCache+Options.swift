@@ -48,6 +48,12 @@ extension GridCache {
         public var writeConcern = WriteConcern.one
         /// How many owners answer a read that does not say otherwise.
         public var readLevel = ReadLevel.one
+        /// Whether a read of level ``GridCache/ReadLevel/one`` is answered by the primary of its key, and so never lags behind a write
+        /// through another member.
+        ///
+        /// It costs a round trip for every key of which this member is not the primary, and switches the near cache off. While the
+        /// primary does not answer, any owner does.
+        public var readsFromPrimary = false
         /// How long a read that needs other members may take.
         public var readTimeout = Duration.milliseconds(500)
         /// How long a write may wait for other members.

@@ -16,11 +16,11 @@ internal import GridVersioning
 ///     let greeting = try await cache.get("greeting", as: String.self)
 ///
 /// The processes that name one another as seeds form the cluster; each key lives on ``Options/replicaCount`` of
-/// them. Every member can read and write every key. What this member owns is served on the caller's thread, without
-/// suspending; anything else is fetched from the nearest owner.
+/// them. Every member can read and write every key. What this member owns is read on the caller's thread, without
+/// suspending; anything else is fetched from an owner. A change goes to the first owner of its key, the primary.
 ///
-/// The cluster is eventually consistent: the write with the latest stamp wins. It does not offer linearizability,
-/// transactions over several keys, or durability.
+/// While members reach each other, the changes of a key take effect in the order in which they were acknowledged, and a member
+/// reads its own writes. Under faults the write with the latest stamp wins. See <doc:ConsistencyModel>.
 ///
 /// All operations may be called from any task or thread.
 public final class GridCache: Sendable {
@@ -311,7 +311,7 @@ public final class GridCache: Sendable {
         do throws(OperationFailure) {
             let version = try key.withCacheBytes { (key) throws(OperationFailure) in
                 try value.withCacheBytes { (value) throws(OperationFailure) in
-                    try host.storeLocally(value, forKey: key, expiry: time)
+                    try host.storeLocally(value, forKey: key, expiry: time, concern.core)
                 }
             }
             return version.map(EntryVersion.init)

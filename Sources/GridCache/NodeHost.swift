@@ -38,7 +38,8 @@ package protocol NodeHost: AnyObject, Sendable {
 
     /// The same for a value that one copy is enough of, without copying it first.
     func storeLocally(
-        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?,
+        _ concern: GridReplication.WriteConcern
     ) throws(OperationFailure) -> Version?
 
     /// Carries a request out; `completion` is called exactly once, on whatever thread has the answer.

@@ -17,6 +17,7 @@ extension GridCache.Options {
             settings.readRepairsPerSecond = readRepairsPerSecond
             settings.hotCacheCapacity = hotCacheCapacity
             settings.hotCacheLifetime = hotCacheLifetime
+            settings.readsFromPrimary = readsFromPrimary
             settings.batchWindow = batchWindow
             settings.maximumClockOffset = maximumClockOffset
             settings.connectTimeout = connectTimeout
@@ -41,6 +42,7 @@ extension GridCache.Options {
             handOverBytesPerSecond = newValue.handOverBytesPerSecond
             hotCacheCapacity = newValue.hotCacheCapacity
             hotCacheLifetime = newValue.hotCacheLifetime
+            readsFromPrimary = newValue.readsFromPrimary
             batchWindow = newValue.batchWindow
             maximumClockOffset = newValue.maximumClockOffset
             connectTimeout = newValue.connectTimeout

@@ -64,13 +64,14 @@ final class SimulatedHost: NodeHost {
     }
 
     func storeLocally(
-        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?,
+        _ concern: GridReplication.WriteConcern
     ) throws(OperationFailure) -> Version? {
         // The world keeps an account of the request, so it is copied after all.
         let update = EntryUpdate(
             key: [UInt8](copying: key), value: .store([UInt8](copying: value)),
             expiry: expiry.map { .at($0) } ?? .never)
-        return try performLocally(update, .one)
+        return try performLocally(update, concern)
     }
 
     func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void) {

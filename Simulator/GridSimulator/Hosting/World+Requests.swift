@@ -68,7 +68,7 @@ extension World {
     /// The keys that were changed from outside are compared when the world is to have settled.
     private func remember(_ request: CacheRequest) {
         switch request {
-        case .read, .boundedRead: break
+        case .read, .boundedRead, .orderedRead: break
         case .update(let update, _): changedKeys.updateValue(true, forKey: update.key)
         case .transaction(let transaction, _):
             for case .update(let update) in transaction.steps {
@@ -83,6 +83,7 @@ extension CacheRequest {
     fileprivate var sentence: String {
         switch self {
         case .read(let key, let level, _): "get \(Self.text(of: key)) (\(level))"
+        case .orderedRead(let key): "get \(Self.text(of: key)) at the primary"
         case .boundedRead(let key, let staleness): "get \(Self.text(of: key)) of the last \(staleness)"
         case .update(let update, let concern):
             switch update.value {

@@ -103,7 +103,8 @@ final class MemberLife {
         replica = Replica(
             node: identity.node, store: ShardedStore(store), clock: clock,
             hotCache: HotCache(
-                capacity: configuration.hotCacheCapacity, lifetime: configuration.hotCacheLifetime))
+                capacity: configuration.hotCacheCapacity, lifetime: configuration.hotCacheLifetime),
+            readsFromPrimary: configuration.readsFromPrimary)
         node = Node(
             configuration: configuration, replica: replica, random: random, placements: placements)
         (id, incarnation) = (node.id, node.incarnation)

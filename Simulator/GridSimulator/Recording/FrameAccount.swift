@@ -56,6 +56,13 @@ enum FrameAccount {
         case DataKind.survey: "which keys are there?"
         case DataKind.surveyAnswer: "some keys"
         case DataKind.publish: "message to a channel"
+        case DataKind.unsupported: "unsupported"
+        case DataKind.inquiry: "inquiry"
+        case DataKind.testimony: "inquiry answered"
+        case DataKind.order: "order"
+        case DataKind.orderAnswer: "order answered"
+        case DataKind.flush: "flush"
+        case DataKind.flushAnswer: "flush answered"
         default: "frame of kind \(kind)"
         }
     }

@@ -105,7 +105,7 @@ extension World {
         switch request {
         case .read(let key, .one, nil):
             return replica.localAnswer(forKey: key.span, at: wall)
-        case .read, .boundedRead, .transaction:
+        case .read, .boundedRead, .orderedRead, .transaction:
             return nil
         case .update(let update, let concern):
             do throws(OperationFailure) {
@@ -160,6 +160,7 @@ extension CacheRequest {
     var account: String {
         switch self {
         case .read(_, let level, _): "read \(level)"
+        case .orderedRead: "read at the primary"
         case .boundedRead(_, let staleness): "read of the last \(staleness)"
         case .update(let update, let concern):
             switch update.value {

@@ -39,8 +39,10 @@ extension LinkTable {
     /// Asks the member at `address` for a sign of life, unless that question is open.
     ///
     /// While the connection is being made, its handshake is the question.
-    package mutating func probe(_ address: NodeAddress, at now: Instant) {
-        guard let link = usableLink(to: address), links.read(link.key, { $0.probedAt == nil }) == true else {
+    package mutating func probe(_ address: NodeAddress, at now: Instant, into effects: inout [LinkEffect]) {
+        guard let link = usableLink(to: address) ?? open(address, at: now, into: &effects),
+            links.read(link.key, { $0.probedAt == nil }) == true
+        else {
             return
         }
         _ = links.update(link.key) { $0.probedAt = now }

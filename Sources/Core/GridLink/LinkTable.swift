@@ -322,7 +322,7 @@ package struct LinkTable: ~Copyable, Sendable {
         links.read(link.key) { $0.provenNames } ?? nil
     }
 
-    private mutating func open(
+    mutating func open(
         _ address: NodeAddress, at now: Instant, into effects: inout [LinkEffect]
     ) -> LinkID? {
         guard routes.mayAttempt(address, at: now) else { return nil }

@@ -51,7 +51,7 @@ extension DataPlane {
         }
         let questions = flushes[index].comparison.slots.ask()
         let cutoff = flushes[index].comparison.cutoff
-        let request = ask(
+        let request = rpc.ask(
             outbox.address, kind: DataKind.compare, purpose: .comparison(outbox), at: now, into: &effects
         ) { writer in
             writer.write(cutoff.milliseconds)
@@ -94,13 +94,13 @@ extension DataPlane {
         let digest = checked.digest
         flushes[index].comparison.cutoff = cutoff
         flushes[index].comparison.checked = checked
-        let request = ask(
+        let request = rpc.ask(
             outbox.address, kind: DataKind.check, purpose: .comparison(outbox), at: now, into: &effects
         ) { writer in
             writer.write(UInt32(truncatingIfNeeded: seconds))
             writer.write(digest.root)
         }
-        statistics.checkCount += 1
+        rpc.statistics.checkCount += 1
         expect(request, at: index, at: now)
     }
 
@@ -108,7 +108,7 @@ extension DataPlane {
         guard let request else { return abandonComparison(at: index, at: now) }
         flushes[index].comparison.request = request
         let timeout = flushes[index].patienceWithQuestions.timeout(atMost: configuration.batchTimeout)
-        deadlines.insert(PlaneDeadline(instant: now.instant + timeout, kind: .batch(request)))
+        deadlines.add(.request(request), at: now.instant + timeout)
     }
 
     /// The slots that this node shares with another owner, and their digest; `nil` while either is not known or not complete.
@@ -131,12 +131,12 @@ extension DataPlane {
 
     /// The other owner said whether its copy differs.
     mutating func receivedCheckAnswer(
-        _ answer: DigestAnswer, for rawRequest: UInt64, at now: Moment, into effects: inout DataPlaneEffects
+        _ answer: DigestAnswer, of outbox: Outbox, sentAt: Instant, at now: Moment,
+        into effects: inout DataPlaneEffects
     ) {
-        guard let index = takeComparison(rawRequest, at: now) else { return }
+        guard let index = takeComparison(with: outbox, sentAt: sentAt, at: now) else { return }
         // Whatever a peer says, a question about slots is not answered like a check.
         guard flushes[index].comparison.slots.isEmpty else { return abandonComparison(at: index, at: now) }
-        let outbox = flushes[index].outbox
         if let (slots, digest) = flushes[index].comparison.checked.take() {
             let marks: [UInt16]? =
                 switch answer {
@@ -146,7 +146,7 @@ extension DataPlane {
                 }
             if let marks {
                 let differing = SlotSet(digest.differences(from: marks).map { slots[$0] })
-                statistics.differingSlotCount += UInt64(differing.count)
+                rpc.statistics.differingSlotCount += UInt64(differing.count)
                 _ = outbox.enqueue(repairing: differing)
                 let uncertain = digest.differences(from: marks, withEvictions: true).map { slots[$0] }
                 _ = outbox.enqueue(
@@ -158,10 +158,10 @@ extension DataPlane {
 
     /// The other owner said what it holds of some slots.
     mutating func receivedSlotAnswers(
-        _ answers: [SlotAnswer], for rawRequest: UInt64, at now: Moment, into effects: inout DataPlaneEffects
+        _ answers: [SlotAnswer], of outbox: Outbox, sentAt: Instant, at now: Moment,
+        into effects: inout DataPlaneEffects
     ) {
-        guard let index = takeComparison(rawRequest, at: now) else { return }
-        let outbox = flushes[index].outbox
+        guard let index = takeComparison(with: outbox, sentAt: sentAt, at: now) else { return }
         let store = replica.store
         let cutoff = flushes[index].comparison.cutoff
         let outcomes = flushes[index].comparison.slots.receive(
@@ -196,18 +196,14 @@ extension DataPlane {
         guard !requests.isEmpty else { return }
         flushes[index].comparison.lacking.removeAll()
         let address = flushes[index].outbox.address
-        tell(address, kind: DataKind.request, at: now, into: &effects) { $0.write(requests) }
+        rpc.tell(address, kind: DataKind.request, at: now, into: &effects) { $0.write(requests) }
     }
 
-    /// Removes an answered question; returns the position of its outbox among the flushes.
-    private mutating func takeComparison(_ rawRequest: UInt64, at now: Moment) -> Int? {
-        let key = PeerRequest.Key(rawValue: rawRequest)
-        guard let request = requests[key], case .comparison(let outbox) = request.purpose else { return nil }
-        requests.remove(key)
-        forgetObsoleteDeadlines()
+    /// Notes that a question was answered; returns the position of its outbox among the flushes.
+    private mutating func takeComparison(with outbox: Outbox, sentAt: Instant, at now: Moment) -> Int? {
         guard let index = flushes.firstIndex(where: { $0.outbox === outbox }) else { return nil }
         flushes[index].comparison.request = nil
-        flushes[index].patienceWithQuestions.confirmed(after: now.instant.elapsed(since: request.sentAt))
+        flushes[index].patienceWithQuestions.confirmed(after: now.instant.elapsed(since: sentAt))
         return index
     }
 
@@ -240,7 +236,7 @@ extension DataPlane {
                 answer = digest.root == root ? .same : .different(basis: digest.basis, marks: digest.marks)
             }
         }
-        reply(kind: DataKind.checkAnswer, to: header.request, on: link, at: now) { $0.write(answer) }
+        rpc.reply(kind: DataKind.checkAnswer, to: header.request, on: link, at: now) { $0.write(answer) }
     }
 
     mutating func receiveQuestions(
@@ -270,7 +266,7 @@ extension DataPlane {
                     evictedStamp: evictedStamp(of: slot), to: start..<start + count)
             }
         }
-        reply(kind: DataKind.compareAnswer, to: header.request, on: link, at: now) { $0.write(answers) }
+        rpc.reply(kind: DataKind.compareAnswer, to: header.request, on: link, at: now) { $0.write(answers) }
     }
 
     /// Who does not know yet that it owns a slot will want everything of it.
@@ -289,10 +285,7 @@ extension DataPlane {
         }
     }
 
-    func outbox(of peer: NodeID) -> Outbox? {
-        let ownership = replica.ownership
-        return ownership.table.index(of: peer).flatMap { ownership.outboxes[Int($0)] }
-    }
+    func outbox(of peer: NodeID) -> Outbox? { replica.ownership.outbox(of: peer) }
 
     private func wake(
         _ outbox: Outbox?, into effects: inout DataPlaneEffects, after enqueue: (Outbox) -> Outbox.Admission

@@ -51,7 +51,7 @@ extension DataPlane {
         at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> Bool {
-        let request = ask(
+        let request = rpc.ask(
             outbox.address, kind: DataKind.replicateIndirectly, purpose: purpose, at: now, into: &effects
         ) {
             $0.write(source)
@@ -59,9 +59,8 @@ extension DataPlane {
             $0.writeBytes(batch.span)
         }
         guard let request else { return false }
-        deadlines.insert(
-            PlaneDeadline(instant: now.instant + configuration.batchTimeout, kind: .batch(request)))
-        statistics.indirectBatchCount += 1
+        deadlines.add(.request(request), at: now.instant + configuration.batchTimeout)
+        rpc.statistics.indirectBatchCount += 1
         return true
     }
 

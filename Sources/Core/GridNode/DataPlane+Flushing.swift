@@ -103,7 +103,7 @@ extension DataPlane {
     ) {
         let news = outbox.takeNews()
         guard !news.isEmpty else { return }
-        tell(outbox.address, kind: DataKind.news, at: now, into: &effects) { $0.write(news) }
+        rpc.tell(outbox.address, kind: DataKind.news, at: now, into: &effects) { $0.write(news) }
     }
 
     /// The member that the next batch of an outbox is handed to: its owner, or another one while that one is out of reach.
@@ -124,8 +124,7 @@ extension DataPlane {
         guard let address = recipient(at: index, at: now.instant) else { return outbox.isEmpty ? nil : false }
         let isIndirect = address != outbox.address
         var batch = WireWriter()
-        let request = requests.insert(
-            PeerRequest(link: LinkID(rawValue: 0), purpose: .batch(outbox, isIndirect: isIndirect)))
+        let request = rpc.reserve(.batch(outbox, isIndirect: isIndirect), at: now)
         let replica = replica
         let marks = replica.kinship.marks
         let content = outbox.writeBatch(
@@ -133,20 +132,17 @@ extension DataPlane {
             includesSlots: maySendSlots(at: index, at: now.instant), into: &batch,
             settled: replica.settledSlots)
         guard let content else {
-            requests.remove(request)
+            rpc.take(request)
             flushes[index].hintCount = 0
             return nil
         }
         handOverBytes.spend(flushes[index].hintCount > 0 ? batch.bytes.count : content.remarks.slotByteCount)
         flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
-        let header = DataHeader(request: request.rawValue, clock: replica.clock.stamp(at: now.wall))
         let (source, placement) = (links.local.node, ownership.table.fingerprint)
-        let link = links.send(
-            kind: isIndirect ? DataKind.replicateIndirectly : DataKind.replicate, to: address,
-            at: now.instant,
-            into: &effects.links
+        let isSent = rpc.ask(
+            address, kind: isIndirect ? DataKind.replicateIndirectly : DataKind.replicate, as: request,
+            at: now, into: &effects
         ) { writer in
-            writer.write(header)
             if isIndirect {
                 writer.write(source)
                 writer.write(outbox.peer)
@@ -156,19 +152,13 @@ extension DataPlane {
             writer.writeBytes(batch.bytes.span)
             writer.write(content.remarks)
         }
-        guard let link else {
-            requests.remove(request)
+        guard isSent else {
             outbox.retry(request.rawValue)
             return false
         }
-        _ = requests.update(request) {
-            $0.link = link
-            $0.sentAt = now.instant
-        }
         let timeout = flushes[index].patience.timeout(atMost: configuration.batchTimeout)
-        deadlines.insert(PlaneDeadline(instant: now.instant + timeout, kind: .batch(request)))
-        statistics.sentMessageCount += 1
-        statistics.sentBatchCount += 1
+        deadlines.add(.request(request), at: now.instant + timeout)
+        rpc.statistics.sentBatchCount += 1
         return true
     }
 
@@ -177,20 +167,18 @@ extension DataPlane {
             now.instant + delay < flushes[index].dueAt
         else { return }
         flushes[index].dueAt = now.instant + delay
-        deadlines.insert(PlaneDeadline(instant: now.instant + delay, kind: .flush(outbox: number)))
+        deadlines.add(.flush(outbox: number), at: now.instant + delay)
     }
 
     /// An owner answered a batch, or a member that was to pass it on; it wants no further slots before `pause` is over.
     mutating func receivedBatchReceipt(
-        _ receipt: ReplicationReceipt, isOwner: Bool, pause: Duration, for rawRequest: UInt64, at now: Moment,
+        _ receipt: ReplicationReceipt, isOwner: Bool, pause: Duration, for request: PeerRequest,
+        _ key: PeerRequest.Key, at now: Moment,
         into effects: inout DataPlaneEffects
     ) {
-        let key = PeerRequest.Key(rawValue: rawRequest)
-        guard let request = requests[key] else { return }
+        let rawRequest = key.rawValue
         switch request.purpose {
         case .batch(let outbox, let isIndirect):
-            requests.remove(key)
-            forgetObsoleteDeadlines()
             switch receipt {
             case .merged, .refusedEntries:
                 updateFlush(of: outbox) {
@@ -211,10 +199,8 @@ extension DataPlane {
                 batchFailed(rawRequest, of: outbox, isIndirect: isIndirect, at: now)
             }
         case .indirectBatch(let link, let request):
-            requests.remove(key)
-            forgetObsoleteDeadlines()
             answerBatch(receipt, isOwner: isOwner, pause: pause, to: request, on: link, at: now)
-        case .operation, .comparison, .watermark, .survey:
+        case .read, .boundedRead, .watermark, .write, .flush, .comparison, .survey:
             return
         }
     }
@@ -223,29 +209,15 @@ extension DataPlane {
     mutating func expireRequest(
         _ key: PeerRequest.Key, at now: Moment, into effects: inout DataPlaneEffects
     ) {
-        guard let request = requests[key] else { return }
-        switch request.purpose {
-        case .batch(let outbox, let isIndirect):
-            requests.remove(key)
-            updateFlush(of: outbox) {
-                $0.patience.expired(after: now.instant.elapsed(since: request.sentAt))
-            }
-            batchFailed(key.rawValue, of: outbox, isIndirect: isIndirect, at: now)
-        case .indirectBatch(let link, let request):
-            requests.remove(key)
-            answerBatch(.unreachable, to: request, on: link, at: now)
-        case .comparison(let outbox):
-            requests.remove(key)
-            updateFlush(of: outbox) {
-                $0.patienceWithQuestions.expired(after: now.instant.elapsed(since: request.sentAt))
-            }
-            comparisonFailed(with: outbox, at: now)
-        case .survey(let survey):
-            requests.remove(key)
-            surveyFailed(survey, at: now, into: &effects)
-        case .operation, .watermark:
-            return
+        guard let request = rpc.take(key) else { return }
+        let age = now.instant.elapsed(since: request.sentAt)
+        if case .batch(let outbox, _) = request.purpose {
+            updateFlush(of: outbox) { $0.patience.expired(after: age) }
         }
+        if case .comparison(let outbox) = request.purpose {
+            updateFlush(of: outbox) { $0.patienceWithQuestions.expired(after: age) }
+        }
+        fail(request, key, wasSent: true, at: now, into: &effects)
     }
 
     /// A batch may be lost: what it held waits again, and takes another way.
@@ -263,7 +235,7 @@ extension DataPlane {
     private mutating func putBack(_ rawRequest: UInt64, of outbox: Outbox, at now: Moment) {
         outbox.retry(rawRequest)
         updateFlush(of: outbox) { $0.hintCount = outbox.statistics.waitingKeyCount }
-        statistics.retriedBatchCount += 1
+        rpc.statistics.retriedBatchCount += 1
         landed(outbox)
         schedule(outbox.number, after: configuration.retryDelay, at: now)
     }

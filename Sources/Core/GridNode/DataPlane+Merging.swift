@@ -18,8 +18,8 @@ extension DataPlane {
         var relayed: [Outbox] = []
         var receipt = isClockAcceptable ? ReplicationReceipt.merged : .clockTooFarAhead
         var isOwner = true
-        var refilled = SlotSet()
-        let replica = replica
+
+        let (replica, relayLimit) = (replica, configuration.writeTimeout)
         let (marks, byteCount) = (try reader.readMarks(), reader.remainingByteCount)
         let slots = try reader.readBatch { key, metadata, stored in
             guard isClockAcceptable else { return }
@@ -29,11 +29,8 @@ extension DataPlane {
             }
             let slot = KeySlot(of: key)
             if !replica.countsAsOwner(of: slot) { isOwner = false }
-            if replica.mayHaveEvicted(newerThan: metadata.version, in: slot, at: now.wall) {
-                refilled.insert(slot)
-            }
             let isRelayed = relay.isNeeded(for: slot)
-            if isRelayed, !replica.owns(slot) { replica.noteStray() }
+
             let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
             let outcome = replica.merge(key: key, metadata: metadata, stored: stored, at: now.wall)
             if outcome.rawValue > receipt.rawValue { receipt = outcome }
@@ -41,11 +38,15 @@ extension DataPlane {
                 relayed += replica.tellCopyHolders(ofKey: key, version: metadata.version)
             }
             guard outcome == .merged, isRelayed else { return }
+            if !replica.owns(slot) { replica.noteStray(in: slot) }
+            // What is not kept would be news every time that it comes by, so only its age ends its way.
+            let isKept = replica.store.metadata(forKey: key, in: slot) != nil
+            guard isKept || now.wall < metadata.version.timestamp.wall + relayLimit else { return }
             relayed += relay.passOn(
                 key, metadata, stored, isNews: held.map { $0 < metadata.version } ?? true)
         }
         effects.wokenOutboxes += relayed
-        replica.ownership.markUrgent(refilled)
+
         let pause = heed(try reader.readBatchRemarks(batchByteCount: byteCount), at: now.instant)
         if receipt.isForNow {
             replica.refusedBatch(at: now.instant)
@@ -60,7 +61,7 @@ extension DataPlane {
         _ receipt: ReplicationReceipt, isOwner: Bool = true, pause: Duration = .zero, to request: UInt64,
         on link: LinkID, at now: Moment
     ) {
-        reply(kind: DataKind.replicated, to: request, on: link, at: now) {
+        rpc.reply(kind: DataKind.replicated, to: request, on: link, at: now) {
             $0.write(receipt.rawValue)
             $0.write(ownerMark: isOwner)
             $0.write(pause: pause)

@@ -13,7 +13,7 @@ extension DataPlane {
     ) {
         let ownership = replica.ownership
         for index in ownership.addresses.indices where index != ownership.localIndex.map(Int.init) {
-            tell(ownership.addresses[index], kind: DataKind.publish, at: now, into: &effects) {
+            rpc.tell(ownership.addresses[index], kind: DataKind.publish, at: now, into: &effects) {
                 $0.write(message)
             }
         }

@@ -14,8 +14,8 @@ extension DataPlane {
         _ survey: ClusterSurvey, at now: Moment, into effects: inout DataPlaneEffects
     ) -> SurveyID {
         let ownership = replica.ownership
-        let id = SurveyID(rawValue: nextSurveyNumber)
-        nextSurveyNumber += 1
+        let id = SurveyID(rawValue: nextNumber)
+        nextNumber += 1
         do throws(OperationFailure) {
             try replica.checkIsServing()
             guard ownership.localIndex != nil else { throw .notReady }
@@ -25,6 +25,11 @@ extension DataPlane {
             }
         } catch {
             effects.surveyed.append(CompletedSurvey(survey: id, result: .failure(error)))
+            return id
+        }
+        if case .flush(let space) = survey {
+            fences.begin(id, of: space, over: &rpc, at: now, into: &effects)
+            links.flush(into: &effects.links)
             return id
         }
         let operation = SurveyOperation(
@@ -52,13 +57,12 @@ extension DataPlane {
         switch step {
         case .ask(let member, let question):
             let purpose = PeerRequest.Purpose.survey(key)
-            let request = ask(
+            let request = rpc.ask(
                 ownership.addresses[Int(member)], kind: DataKind.survey, purpose: purpose, at: now,
                 into: &effects
             ) { $0.write(question) }
             guard let request else { return surveyFailed(key, at: now, into: &effects) }
-            deadlines.insert(
-                PlaneDeadline(instant: now.instant + configuration.readTimeout, kind: .batch(request)))
+            deadlines.add(.request(request), at: now.instant + configuration.readTimeout)
         case .finished(let findings):
             finish(key, with: .success(findings), into: &effects)
         case .failed(let silent):
@@ -77,12 +81,8 @@ extension DataPlane {
     }
 
     mutating func receivedSurveyAnswer(
-        _ answer: MemberAnswer, for rawRequest: UInt64, at now: Moment, into effects: inout DataPlaneEffects
+        _ answer: MemberAnswer, for key: Survey.Key, at now: Moment, into effects: inout DataPlaneEffects
     ) {
-        let request = PeerRequest.Key(rawValue: rawRequest)
-        guard case .survey(let key) = requests[request]?.purpose else { return }
-        requests.remove(request)
-        forgetObsoleteDeadlines()
         advance(key, at: now, into: &effects) { $0.receive(answer) }
     }
 
@@ -105,7 +105,7 @@ extension DataPlane {
         _ reader: inout WireReader, _ header: DataHeader, on link: LinkID, at now: Moment
     ) throws(WireError) {
         let answer = replica.answer(try reader.readMemberQuestion(), at: now.wall)
-        reply(kind: DataKind.surveyAnswer, to: header.request, on: link, at: now) { $0.write(answer) }
+        rpc.reply(kind: DataKind.surveyAnswer, to: header.request, on: link, at: now) { $0.write(answer) }
     }
 }
 

@@ -40,5 +40,12 @@ package struct DataPlaneConfiguration: Hashable, Sendable {
     package var maximumBystanderCount = 16
     package var link = LinkConfiguration()
 
+    /// After how long without an answer a peer is asked for a sign of life.
+    var probeDelay: Duration { min(writeTimeout / 20, readTimeout / 10) }
+    /// After how long without any sign of life since then others take its place.
+    var silenceLimit: Duration { min(writeTimeout * 3 / 10, readTimeout * 6 / 10) }
+    /// How long a peer that says nothing is waited for in all.
+    var patience: Duration { probeDelay + silenceLimit }
+
     package init() {}
 }

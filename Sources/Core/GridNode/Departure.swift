@@ -3,21 +3,38 @@ package import GridIdentity
 import GridReplication
 
 /// How the departure of a node stands: it hands over first, serving its users all the while, and then says good-bye.
+///
+///     handing over ──► refusing users ──► resigned as primary ──► delivering ──► announced
 struct Departure: Sendable {
+    /// What the node has to do.
+    enum Step: Hashable, Sendable {
+        case refuseRequests
+        case resign
+        case announce(unfinished: [UnfinishedHandOver])
+    }
+
+    private enum Phase: Hashable, Sendable {
+        case handingOver
+        case refusing(since: Instant)
+        case resigned(since: Instant)
+        case delivering
+        case announced
+    }
+
     /// How often the node looks whether everything is handed over.
     private static let interval = Duration.milliseconds(5)
-
-    /// How long answers may take to requests that were accepted last: whoever hears of the end answers no more.
-    private static let answerTime = Duration.milliseconds(100)
+    /// How long answers may take to the requests of users that were accepted last: whoever hears of the end answers no more.
+    private static let answerTime = Duration.milliseconds(80)
+    /// How long the answers to the last orders of peers may take; writes to the slots of this node wait meanwhile.
+    private static let resignationTime = Duration.milliseconds(20)
 
     private let patienceEndsAt: Instant
     /// The last quarter is for what users wrote until then.
     private let servesUntil: Instant
     private var looksAt: Instant
-    /// Since when the node has taken no requests, if it takes none.
-    private var refusesSince: Instant?
-    /// Whether the others have been told.
-    var isAnnounced = false
+    private var phase = Phase.handingOver
+    /// What the outboxes have to deliver in this phase; what comes later does not count, or steady load would keep the node.
+    private var marks: [(outbox: Outbox, mark: UInt64)]?
 
     init(at now: Instant, patience: Duration) {
         patienceEndsAt = now + patience
@@ -25,24 +42,47 @@ struct Departure: Sendable {
         looksAt = now
     }
 
+    /// Whether the others have been told.
+    var isAnnounced: Bool { phase == .announced }
+
     /// When to look again, or `nil` when there is nothing left to do.
     var nextLookAt: Instant? { isAnnounced ? nil : looksAt }
 
-    /// Whether the node may no longer take requests of its users.
-    func isEnding(at now: Instant) -> Bool { servesUntil <= now }
-
-    /// Notes that the node takes no requests any more.
-    mutating func refusesRequests(at now: Instant) { refusesSince = refusesSince ?? now }
-
-    /// Whether those that were accepted before have had time to be answered.
-    func isEverybodyAnswered(at now: Instant) -> Bool {
-        refusesSince.map { now.elapsed(since: $0) >= Self.answerTime } ?? false
+    /// Returns what is to be done now; `nil` when that is to wait until ``nextLookAt``.
+    mutating func nextStep(sendingThrough outboxes: [Outbox], at now: Instant) -> Step? {
+        looksAt = min(now + Self.interval, patienceEndsAt)
+        let mayWait = !outboxes.isEmpty && now < patienceEndsAt
+        switch phase {
+        case .handingOver:
+            guard undelivered(of: outboxes).isEmpty || servesUntil <= now else { return nil }
+            phase = .refusing(since: now)
+            return .refuseRequests
+        case .refusing(let since):
+            // Nobody else orders the changes of its slots before the good-bye, so it goes on while a handoff is unfinished.
+            let isHandedOver = undelivered(of: outboxes).isEmpty || now + Self.answerTime >= patienceEndsAt
+            guard !mayWait || since + Self.answerTime <= now && isHandedOver else { return nil }
+            phase = .resigned(since: now)
+            return .resign
+        case .resigned(let since):
+            guard !mayWait || since + Self.resignationTime <= now else { return nil }
+            (phase, marks) = (.delivering, nil)
+            return nextStep(sendingThrough: outboxes, at: now)
+        case .delivering:
+            let rest = undelivered(of: outboxes)
+            guard !mayWait || rest.isEmpty else { return nil }
+            phase = .announced
+            return .announce(unfinished: rest.compactMap(UnfinishedHandOver.init))
+        case .announced:
+            return nil
+        }
     }
 
-    func isOverdue(at now: Instant) -> Bool { patienceEndsAt <= now }
-
-    mutating func look(after now: Instant) {
-        looksAt = min(now + Self.interval, patienceEndsAt)
+    private mutating func undelivered(of outboxes: [Outbox]) -> [Outbox] {
+        let marks = marks ?? outboxes.map { ($0, $0.mark) }
+        self.marks = marks
+        return outboxes.filter { outbox in
+            !outbox.hasDelivered(before: marks.first { $0.outbox === outbox }?.mark ?? outbox.mark)
+        }
     }
 }
 

@@ -89,6 +89,7 @@ struct Disposal: Sendable {
         var removed = SlotSet()
         while removed.count < Self.slotsAtOnce, let slot = rest.popFirst() {
             store.remove(slot: slot)
+            store.forgetEvictions(in: slot)
             removed.insert(slot)
         }
         slots = rest

@@ -83,9 +83,10 @@ package final class HotCache: Sendable {
         }
     }
 
-    /// Notes that the key with this hash was read; returns whether it is worth a copy.
-    func noteRead(of hash: UInt64) -> Bool {
+    /// Notes that the key was read; returns whether it is worth a copy.
+    func noteRead(of key: Span<UInt8>) -> Bool {
         guard isEnabled else { return false }
+        let hash = Self.hash(of: key)
         return withPlace(of: hash) { place in
             let reader = UInt32(truncatingIfNeeded: hash >> 32) | 1
             defer { place.latestReader = reader }
@@ -122,6 +123,12 @@ package final class HotCache: Sendable {
                 put(nil, into: &place)
             }
         }
+    }
+
+    /// A change has found the key otherwise than its copy may say.
+    func removeCopy(ofKey key: Span<UInt8>) {
+        guard isEnabled else { return }
+        withPlace(of: Self.hash(of: key)) { put(nil, into: &$0) }
     }
 
     static func hash(of key: Span<UInt8>) -> UInt64 {

@@ -28,6 +28,8 @@ package struct MemberSettings: Hashable, Sendable {
     /// How many copies of other members' keys the node keeps at most; 0 for none.
     package var hotCacheCapacity = 0
     package var hotCacheLifetime: Duration = .seconds(1)
+    /// Whether a read of level `one` is answered by the primary while that can be reached; it switches the near cache off.
+    package var readsFromPrimary = false
     package var connectTimeout: Duration = .seconds(2)
     package var memoryLimitInBytes = 1 << 30
     /// `nil` for as many as suit the memory limit and the largest value.
@@ -54,7 +56,8 @@ extension MemberSettings {
         node.dataPlane.hedgeDelay = readTimeout / 4
         node.dataPlane.readRepairsPerSecond = readRepairsPerSecond
         node.dataPlane.handOverBytesPerSecond = handOverBytesPerSecond
-        node.hotCacheCapacity = hotCacheCapacity
+        node.readsFromPrimary = readsFromPrimary
+        node.hotCacheCapacity = readsFromPrimary ? 0 : hotCacheCapacity
         node.hotCacheLifetime = hotCacheLifetime
         node.dataPlane.batchWindow = batchWindow
         node.dataPlane.link.connectTimeout = connectTimeout

@@ -20,6 +20,8 @@ extension Node {
         static let progress: UInt8 = 18
         /// From the first member: a placement and the stamp up to which all writes have arrived by it.
         static let horizon: UInt8 = 19
+        /// The ``GridStore/FlushFences`` of the sender.
+        static let fences: UInt8 = 20
     }
 
     /// Forgets deletions that nobody needs any more, and tells how far the writes of this node have got.

@@ -4,6 +4,7 @@ import GridLink
 import GridMembership
 import GridPlacement
 import GridReplication
+import GridVersioning
 
 extension Node {
     /// Does what a change among the members asks for, apart from reporting it.
@@ -11,7 +12,10 @@ extension Node {
         switch change {
         case .replaced(let member, let previous):
             // When another process has the name, what this one says is heard by nobody any more.
-            if previous == id { replica.refuseRequests() }
+            if previous == id {
+                replica.refuseRequests()
+                replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
+            }
             _ = links.drop(member.address, except: member.id, into: &effects.links)
         case .renewed(let member, _):
             _ = links.introduce(as: member.id, into: &effects.links)

@@ -34,8 +34,12 @@ extension Node {
         let live = members.filter { $0.state.isLive || ($0.id == own && membership.isHeldDown) }
         let leaver = departure == nil && !membership.isStandingBack ? nil : own
         let table = placements.table(of: live.ringMembers(without: leaver), configuration.placement)
+        // Until it says good-bye, the others take a node that leaves for the primary that it was.
+        let ordering =
+            departure == nil || membership.isStandingBack
+            ? table : placements.table(of: live.ringMembers(without: nil), configuration.placement)
         let old = replica.ownership
-        let new = ownership(table, of: live, at: replica.clock.stamp(at: now.wall))
+        let new = ownership(table, ordering: ordering, of: live, at: replica.clock.stamp(at: now.wall))
         guard new.table.fingerprint != old.table.fingerprint || new.addresses != old.addresses else { return }
         giveUpOverdueCopies(at: now, into: &effects)
         let change = OwnershipChange(from: old, to: new)
@@ -51,12 +55,18 @@ extension Node {
                 effects.unfinishedHandOvers += old.outboxes.compactMap { $0.flatMap(UnfinishedHandOver.init) }
             }
         }
+        let lost = old.localSlots.subtracting(new.localSlots)
+        replica.leftovers.formUnion(lost)
         replica.publish(new)
+        replica.leftovers.formIntersection(SlotSet.all.subtracting(new.localSlots))
+        if !lost.isEmpty, replica.store.isEmpty { replica.leftovers.removeAll() }
         if PlantedDefect.earlyDisposal.isPlanted {
             effects.forgottenSlots = old.localSlots.subtracting(new.localSlots)
             for slot in effects.forgottenSlots.sorted { replica.store.remove(slot: slot) }
         }
-        for slot in gained where !change.isHeldElsewhere(slot) { replica.settle(slot) }
+        for slot in gained where !change.isHeldElsewhere(slot) || PlantedDefect.prematureSettling.isPlanted {
+            replica.settle(slot)
+        }
         beginSettling(at: now.instant)
         disposal.cancel()
         giveUpOverdueCopies(at: now, into: &effects)
@@ -72,7 +82,7 @@ extension Node {
 
     /// `live`: the members of the table, in the same order.
     private mutating func ownership(
-        _ table: PlacementTable, of live: [Member], at stamp: HybridTimestamp
+        _ table: PlacementTable, ordering: PlacementTable, of live: [Member], at stamp: HybridTimestamp
     ) -> Ownership {
         precondition(live.count == table.members.count, "\(live.count) live, \(table.members.count) placed")
         let localIndex = table.index(of: id)
@@ -85,7 +95,7 @@ extension Node {
         outboxes = boxes.compactMap { $0 }
         return Ownership(
             table: table, localIndex: localIndex, addresses: live.map(\.address), outboxes: boxes,
-            former: old.table, placedAt: stamp)
+            former: old.table, placedAt: stamp, ordering: ordering, capabilities: live.map(\.capabilities))
     }
 
     private mutating func outbox(for member: Member, formerly known: Outbox?) -> Outbox {
@@ -108,6 +118,7 @@ extension Node {
     mutating func unsettleEverything(at now: Moment) {
         guard isReady, replica.ownership.table.members.count > 1 else { return }
         replica.unsettleEverything()
+        replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
         beginSettling(at: now.instant)
     }
 
@@ -209,13 +220,16 @@ extension Node {
             disposal.begin(at: now.instant)
         }
         let ownership = replica.ownership
+        let suspected = replica.leftovers.intersection(.all)
         if let slots = disposal.takeSlotsToOffer(from: replica.store, except: ownership.localSlots, at: now) {
+            replica.leftovers.formIntersection(SlotSet.all.subtracting(suspected.subtracting(slots)))
             effects.wokenOutboxes += ownership.offer(slots)
         }
         guard disposal.isDelivered(by: outboxes, at: now.instant) else { return }
         ownedRecently = ownership.localSlots
         let removed = disposal.removeSome(
             from: replica.store, at: now.instant, lookingAgainAfter: configuration.disposalInterval)
+        replica.leftovers.formIntersection(SlotSet.all.subtracting(removed))
         effects.forgottenSlots.formUnion(removed)
     }
 }

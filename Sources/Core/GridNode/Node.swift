@@ -43,6 +43,7 @@ package struct Node: ~Copyable, LinkOwner {
     var lineage = Lineage()
     var missing: MissingMembers
     var horizon: HorizonAgreement
+    var fenceGossip = FenceGossip()
     /// The slots that this node owned at any time since nothing was left to be handed over.
     var ownedRecently = SlotSet()
     var outboxes: [Outbox] = []
@@ -148,8 +149,8 @@ package struct Node: ~Copyable, LinkOwner {
     /// Goes away on purpose: hands what this node owns over to those who own it next, then tells the others.
     ///
     /// It places the slots as if this node had no weight, and waits until the owners have confirmed everything that
-    /// waits in the outboxes, for `patience` at most. What peers still send meanwhile is passed on, and what users ask
-    /// is asked of the owners; they are refused once the node is about to say good-bye.
+    /// waits in the outboxes, for `patience` at most. Meanwhile it stays the primary of its slots, and passes on what peers
+    /// send; users are refused once the node is about to say good-bye.
     package mutating func leave(
         handingOverFor patience: Duration, at now: Moment, into effects: inout NodeEffects
     ) {
@@ -160,25 +161,19 @@ package struct Node: ~Copyable, LinkOwner {
         continueDeparture(at: now, into: &effects)
     }
 
-    /// Whether the owners have confirmed all that waited for them.
-    private var isEverythingDelivered: Bool { outboxes.allSatisfy(\.statistics.isEmpty) }
-
-    /// Tells the others, once everything is handed over or patience is at its end.
+    /// Takes the next step of leaving, if it is time for one.
     private mutating func continueDeparture(at now: Moment, into effects: inout NodeEffects) {
-        guard let departure, !departure.isAnnounced else { return }
-        // What users write must still reach the owners.
-        if isEverythingDelivered || departure.isEnding(at: now.instant) { replica.refuseRequests() }
-        if !replica.acceptsRequests { self.departure?.refusesRequests(at: now.instant) }
-        let isAnswered = outboxes.isEmpty || departure.isEverybodyAnswered(at: now.instant)
-        guard isEverythingDelivered && isAnswered || departure.isOverdue(at: now.instant) else {
-            self.departure?.look(after: now.instant)
-            return
+        while let step = departure?.nextStep(sendingThrough: outboxes, at: now.instant) {
+            switch step {
+            case .refuseRequests: replica.refuseRequests()
+            case .resign: replica.resign()
+            case .announce(let unfinished):
+                replica.isLeaving = false
+                effects.unfinishedHandOvers += unfinished
+                membership.leave(at: now.instant, into: &membershipEffects)
+                perform(at: now, into: &effects)
+            }
         }
-        self.departure?.isAnnounced = true
-        replica.isLeaving = false
-        effects.unfinishedHandOvers += outboxes.compactMap(UnfinishedHandOver.init)
-        membership.leave(at: now.instant, into: &membershipEffects)
-        perform(at: now, into: &effects)
     }
 
     /// Does what is due; early, late and repeated calls are harmless.
@@ -214,6 +209,7 @@ package struct Node: ~Copyable, LinkOwner {
             let clock = HybridTimestamp(packed: try reader.readUInt64())
             if !replica.observe(clock, at: now.wall) { refusedMessageCount += 1 }
             if try reader.readUInt32() != lineage.summary { tellLineage(isAnswer: false, on: link, at: now) }
+            fenceGossip.exchange(of: replica, on: link, through: &links, at: now)
             let message = try reader.readBytes(reader.remainingByteCount)
             try membership.receive(
                 message, from: address, speakingAs: links.peer(of: link)?.name, at: now.instant,
@@ -221,6 +217,8 @@ package struct Node: ~Copyable, LinkOwner {
             perform(at: now, into: &effects)
         case MessageKind.lineage:
             try receiveLineage(&reader, on: link, at: now, into: &effects)
+        case MessageKind.fences:
+            fenceGossip.receive(try reader.readFlushFences(), at: replica, now: now)
         case MessageKind.progress:
             receiveProgress(try reader.readProgress(), on: link)
         case MessageKind.horizon:

@@ -19,6 +19,8 @@ package struct NodeConfiguration: Hashable, Sendable {
     /// How many keys of other members are copied at most, and for how long a copy serves.
     package var hotCacheCapacity = 0
     package var hotCacheLifetime: Duration = .seconds(1)
+    /// Whether a read of level `one` is answered by the primary while that can be reached.
+    package var readsFromPrimary = false
     /// How long a new owner goes on asking others about keys that it does not hold, after the last sign of a
     /// hand-over.
     package var settlingTime: Duration = .seconds(10)

@@ -8,10 +8,16 @@ package import GridVersioning
 package final class Ownership: Sendable {
     /// The members that take part, this node included once it has joined, and their slots.
     package let table: PlacementTable
+    /// The same members as all of them place the slots: it names the primaries.
+    ///
+    /// It differs from ``table`` while this node leaves, which the others hear of only when it has handed over.
+    package let ordering: PlacementTable
     /// This node's index in the table; `nil` before it has joined.
     package let localIndex: UInt16?
     /// Where each member of the table is reached.
     package let addresses: [NodeAddress]
+    /// What each member of the table was known to understand when the slots were placed.
+    let capabilities: [Capabilities]
     /// What each member of the table has yet to be told; `nil` for this node.
     package let outboxes: [Outbox?]
     /// The slots that this node owns.
@@ -22,6 +28,8 @@ package final class Ownership: Sendable {
     private let former: (table: PlacementTable, indexes: [UInt16?])
     /// For each member the slots that this node owns, too; made when somebody asks.
     private let shared = Locked<[[KeySlot]]?>(nil)
+    /// How the others had placed the slots before this node joined; made when somebody asks.
+    private let tableBeforeJoining = Locked<PlacementTable?>(nil)
 
     /// Before a node has joined nobody owns anything.
     package static let none = Ownership(table: .empty, localIndex: nil, addresses: [], outboxes: [])
@@ -29,12 +37,15 @@ package final class Ownership: Sendable {
     /// - Complexity: O(slots).
     package init(
         table: PlacementTable, localIndex: UInt16?, addresses: [NodeAddress], outboxes: [Outbox?],
-        former: PlacementTable = .empty, placedAt: HybridTimestamp = .zero
+        former: PlacementTable = .empty, placedAt: HybridTimestamp = .zero, ordering: PlacementTable? = nil,
+        capabilities: [Capabilities]? = nil
     ) {
         precondition(
             addresses.count == table.members.count && outboxes.count == table.members.count,
             "\(table.members.count) members, \(addresses.count) addresses, \(outboxes.count) outboxes")
         self.table = table
+        self.ordering = ordering ?? table
+        self.capabilities = capabilities ?? addresses.map { _ in .current }
         self.localIndex = localIndex
         self.addresses = addresses
         self.outboxes = outboxes
@@ -50,6 +61,52 @@ package final class Ownership: Sendable {
 
     /// Whether this node is an owner of the slot.
     package func owns(_ slot: KeySlot) -> Bool { localSlots.contains(slot) }
+
+    /// Whether this node puts the changes of the slot into order.
+    package func isPrimary(of slot: KeySlot) -> Bool {
+        localIndex != nil && ordering.primary(of: slot) == localIndex
+    }
+
+    /// The slots of which this node is the primary.
+    var primarySlots: [KeySlot] {
+        guard let localIndex else { return [] }
+        return (ordering === table ? localSlots : ordering.slots(ownedBy: localIndex)).sorted.filter(
+            isPrimary)
+    }
+
+    /// Whether a member takes part, or did until the latest change.
+    func knows(_ member: NodeID) -> Bool {
+        table.index(of: member) != nil || former.table.index(of: member) != nil
+    }
+
+    /// The outbox of a member; `nil` for this node and for strangers.
+    func outbox(of member: NodeID) -> Outbox? { table.index(of: member).flatMap { outboxes[Int($0)] } }
+
+    /// Who may hold keys of a slot or have ordered its changes: the other owners, and up to `limit` members besides.
+    func witnesses(of slot: KeySlot, limit: Int) -> [UInt16] {
+        var candidates = Array(ordering.owners(of: slot))
+        if former.table.members.isEmpty, table.members.count > limit + 1 {
+            candidates += ownersBeforeJoining(of: slot)
+        }
+        return (candidates + bystanders(of: slot, limit: limit)).reduce(into: otherOwners(of: slot)) {
+            witnesses, node in
+            if node != localIndex, !witnesses.contains(node) { witnesses.append(node) }
+        }
+    }
+
+    /// - Complexity: that of placing the slots, for the first call.
+    private func ownersBeforeJoining(of slot: KeySlot) -> OwnerList {
+        tableBeforeJoining.withLock { known in
+            let others = table.members.enumerated().map { index, member in
+                RingMember(
+                    id: member.id, weight: index == localIndex.map(Int.init) ? 0 : member.weight,
+                    zone: member.zone)
+            }
+            let before = known ?? PlacementTable(members: others, configuration: table.configuration)
+            known = before
+            return before.owners(of: slot)
+        }
+    }
 
     /// The owners of a slot without this node, in order of preference.
     package func otherOwners(of slot: KeySlot) -> [UInt16] {

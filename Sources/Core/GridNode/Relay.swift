@@ -50,7 +50,10 @@ struct Relay {
                 form.map { outbox.enqueue(copy, in: slot, carrying: $0, isRepetition: true) } ?? .full
             // It is held here all the same, so where there is no room for it the key will do.
             let isFull = admission == .full
-            return (isFull ? outbox.enqueue(copy, in: slot, isRepetition: true) : admission) == .wakesFlusher
+            return
+                (isFull
+                ? outbox.enqueue(copy, in: slot, version: metadata.version, isRepetition: true) : admission)
+                == .wakesFlusher
         }
     }
 

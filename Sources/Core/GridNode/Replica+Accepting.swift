@@ -44,10 +44,13 @@ extension Replica {
     /// Looks up the owners once more after the entry was stored: whoever became an owner meanwhile has perhaps been
     /// sent the slot before the entry was in it.
     func acceptedWrite(
-        ofKey key: Span<UInt8>, version: Version, in slot: KeySlot, carried: StoredForm?
+        ofKey key: Span<UInt8>, version: Version, in slot: KeySlot, carried: StoredForm?,
+        isVisible: Bool = true
     ) -> AcceptedWrite {
         let latest = ownership
-        noteChange(ofKey: key, to: version)
+        hotCache.hearNews(ofKey: key, version)
+        if isVisible { changeWatch.noteChange(ofKey: key) }
+        if carried == nil, !latest.owns(slot) { noteStray(in: slot) }
         // Only who owns a key knows of copies.
         let news = carried == nil ? tellCopyHolders(ofKey: key, version: version) : []
         return AcceptedWrite(
@@ -60,43 +63,6 @@ extension Replica {
     func noteChange(ofKey key: Span<UInt8>, to version: Version) {
         hotCache.hearNews(ofKey: key, version)
         changeWatch.noteChange(ofKey: key)
-    }
-
-    /// How an update that depends on the current entry was decided here.
-    package struct DecidedUpdate: Sendable {
-        package let result: UpdateResult
-        /// What has to be replicated, when something changed.
-        package let write: AcceptedWrite?
-    }
-
-    /// Decides an update against the entry that this node holds, and makes it.
-    package func decide(_ update: EntryUpdate, at wall: WallTime) throws(OperationFailure) -> DecidedUpdate {
-        try check(key: update.key)
-        let slot = KeySlot(of: update.key.span)
-        let ownership = ownership
-        guard ownership.owns(slot) else { throw .notReady }
-        var decision = UpdateDecision(
-            update: update, at: wall, maximumValueByteCount: store.configuration.maximumValueByteCount)
-        var stamped: Version?
-        let newValue = decision.newValue
-        do throws(StoreError) {
-            _ = try store.update(
-                forKey: update.key.span, in: slot, at: wall, newValue: newValue.span,
-                readsValue: update.readsValue
-            ) { held, value in
-                decision.decide(held: held, value: value) {
-                    let version = Version(timestamp: clock.stamp(at: wall), origin: origin)
-                    stamped = version
-                    return version
-                }
-            }
-        } catch {
-            throw OperationFailure(error)
-        }
-        guard let stamped else { return DecidedUpdate(result: decision.result, write: nil) }
-        counters.count(.accepted)
-        let write = acceptedWrite(ofKey: update.key.span, version: stamped, in: slot, carried: nil)
-        return DecidedUpdate(result: decision.result, write: write)
     }
 
     /// Requires that a key can have so long a value.

@@ -17,28 +17,35 @@ extension Replica {
         }
     }
 
-    /// Whether an entry comes so late that a newer one of its key may have been here and gone, which other owners still have.
-    func mayHaveEvicted(newerThan version: Version, in slot: KeySlot, at wall: WallTime) -> Bool {
-        // What comes in good time does not pay for another lock.
-        version.timestamp.wall + .milliseconds(100) < wall
-            && version.timestamp.packed < store.evictedStamp(in: slot)
+    /// Forgets every entry and gives the memory back at once, as a node may that is the whole cluster.
+    package func removeAll(at wall: WallTime) {
+        store.removeAll()
+        // Members that are only cut off learn of it later.
+        _ = raise(FlushFences(flushing: nil, upTo: clock.stamp(at: wall)), at: wall)
     }
 
-    /// Forgets every entry, as a node may that is the whole cluster.
-    package func removeAll() {
-        store.removeAll()
+    /// Joins the fences of a flush with those that are known; returns `false` when they are too far ahead of the clock.
+    func raise(_ fences: FlushFences, at wall: WallTime) -> Bool {
+        guard observe(fences.latest, at: wall) else { return false }
+        guard store.raise(fences) else { return true }
+        hotCache.removeOldCopies(at: .maximum)
         changeWatch.note(.everything)
+        return true
     }
 
     /// Merges an entry that a peer sent, as it is stored there.
+    ///
+    /// Unless it `refillsEvicted`, an entry that may be older than an evicted one is dropped as if it had been evicted, too.
     package func merge(
-        key: Span<UInt8>, metadata: EntryMetadata, stored: Span<UInt8>, at wall: WallTime
+        key: Span<UInt8>, metadata: EntryMetadata, stored: Span<UInt8>, refillsEvicted: Bool = false,
+        at wall: WallTime
     ) -> ReplicationReceipt {
         guard key.count > 0 else { return .refusedEntries }
         guard observe(metadata.version.timestamp, at: wall) else { return .clockTooFarAhead }
         do throws(StoreError) {
             let outcome = try store.merge(
-                stored, forKey: key, in: KeySlot(of: key), metadata: metadata, at: wall)
+                stored, forKey: key, in: KeySlot(of: key), metadata: metadata, refillsEvicted: refillsEvicted,
+                at: wall)
             counters.count(outcome == .applied ? .applied : .superseded)
             if outcome == .applied { changeWatch.noteChange(ofKey: key) }
             return .merged

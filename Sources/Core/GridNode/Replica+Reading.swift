@@ -55,9 +55,11 @@ extension Replica {
     private func visit(
         _ key: Span<UInt8>, in slot: KeySlot, _ hasPassed: (WallTime) -> Bool, isFound: () -> Bool
     ) -> LocalVisit {
-        guard owns(slot) else { return .elsewhere }
+        guard readable.contains(slot) else { return .elsewhere }
         // Looked up before the store: what a hand-over brings in between must not be reported as missing.
         let isSettled = isSettled(slot)
+        // The handoff may bring an older value before the one that this node has written meanwhile.
+        guard _fastPath(isSettled) || hasPassed(recentWrites.end(of: slot)) else { return .elsewhere }
         if isFound() { return .visited }
         // An invalid key is no miss; whoever is asked next says what is wrong with it.
         guard Self.isValid(keyByteCount: key.count) else { return .elsewhere }
@@ -65,6 +67,33 @@ extension Replica {
         // A deletion or an expiry that is known here is an answer; a value that came just now is not a miss.
         guard let held = store.metadata(forKey: key, in: slot) else { return .elsewhere }
         return held.isTombstone || held.expiry.map(hasPassed) ?? false ? .missing : .elsewhere
+    }
+
+    /// What a user is told of an entry of `key` that an owner holds.
+    func answer(from form: StoredForm, ofKey key: Span<UInt8>, at wall: WallTime) -> CacheAnswer {
+        guard form.metadata.isLive(at: wall), !store.isFlushed(form.metadata.version, ofKey: key) else {
+            return .missing
+        }
+        let maximum = store.configuration.maximumValueByteCount
+        guard let value = form.value(maximumByteCount: maximum) else {
+            return .failed(.valueTooLarge(byteCount: form.bytes.count, maximum: maximum))
+        }
+        return .found(FoundEntry(value: value, version: form.metadata.version, expiry: form.metadata.expiry))
+    }
+
+    /// The same for people who want to know where copies differ: a deleted or expired entry is told, too.
+    func inspectionAnswer(from form: StoredForm, ofKey key: Span<UInt8>, at wall: WallTime) -> CacheAnswer {
+        let metadata = form.metadata
+        guard !metadata.isLive(at: wall) else { return answer(from: form, ofKey: key, at: wall) }
+        return .found(
+            FoundEntry(value: [], version: metadata.version, expiry: metadata.expiry, isRemoved: true))
+    }
+
+    /// Keeps a near copy of what a read found, unless the slot was written here since it had `revision`.
+    func keepCopy(of answer: CacheAnswer, forKey key: [UInt8], readAsOf revision: UInt64, at wall: WallTime) {
+        guard case .found(let entry) = answer, recentWrites.revision(of: KeySlot(of: key.span)) == revision
+        else { return }
+        hotCache.keep(entry, forKey: key, at: wall, within: store.memoryLimitInBytes / 8)
     }
 
     /// What this node answers a peer, or itself, about a key.

@@ -76,7 +76,9 @@ extension Replica {
     }
 
     private func enqueue(_ write: AcceptedWrite, key: [UInt8], into outbox: Outbox) -> Outbox.Admission {
-        guard let form = write.carried else { return outbox.enqueue(key, in: write.slot) }
+        guard let form = write.carried else {
+            return outbox.enqueue(key, in: write.slot, version: write.version)
+        }
         return outbox.enqueue(key, in: write.slot, carrying: form)
     }
 

@@ -33,7 +33,9 @@ extension Replica {
     private func page(for question: KeyListQuestion, at wall: WallTime) -> KeyPage {
         let ownership = ownership
         let isInPlace = ownership.table.fingerprint == question.placement
-        var page = KeyPage(isComplete: isInPlace && ownership.localIndex != nil && isSettledEverywhere)
+        // Owners evict independently, so the others may serve keys that the first one lacks.
+        let hasEverything = isSettledEverywhere && (ownership.table.ownerCount == 1 || !store.hasEvicted)
+        var page = KeyPage(isComplete: isInPlace && ownership.localIndex != nil && hasEverything)
         let listsEverything = question.isThorough || !page.isComplete
         var byteCount = 0
         page.nextPlace = store.visitKeys(

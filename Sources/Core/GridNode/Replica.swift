@@ -28,6 +28,14 @@ package final class Replica: Sendable {
     private let published: Locked<Ownership>
     private let owned = AtomicSlotSet()
     private let settled = AtomicSlotSet()
+    /// The slots in which a read of level `one` takes this node's own copy.
+    let readable: AtomicSlotSet
+    /// The slots of other owners in which this node may hold entries.
+    let leftovers = AtomicSlotSet()
+    let primacy = Primacy()
+    let recentWrites = RecentWrites()
+    /// Whether a read of level `one` is answered by the primary while that can be reached.
+    let readsFromPrimary: Bool
     private let settledOnce = Atomic(false)
     private let completedOnce = Atomic(false)
     let counters = ReplicaCounters()
@@ -48,12 +56,15 @@ package final class Replica: Sendable {
     private let servingAddress = Locked<NodeAddress?>(nil)
 
     package init(
-        node: NodeID, store: ShardedStore, clock: HybridLogicalClock, hotCache: HotCache = HotCache()
+        node: NodeID, store: ShardedStore, clock: HybridLogicalClock, hotCache: HotCache = HotCache(),
+        readsFromPrimary: Bool = false
     ) {
         self.node = node
         self.store = store
         self.clock = clock
         self.hotCache = hotCache
+        self.readsFromPrimary = readsFromPrimary
+        readable = readsFromPrimary ? primacy.confirmed : owned
         origin = OriginTag(of: node)
         kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
         published = Locked(.none)
@@ -96,6 +107,9 @@ package final class Replica: Sendable {
         isServing.store(false, ordering: .releasing)
         owned.removeAll()
     }
+
+    /// Decides no more changes, for users or for peers.
+    package func resign() { primacy.resign() }
 
     /// Takes requests of this node's users again, because the process that seemed to have replaced it is a former one.
     ///
@@ -150,6 +164,12 @@ package final class Replica: Sendable {
 
     /// Publishes a new ownership; called by the control plane alone.
     func publish(_ ownership: Ownership) {
+        let old = self.ownership
+        // What this node has written there, the new owners may not have yet.
+        for slot in old.localSlots.subtracting(ownership.localSlots).sorted {
+            recentWrites.note(slot, at: clock.latest.wall)
+        }
+        primacy.replace(old, by: ownership)
         owned.formIntersection(ownership.localSlots)
         settled.formIntersection(ownership.localSlots)
         alone.store(ownership.table.members.count == 1, ordering: .releasing)
@@ -218,7 +238,8 @@ package final class Replica: Sendable {
     }
 
     /// Takes note that an entry was stored whose slot this node does not own.
-    func noteStray() {
+    func noteStray(in slot: KeySlot) {
+        leftovers.insert(slot)
         if !hasStrays.load(ordering: .relaxed) { hasStrays.store(true, ordering: .relaxed) }
     }
 
@@ -258,9 +279,13 @@ package final class Replica: Sendable {
 
     /// Requires that the key is neither empty nor too long.
     func check(key: [UInt8]) throws(OperationFailure) {
-        guard Self.isValid(keyByteCount: key.count) else {
-            throw .invalidKey(byteCount: key.count, maximum: StoreConfiguration.maximumKeyByteCount)
-        }
+        if let problem = Self.problem(withKey: key) { throw problem }
+    }
+
+    /// What is wrong with a key, if anything.
+    static func problem(withKey key: [UInt8]) -> OperationFailure? {
+        isValid(keyByteCount: key.count)
+            ? nil : .invalidKey(byteCount: key.count, maximum: StoreConfiguration.maximumKeyByteCount)
     }
 
     package static func isValid(keyByteCount: Int) -> Bool {

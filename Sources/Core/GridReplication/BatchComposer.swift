@@ -52,12 +52,19 @@ struct BatchComposer {
         isEmpty = false
         stepCount += 1
         switch item {
-        case .held(let key, let slot, let isRepetition):
-            let isHeld: Void? = store.withStoredEntry(forKey: key.span, in: slot) { metadata, stored in
+        case .held(let key, let slot, let version, let isRepetition):
+            let sent: Version? = store.withStoredEntry(forKey: key.span, in: slot) { metadata, stored in
                 entries.writeEntry(key: key.span, metadata: metadata, stored: stored)
                 if !isRepetition { noteChange(metadata.version) }
+                return metadata.version
             }
-            if isHeld != nil { entryCount += 1 } else { content.remarks.gaps.insert(slot) }
+            if sent != nil { entryCount += 1 } else { content.remarks.gaps.insert(slot) }
+            if sent == nil, let version, !store.isFlushed(version, ofKey: key.span) {
+                // The change is gone from here, and the owner must not go on serving what it replaced.
+                entries.writeEntry(
+                    key: key.span, metadata: .tombstone(version: version.predecessor), stored: Span())
+                entryCount += 1
+            }
             content.keyCount += 1
         case .carried(let key, _, let form, let isRepetition):
             entries.writeEntry(key: key.span, metadata: form.metadata, stored: form.bytes.span)

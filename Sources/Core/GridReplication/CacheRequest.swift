@@ -7,6 +7,8 @@ package enum CacheRequest: Hashable, Sendable {
     case read(key: [UInt8], level: ReadLevel, floor: Version? = nil)
     /// Read the value of `key`; an answer must be proven not to miss any write that is older than `maximumStaleness`.
     case boundedRead(key: [UInt8], maximumStaleness: Duration)
+    /// Read the value of `key` as a conditional change would see it, because one is going to depend on it.
+    case orderedRead(key: [UInt8])
     /// Change the entry of a key.
     case update(EntryUpdate, concern: WriteConcern)
     /// Read and change keys of one slot together.
@@ -15,16 +17,25 @@ package enum CacheRequest: Hashable, Sendable {
     /// The key that the request is about; of a transaction the one of its first step.
     package var key: [UInt8] {
         switch self {
-        case .read(let key, _, _), .boundedRead(let key, _): key
+        case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key): key
         case .update(let update, _): update.key
         case .transaction(let transaction, _): transaction.steps[0].key
+        }
+    }
+
+    /// How many bytes of keys and values the request brings along.
+    package var byteCount: Int {
+        switch self {
+        case .read, .boundedRead, .orderedRead: key.count
+        case .update(let update, _): SlotTransaction.Step.update(update).byteCount
+        case .transaction(let transaction, _): transaction.byteCount
         }
     }
 
     /// Whether the request may change something.
     package var isUpdate: Bool {
         switch self {
-        case .read, .boundedRead: false
+        case .read, .boundedRead, .orderedRead: false
         case .update: true
         case .transaction(let transaction, _): transaction.isUpdate
         }
@@ -33,9 +44,8 @@ package enum CacheRequest: Hashable, Sendable {
 
 /// One change to the entry of one key: when to make it, and what becomes of the value and of the expiry.
 ///
-/// A change that does not look at the current entry (``isBlind``) is stamped by whichever node accepts it. Any
-/// other is decided by one owner, atomically against that owner's copy. Two owners that do not reach each other
-/// may decide differently; the later stamp then wins.
+/// The primary of the key's slot decides and stamps it, atomically against its own copy. Only a change that does not look at the
+/// current entry (``isBlind``) and has the concern `local` is stamped by the node that accepts it.
 package struct EntryUpdate: Hashable, Sendable {
     /// Which current state the change requires.
     package enum Condition: Hashable, Sendable {

@@ -15,6 +15,8 @@ package enum ClusterSurvey: Hashable, Sendable {
     case clientAddresses
     /// How far members have come with the slots that they own.
     case custody
+    /// Forget every entry of a key space, or of all; unlike the others it goes to all members at once.
+    case flush(KeySpace?)
 }
 
 /// A member that serves clients of the Redis protocol.
@@ -41,6 +43,8 @@ package struct SurveyFindings: Hashable, Sendable {
     package var custodies: [MemberCustody] = []
     /// Where the list goes on; `nil` at its end.
     package var next: KeyCursor?
+    /// Whether nothing was flushed, because a member of wire 1.0 takes part: the keys have to be deleted one by one.
+    package var isUnsupported = false
 
     package init(keys: [[UInt8]] = [], keyCount: Int = 0, next: KeyCursor? = nil) {
         self.keys = keys

@@ -52,6 +52,23 @@ package enum DataKind {
     package static let transaction: UInt8 = 52
     /// The ``TraceContext`` of the request that comes next and has the same number; nobody answers.
     package static let trace: UInt8 = 53
+    /// The answer to a request that its receiver does not understand: the kind of that request.
+    package static let unsupported: UInt8 = 55
+    /// What the receiver holds of a key, and whom it takes for the primary.
+    package static let inquiry: UInt8 = 56
+    /// The answer to an inquiry.
+    package static let testimony: UInt8 = 57
+    /// A change or a read that the primary of its slot shall put into order.
+    package static let order: UInt8 = 58
+    /// The answer to an order.
+    package static let orderAnswer: UInt8 = 59
+    /// One of the two steps of a flush.
+    package static let flush: UInt8 = 60
+    /// The answer to that.
+    package static let flushAnswer: UInt8 = 61
+
+    /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
+    package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
 }
 
 /// What every message of the data lane begins with.

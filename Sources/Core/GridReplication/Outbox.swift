@@ -78,9 +78,15 @@ package final class Outbox: Sendable {
     }
 
     /// Remembers that the entry of `key`, which this node holds, has changed, or in a repetition that the owner may lack it.
-    package func enqueue(_ key: [UInt8], in slot: KeySlot, isRepetition: Bool = false) -> Admission {
+    ///
+    /// If the entry of `version` is evicted before it is sent, the owner is told to drop what is older.
+    package func enqueue(
+        _ key: [UInt8], in slot: KeySlot, version: Version? = nil, isRepetition: Bool = false
+    ) -> Admission {
         state.withLock {
-            $0.enqueue(key, OutboxState.Waiting(slot: slot, isHeld: true, isRepetition: isRepetition))
+            $0.enqueue(
+                key,
+                OutboxState.Waiting(slot: slot, isHeld: true, version: version, isRepetition: isRepetition))
         }
     }
 
@@ -92,6 +98,9 @@ package final class Outbox: Sendable {
             $0.enqueue(key, OutboxState.Waiting(slot: slot, carried: form, isRepetition: isRepetition))
         }
     }
+
+    /// Whether a carried entry of so many bytes would be taken.
+    package func canCarry(byteCount: Int) -> Bool { state.withLock { $0.canCarry(byteCount: byteCount) } }
 
     /// Takes an entry that this node has carried for an owner that is none any more, whatever waits here.
     package func enqueue(_ key: [UInt8], in slot: KeySlot, carryingOn form: StoredForm) -> Admission {

@@ -6,11 +6,13 @@ extension OutboxState {
     /// What waits under one key: the join of all that was added, so nothing undoes anything newer.
     struct Waiting: Hashable, Sendable {
         /// What remembering a carried entry takes beside its key and value, roughly.
-        private static let carriedOverhead = 64
+        static let carriedOverhead = 64
 
         let slot: KeySlot
         /// Whether the entry that the store holds is to be sent.
         var isHeld = false
+        /// The latest version that was stored for it, if that is known.
+        var version: Version?
         /// The newest entry that the store does not hold.
         var carried: StoredForm?
         /// Whether the owner only gets all of it again, so that its age says nothing about how far the owner lags behind.
@@ -20,6 +22,7 @@ extension OutboxState {
 
         mutating func formJoin(_ other: Waiting) {
             isHeld = isHeld || other.isHeld
+            if let latest = other.version { version = max(version ?? latest, latest) }
             isRepetition = isRepetition && other.isRepetition
             guard let candidate = other.carried else { return }
             if let carried, carried.metadata.version >= candidate.metadata.version { return }

@@ -107,13 +107,17 @@ struct OutboxState: Sendable {
         return missing
     }
 
+    func canCarry(byteCount: Int) -> Bool {
+        carriedByteCount + byteCount + Waiting.carriedOverhead <= limits.carriedByteCount
+    }
+
     /// - Complexity: O(entries in flight).
     func isSending(_ key: [UInt8]) -> Bool {
         keys[key] != nil
             || flights.contains { flight in
                 flight.items.contains { item in
                     switch item {
-                    case .held(let sent, _, _), .carried(let sent, _, _, _): sent == key
+                    case .held(let sent, _, _, _), .carried(let sent, _, _, _): sent == key
                     case .slot, .complete, .gaps: false
                     }
                 }
@@ -259,10 +263,11 @@ struct OutboxState: Sendable {
             takenNumber = waiting.number
             let isRepetition = waiting.isRepetition
             guard let form = waiting.carried else {
-                return .held(key: key, waiting.slot, isRepetition: isRepetition)
+                return .held(key: key, waiting.slot, waiting.version, isRepetition: isRepetition)
             }
             if waiting.isHeld {
-                let rest = Waiting(slot: waiting.slot, isHeld: true, isRepetition: isRepetition)
+                let rest = Waiting(
+                    slot: waiting.slot, isHeld: true, version: waiting.version, isRepetition: isRepetition)
                 replace(nil, by: rest, forKey: key)
                 renumberedBelow = mark
             }
@@ -354,8 +359,8 @@ struct OutboxState: Sendable {
 
     private mutating func putBack(_ item: OutboxItem) {
         switch item {
-        case .held(let key, let slot, let isRepetition):
-            _ = enqueue(key, Waiting(slot: slot, isHeld: true, isRepetition: isRepetition))
+        case .held(let key, let slot, let version, let isRepetition):
+            _ = enqueue(key, Waiting(slot: slot, isHeld: true, version: version, isRepetition: isRepetition))
         case .carried(let key, let slot, let form, let isRepetition):
             carryOn(key, in: slot, form, isRepetition: isRepetition)
         case .slot(let delivery, _):

@@ -1,6 +1,6 @@
 private import GridCollections
 private import GridDeterminism
-import GridVersioning
+package import GridVersioning
 package import GridWire
 
 /// How each ``UpdateAnswer`` is marked.
@@ -50,7 +50,7 @@ extension WireWriter {
         }
     }
 
-    mutating func write(_ version: Version) {
+    package mutating func write(_ version: Version) {
         write(version.timestamp.packed)
         write(version.origin.rawValue)
     }
@@ -121,7 +121,7 @@ extension WireReader {
     }
 
     @_lifetime(self: copy self)
-    mutating func readVersion() throws(WireError) -> Version {
+    package mutating func readVersion() throws(WireError) -> Version {
         let timestamp = HybridTimestamp(packed: try readUInt64())
         return Version(timestamp: timestamp, origin: OriginTag(rawValue: try readUInt32()))
     }

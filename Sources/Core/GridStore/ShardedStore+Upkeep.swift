@@ -87,6 +87,9 @@ extension ShardedStore {
         shards.reduce(0) { total, shard in total + shard.withLock { $0.liveEntryCount } }
     }
 
+    /// Whether there is no entry, not even a tombstone.
+    package var isEmpty: Bool { shards.allSatisfy { shard in shard.withLock { $0.index.count == 0 } } }
+
     /// Whether the store has ever held a tombstone, or removed a value that had expired.
     package var hasHeldDeletions: Bool {
         shards.contains { shard in

@@ -16,6 +16,7 @@ extension SidecarConfiguration {
         settings.handOverBytesPerSecond = replication.handOverMebibytesPerSecond << 20
         settings.hotCacheCapacity = replication.hotCacheCapacity
         settings.hotCacheLifetime = replication.hotCacheLifetime
+        settings.readsFromPrimary = replication.readsFromPrimary
         settings.batchWindow = replication.batchWindow
         settings.maximumClockOffset = replication.maximumClockOffset
         settings.connectTimeout = network.connectTimeout

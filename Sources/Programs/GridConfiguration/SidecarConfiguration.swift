@@ -68,6 +68,7 @@ extension SidecarConfiguration {
         /// How many copies of other members' keys the node keeps at most; 0 for none.
         package var hotCacheCapacity = 0
         package var hotCacheLifetime: Duration = .seconds(1)
+        package var readsFromPrimary = false
     }
 
     /// How the node speaks with its peers.

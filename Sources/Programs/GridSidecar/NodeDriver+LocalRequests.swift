@@ -23,7 +23,7 @@ extension NodeDriver {
             } catch {
                 return .failed(error)
             }
-        case .read, .boundedRead, .update, .transaction:
+        case .read, .boundedRead, .orderedRead, .update, .transaction:
             return nil
         }
     }
@@ -34,14 +34,7 @@ extension NodeDriver {
     }
 }
 
-extension Replica {
-    /// Whether this node owns a key and reads here see nothing older than a version.
-    ///
-    /// That is so when it has this version or a later one, and when it has nothing ten seconds later: the entry has come and gone.
-    func holds(_ key: [UInt8], _ version: Version) -> Bool {
-        let slot = KeySlot(of: key.span)
-        guard owns(slot) else { return false }
-        return store.metadata(forKey: key.span, in: slot).map { $0.version >= version }
-            ?? (version.timestamp.wall + .seconds(10) < clock.latest.wall)
-    }
+extension CacheAnswer {
+    /// Whether the node has ceased to serve since the request was taken.
+    var isOfShutdown: Bool { if case .failed(.shuttingDown) = self { true } else { false } }
 }

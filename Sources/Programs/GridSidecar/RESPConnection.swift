@@ -34,7 +34,6 @@ final class RESPConnection: @unchecked Sendable {
     private let inputHighWaterByteCount: Int
     private let clock = SystemClock()
     @safe @exclusivity(unchecked) private var session: CommandSession
-    @safe @exclusivity(unchecked) private var ownWrites = OwnWrites()
     private var isAdvancing = false
     @safe @exclusivity(unchecked) private var isAwaitingDrain = false
     private var isReadingPaused = false
@@ -98,8 +97,7 @@ final class RESPConnection: @unchecked Sendable {
     private func receive(_ bytes: Span<UInt8>) {
         roster.traffic.count(received: bytes.count)
         receivedByteCount += bytes.count
-        guard !ownWrites.awaitsCopies, !isAwaitingDrain else {
-            ownWrites.forgetCopies(thatArrived: replica.holds)
+        guard !isAwaitingDrain else {
             session.receive(bytes)
             return advance()
         }
@@ -190,7 +188,7 @@ final class RESPConnection: @unchecked Sendable {
         let now = clock.wall
         var needsNothing = false
         while !needsNothing, !isAwaitingDrain, !session.isAwaitingAnswer {
-            let step = session.next(at: now, using: ownWrites.awaitsCopies ? nil : replica)
+            let step = session.next(at: now, using: replica)
             // A client that loses its connection finds another node; an error it may pass on to its user.
             if step.asksCluster, !replica.acceptsRequests { return end() }
             switch step {
@@ -241,7 +239,7 @@ final class RESPConnection: @unchecked Sendable {
     }
 
     private func perform(_ request: CacheRequest, at now: WallTime) {
-        let request = prepared(request, at: now)
+        administration.trackedKeys.note(request, at: now)
         var answer: CacheAnswer?
         if case .read(let key, .one, nil) = request {
             // Many commands want only a part of a value, or none of it, so it is not copied.
@@ -261,31 +259,24 @@ final class RESPConnection: @unchecked Sendable {
             note(request, answer)
             guard !isClosed else { return }
             guard !answer.isOfShutdown else { return end() }
-            session.resume(with: answer.forClient)
+            session.resume(with: answer)
             advance()
         }
     }
 
-    /// What is asked of the cache for a request of the session.
-    private func prepared(_ request: CacheRequest, at now: WallTime) -> CacheRequest {
-        administration.trackedKeys.note(request, at: now)
-        return ownWrites.raised(request)
-    }
-
     private func performAll(_ requests: [CacheRequest], at now: WallTime) {
         let node = administration.node
-        let requests = requests.map { prepared($0, at: now) }
+        for request in requests { administration.trackedKeys.note(request, at: now) }
         RequestGroup.perform(requests, on: plane, of: node, at: now) { [self] answers in
             guard !isClosed else { return }
             guard !answers.contains(where: \.isOfShutdown) else { return end() }
             for (request, answer) in zip(requests, answers) { note(request, answer) }
-            session.resume(with: answers.map(\.forClient))
+            session.resume(with: answers)
             advance()
         }
     }
 
     private func note(_ request: CacheRequest, _ answer: CacheAnswer) {
-        ownWrites.note(request, answer, owns: replica.owns, holds: replica.holds)
         let keyEvents = administration.facilities.keyEvents
         if keyEvents.watchesRequests { keyEvents.note(request, answer) }
         guard isTracking || administration.trackedKeys.hasPrefixes, case .found(let entry) = answer,

@@ -4,11 +4,15 @@ import GridReplication
 
 /// The requests of one command that names many keys, carried out side by side.
 ///
-/// A bounded number is under way at a time, so that one client with a million keys leaves room for others. Confined to
-/// the thread of the plane's loop.
+/// A bounded number is under way at a time, so that one client with a million keys leaves room for others, and so is a bounded
+/// number of bytes, so that no connection to a peer fills up. Confined to the thread of the plane's loop.
 final class RequestGroup {
     /// How many requests of one group are under way at most.
     private static let maximumPendingCount = 256
+    /// About how many bytes of values are under way at most.
+    private static let maximumPendingByteCount = 4 << 20
+    /// What a value is taken to weigh until the first one has come from another node.
+    private static let assumedValueByteCount = 128 << 10
 
     private let requests: [CacheRequest]
     private let plane: PlaneDriver
@@ -20,6 +24,11 @@ final class RequestGroup {
     private var begunCount = 0
     private var answeredCount = 0
     private var isBeginning = false
+    private var pendingByteCount = 0
+    /// The longest value that another node has answered with.
+    private var longestByteCount: Int?
+    /// Reads that are to be made once more, because they timed out behind long values.
+    private var repetitions: [Int] = []
 
     private init(
         _ requests: [CacheRequest], on plane: PlaneDriver, of node: NodeDriver, at wall: WallTime,
@@ -43,23 +52,48 @@ final class RequestGroup {
 
     private func beginMore() {
         isBeginning = true
-        while begunCount < requests.count, begunCount - answeredCount < Self.maximumPendingCount {
+        while pendingCount < Self.maximumPendingCount, pendingByteCount < Self.maximumPendingByteCount {
+            if let index = repetitions.popLast() {
+                ask(index, mayRepeat: false)
+                continue
+            }
+            guard begunCount < requests.count else { break }
             let index = begunCount
             begunCount += 1
             if let answer = node.performLocally(requests[index], at: wall) {
                 receive(answer, at: index)
             } else {
-                plane.perform(requests[index]) { [self] answer in receive(answer, at: index) }
+                ask(index, mayRepeat: !requests[index].isUpdate)
             }
         }
         isBeginning = false
         if answeredCount == requests.count { completion(answers) }
     }
 
+    private var pendingCount: Int { begunCount - answeredCount - repetitions.count }
+
+    private func ask(_ index: Int, mayRepeat: Bool) {
+        let byteCount =
+            requests[index].isUpdate
+            ? requests[index].byteCount : longestByteCount ?? Self.assumedValueByteCount
+        pendingByteCount += byteCount
+        plane.perform(requests[index]) { [self] answer in
+            pendingByteCount -= byteCount
+            let answerByteCount = if case .found(let entry) = answer { entry.value.count } else { 0 }
+            longestByteCount = max(longestByteCount ?? 0, answerByteCount)
+            if mayRepeat, case .failed(.timedOut) = answer, longestByteCount ?? 0 > Self.assumedValueByteCount
+            {
+                repetitions.append(index)
+            } else {
+                receive(answer, at: index)
+            }
+            // What is answered at once is looked at by the loop that began it.
+            if !isBeginning { beginMore() }
+        }
+    }
+
     private func receive(_ answer: CacheAnswer, at index: Int) {
         answers[index] = answer
         answeredCount += 1
-        // What is answered at once is looked at by the loop above.
-        if !isBeginning { beginMore() }
     }
 }

@@ -60,7 +60,8 @@ package final class NodeDriver: Sendable {
             node: configuration.node.identity.node, store: ShardedStore(configuration.store),
             clock: HybridLogicalClock(maximumOffset: configuration.maximumClockOffset),
             hotCache: HotCache(
-                capacity: configuration.node.hotCacheCapacity, lifetime: configuration.node.hotCacheLifetime))
+                capacity: configuration.node.hotCacheCapacity, lifetime: configuration.node.hotCacheLifetime),
+            readsFromPrimary: configuration.node.readsFromPrimary)
         loops = EventLoopGroup(count: configuration.loopCount, name: "grid")
         planes = loops.loops.map { PlaneDriver(on: $0) }
         control = ControlDriver(
@@ -152,7 +153,7 @@ package final class NodeDriver: Sendable {
 
     /// The same for a value that one copy is enough of, without copying it first.
     package func storeLocally(
-        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?, _ concern: WriteConcern
     ) throws(OperationFailure) -> Version? {
         let wall = SystemClock().wall
         // A time that has passed makes it a deletion.
@@ -160,7 +161,8 @@ package final class NodeDriver: Sendable {
         var woken: [Outbox] = []
         defer { control.wake(woken) }
         return try replica.storeLocally(
-            value, forKey: key, replica.store.fingerprint(of: key), expiry: expiry, at: wall, waking: &woken)
+            value, forKey: key, replica.store.fingerprint(of: key), expiry: expiry, concern, at: wall,
+            waking: &woken)
     }
 
     /// Tells those who send the changes of these outboxes that there are some.
@@ -219,6 +221,7 @@ package final class NodeDriver: Sendable {
         }
         control.readiness.close()
         replica.refuseRequests()
+        replica.resign()
         if wasRunning {
             let control = control
             controlLoop.submit { control.close() }

@@ -20,10 +20,18 @@ package struct TracedRequest: Hashable, Sendable {
 }
 
 extension TracedRequest.Kind {
+    init(_ decision: Decision) {
+        switch decision {
+        case .update(let update): self = update.isBlind ? .write : .update
+        case .transaction: self = .transaction
+        case .read: self = .read
+        }
+    }
+
     /// The kind of a request that is made for a client; `nil` for other messages.
     init?(messageKind: UInt8) {
         switch messageKind {
-        case DataKind.read, DataKind.boundedRead: self = .read
+        case DataKind.read, DataKind.boundedRead, DataKind.inquiry: self = .read
         case DataKind.replicate: self = .write
         case DataKind.update: self = .update
         case DataKind.transaction: self = .transaction
@@ -32,32 +40,12 @@ extension TracedRequest.Kind {
     }
 }
 
-/// Which operations of a data plane belong to the traces of clients.
+/// The trace that a peer has announced for its next request.
 ///
-/// A peer is told so ahead of each request that such an operation sends it, and tells the peers that it asks in turn. Hardly any
-/// operation is traced, so there is nothing to pay where none is.
+/// A member says so ahead of each request that it sends for a traced operation, and tells the peers that it asks in turn.
 struct RequestTraces {
-    /// So many at a time; further ones are not traced, because each is looked for among all.
-    private static let capacity = 256
-
-    private var operations: [(key: Operation.Key, trace: TraceContext)] = []
     /// What a peer said of its next request.
     private var announced: (link: LinkID, request: UInt64, trace: TraceContext)?
-    /// That of the operations that begin now.
-    var current: TraceContext?
-
-    /// The trace of an operation.
-    subscript(key: Operation.Key) -> TraceContext? {
-        operations.isEmpty ? nil : operations.first { $0.key == key }?.trace
-    }
-
-    mutating func began(_ key: Operation.Key) {
-        if let current, operations.count < Self.capacity { operations.append((key, current)) }
-    }
-
-    mutating func ended(_ key: Operation.Key) {
-        if !operations.isEmpty { operations.removeAll { $0.key == key } }
-    }
 
     mutating func announce(_ request: UInt64, on link: LinkID, _ trace: TraceContext) {
         announced = (link, request, trace)

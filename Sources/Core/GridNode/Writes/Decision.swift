@@ -1,31 +1,88 @@
+import GridIdentity
 import GridReplication
 
-/// What an owner is to decide against the entries that it holds.
+/// What the primary of a slot is to decide against the entries that it holds.
 enum Decision: Hashable, Sendable {
     case update(EntryUpdate)
     case transaction(SlotTransaction)
+    /// What the key has now; a thorough read also finds what the primary has evicted and another owner has not.
+    case read(key: [UInt8], isThorough: Bool)
 
     /// A key that tells the slot.
     var key: [UInt8] {
         switch self {
         case .update(let update): update.key
         case .transaction(let transaction): transaction.steps[0].key
-        }
-    }
-
-    /// The kind of message that asks an owner for it.
-    var messageKind: UInt8 {
-        switch self {
-        case .update: DataKind.update
-        case .transaction: DataKind.transaction
+        case .read(let key, _): key
         }
     }
 
     /// All keys that it looks at; some may be there twice.
     var keys: [[UInt8]] {
         switch self {
-        case .update(let update): [update.key]
+        case .update, .read: [key]
         case .transaction(let transaction): transaction.keys
+        }
+    }
+
+    /// The keys whose entries the outcome depends on, at whichever owner they are; some may be there twice.
+    var consultedKeys: [[UInt8]] {
+        switch self {
+        case .update(let update): update.isBlind ? [] : [update.key]
+        case .read(let key, let isThorough): isThorough ? [key] : []
+        case .transaction(let transaction):
+            transaction.requirements.map(\.key)
+                + transaction.steps.compactMap { step in
+                    if case .update(let update) = step, update.isBlind { nil } else { step.key }
+                }
+        }
+    }
+
+    /// Whether it may change something.
+    var isUpdate: Bool {
+        switch self {
+        case .update: true
+        case .transaction(let transaction): transaction.isUpdate
+        case .read: false
+        }
+    }
+
+    /// Whether it is a single change that depends on nothing.
+    var isBlind: Bool {
+        if case .update(let update) = self { update.isBlind } else { false }
+    }
+
+    /// Whether it is a read that any owner may answer when the primary does not.
+    var isPlainRead: Bool {
+        if case .read(_, isThorough: false) = self { true } else { false }
+    }
+
+    /// Whether deciding it twice in a row leaves the same as deciding it once.
+    var isRepeatable: Bool {
+        guard case .update(let update) = self else { return !isUpdate }
+        return update.isBlind
+            || update.value == .delete && update.condition == .ifPresent && !update.reportsPrevious
+    }
+
+    /// How many bytes of keys and values it brings along.
+    var byteCount: Int {
+        switch self {
+        case .update(let update): SlotTransaction.Step.update(update).byteCount
+        case .transaction(let transaction): transaction.byteCount
+        case .read(let key, _): key.count
+        }
+    }
+
+    /// The update of a step, which is 0 unless this is a transaction; `nil` when there is no such update.
+    func update(atStep step: Int) -> EntryUpdate? {
+        switch self {
+        case .update(let update): return step == 0 ? update : nil
+        case .transaction(let transaction):
+            guard step < transaction.steps.count, case .update(let update) = transaction.steps[step] else {
+                return nil
+            }
+            return update
+        case .read: return nil
         }
     }
 
@@ -34,7 +91,8 @@ enum Decision: Hashable, Sendable {
     /// Whatever a peer says, nobody is told something of another kind.
     func isAnswered(by answer: CacheAnswer) -> Bool {
         switch (self, answer) {
-        case (_, .failed), (.update, .updated), (.transaction, .decided(nil)): true
+        case (_, .failed), (.transaction, .decided(nil)): true
+        case (.update(let update), .updated(let result)): result.isApplied || !update.isBlind
         case (.transaction(let transaction), .decided(let answers?)):
             answers.count == transaction.steps.count
                 && zip(transaction.steps, answers).allSatisfy { step, answer in
@@ -44,7 +102,7 @@ enum Decision: Hashable, Sendable {
                     }
                 }
         case (.update, .found), (.update, .missing), (.update, .decided), (.transaction, .found),
-            (.transaction, .missing), (.transaction, .updated):
+            (.transaction, .missing), (.transaction, .updated), (.read, _):
             false
         }
     }

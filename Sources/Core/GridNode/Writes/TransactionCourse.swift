@@ -15,6 +15,8 @@ struct TransactionCourse {
     /// One for each step; what the store refuses without asking stays missing, and is told as a failure.
     private var answers: [CacheAnswer]
     private var toldByteCount = 0
+    /// The steps that stored a version.
+    private(set) var written: [(step: Int, version: Version)] = []
 
     init(
         _ transaction: SlotTransaction, at wall: WallTime, maximumValueByteCount: Int,
@@ -47,7 +49,13 @@ struct TransactionCourse {
         }
         guard !isDeclined else { return .none }
         let number = index - transaction.requirements.count
-        let (answer, change) = carryOut(transaction.steps[number], held, value, stamp)
+        var stamped: Version?
+        let (answer, change) = carryOut(transaction.steps[number], held, value) {
+            let version = stamp()
+            stamped = version
+            return version
+        }
+        if let stamped { written.append((number, stamped)) }
         answers[number] = answer
         toldByteCount += answer.valueByteCount
         return change
@@ -103,12 +111,13 @@ extension SlotTransaction.Step {
 }
 
 extension CacheAnswer {
-    /// How many bytes of values the answer to a step contains.
-    fileprivate var valueByteCount: Int {
+    /// How many bytes of values the answer contains.
+    var valueByteCount: Int {
         switch self {
         case .found(let entry): entry.value.count
         case .updated(let result): result.previous?.value.count ?? 0
-        case .missing, .failed, .decided: 0
+        case .decided(let answers): answers?.reduce(0) { $0 + $1.valueByteCount } ?? 0
+        case .missing, .failed: 0
         }
     }
 }

@@ -13,6 +13,8 @@ package struct UpdateDecision {
     package let newValue: [UInt8]
     /// What the caller is told.
     package private(set) var result = UpdateResult()
+    /// The version that was stored, also when the caller is told that nothing was deleted.
+    private(set) var written: Version?
 
     package init(update: EntryUpdate, at wall: WallTime, maximumValueByteCount: Int) {
         self.update = update
@@ -31,7 +33,15 @@ package struct UpdateDecision {
         }
         let live = value == nil ? nil : held
         let expiry = newExpiry(replacing: live)
-        guard isConditionMet(by: live, newExpiry: expiry) else { return .none }
+        guard isConditionMet(by: live, newExpiry: expiry) else {
+            guard update.condition == .ifPresent, update.value == .delete,
+                !PlantedDefect.skippedTombstone.isPlanted
+            else { return .none }
+            // A member that is out of reach may hold the key.
+            let version = stamp()
+            written = version
+            return .delete(version: version)
+        }
         let hasPassed = expiry.map { $0 <= wall } ?? false
         switch update.value {
         case .store:
@@ -76,6 +86,7 @@ package struct UpdateDecision {
     private mutating func apply(_ stamp: () -> Version) -> Version {
         let version = stamp()
         result.version = version
+        written = version
         return version
     }
 

@@ -30,7 +30,7 @@ extension CommandTable {
         }
         let condition: EntryUpdate.Condition = replaces ? .always : .ifAbsent
         return try Rehearsal.ofOneCommand([source, target], &client) { client in
-            .proceed([client.read(source)]) { answers, client in
+            .proceed([.orderedRead(key: source)]) { answers, client in
                 guard let entry = answers[0].entry else {
                     client.reply.writeInteger(0)
                     return .replied
@@ -50,7 +50,7 @@ extension CommandTable {
         }
         let source = request.bytes(at: 1)
         let target = keySpace.name(of: client.keySpace.key(named: source) ?? source)
-        return .proceed([client.read(source)]) { answers, client in
+        return .proceed([.orderedRead(key: source)]) { answers, client in
             guard answers[0].entry != nil else {
                 client.reply.writeInteger(0)
                 return .replied
@@ -82,7 +82,7 @@ extension CommandTable {
         _ source: [UInt8], to target: [UInt8], _ client: ClientState, _ condition: EntryUpdate.Condition,
         _ writeSuccess: @escaping @Sendable (inout RESPWriter) -> Void
     ) -> CommandOutcome {
-        .proceed([client.read(source)]) { answers, client throws(CommandError) in
+        .proceed([.orderedRead(key: source)]) { answers, client throws(CommandError) in
             guard let entry = answers[0].entry else { throw CommandError("ERR no such key") }
             guard source != target else {
                 if condition == .always { writeSuccess(&client.reply) } else { client.reply.writeInteger(0) }
@@ -126,7 +126,7 @@ extension CommandTable {
             }
         }
         let writes = updates.map(client.change)
-        return .proceed(pairs.map { client.read($0.key) }) { answers, client in
+        return .proceed(pairs.map { .orderedRead(key: $0.key) }) { answers, client in
             guard answers.allSatisfy({ $0.entry == nil }) else {
                 client.reply.writeInteger(0)
                 return .replied

@@ -21,17 +21,17 @@ extension CommandTable {
                 return .replied
             }
         }
-        return countKeys(from: nil, counted: 0, client)
+        return countKeys(from: nil, counted: KeyCount(), client)
     }
 
     private static func countKeys(
-        from cursor: KeyCursor?, counted: Int, _ client: ClientState
+        from cursor: KeyCursor?, counted: KeyCount, _ client: ClientState
     ) -> CommandOutcome {
         let page = ClusterSurvey.list(from: cursor, limit: pageCount, matching: client.keySpace.everyKey)
         return .survey(page) { findings, client in
-            let count = counted + Set(findings.keys).count
+            let count = counted.adding(findings.keys)
             if let next = findings.next { return countKeys(from: next, counted: count, client) }
-            client.reply.writeInteger(Int64(count))
+            client.reply.writeInteger(Int64(count.total))
             return .replied
         }
     }
@@ -110,10 +110,10 @@ extension CommandTable {
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
         try requireFlushOptions(request)
-        return deleteKeys(from: nil, ofAllSpaces: false, client)
+        return flushCluster(client.keySpace)
     }
 
-    /// `FLUSHALL`: a node that is alone forgets everything; several delete all keys.
+    /// `FLUSHALL`: a node that is alone gives its memory back at once; several flush the cluster.
     static func flush(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
@@ -121,9 +121,15 @@ extension CommandTable {
         return .administer(.removeAllEntries)
     }
 
-    /// Deletes the keys of all key spaces, one after the other.
-    static func deleteAllKeys(_ client: ClientState) -> CommandOutcome {
-        deleteKeys(from: nil, ofAllSpaces: true, client)
+    /// Flushes a key space, or all; while a member of wire 1.0 takes part, the keys are deleted one after the other.
+    static func flushCluster(_ space: KeySpace?) -> CommandOutcome {
+        .survey(.flush(space)) { findings, client in
+            guard !findings.isUnsupported else {
+                return deleteKeys(from: nil, ofAllSpaces: space == nil, client)
+            }
+            client.writeOkay()
+            return .replied
+        }
     }
 
     private static func requireFlushOptions(_ request: RESPRequest) throws(CommandError) {
@@ -160,6 +166,16 @@ extension CommandTable {
         client.writeOkay()
         return .replied
     }
+}
+
+/// Counts the keys of a list, in which each owner of a key may name it.
+private struct KeyCount: Sendable {
+    /// The hashes of the keys of each page.
+    private var pages: [[Int]] = []
+
+    var total: Int { Set(pages.joined()).count }
+
+    func adding(_ keys: [[UInt8]]) -> KeyCount { KeyCount(pages: pages + [keys.map(\.hashValue)]) }
 }
 
 extension KeySpace {

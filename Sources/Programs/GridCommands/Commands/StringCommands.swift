@@ -28,7 +28,7 @@ extension CommandTable {
             return .perform(client.change(update), then: reply)
         }
         return try Rehearsal.ofOneCommand([update.key], &client) { client in
-            .proceed([client.read(update.key)]) { answers, client in
+            .proceed([.orderedRead(key: update.key)]) { answers, client in
                 if answers[0].entry?.value == expected { return .perform(client.change(update), then: reply) }
                 if options.returnsPrevious {
                     client.write(.value, answers[0])

@@ -40,7 +40,7 @@ extension CommandTable {
             client.execute(transaction)
             return .replied
         }
-        return .proceed(transaction.watchedKeys.map { client.read($0.key) }) { answers, client in
+        return .proceed(transaction.watchedKeys.map { .orderedRead(key: $0.key) }) { answers, client in
             let isUnchanged = zip(transaction.watchedKeys, answers).allSatisfy {
                 $0.version == $1.entry?.version
             }
@@ -56,7 +56,7 @@ extension CommandTable {
             throw CommandError("ERR WATCH inside MULTI is not allowed")
         }
         let keys = request.bytes(from: 1)
-        return .proceed(keys.map { client.read($0) }) { answers, client in
+        return .proceed(keys.map { .orderedRead(key: $0) }) { answers, client in
             client.transaction.watch(
                 zip(keys, answers).map { Transaction.WatchedKey(key: $0, version: $1.entry?.version) })
             client.reply.writeOkay()

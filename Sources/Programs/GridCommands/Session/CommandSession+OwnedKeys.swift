@@ -143,14 +143,14 @@ extension CommandSession {
             if case .elsewhere = visit { return false }
             return true
         }
-        guard !client.configuration.writeConcern.demandsOwners else { return false }
         let expiry =
             request.lifetimeInMilliseconds > 0
             ? WallTime(milliseconds: now.milliseconds + request.lifetimeInMilliseconds)
             : client.configuration.defaultTimeToLive.map { now + $0 }
         do throws(OperationFailure) {
             let version = try replica.storeLocally(
-                bytes.extracting(request.value), forKey: key, fingerprint, expiry: expiry, at: now,
+                bytes.extracting(request.value), forKey: key, fingerprint, expiry: expiry,
+                client.configuration.writeConcern, at: now,
                 waking: &wokenOutboxes)
             guard version != nil else { return false }
             client.reply.writeOkay()

@@ -386,7 +386,7 @@ package struct CommandSession: ~Copyable {
         }
         phase = .ready
         if answer == .sharesEntries {
-            followUp = CommandTable.deleteAllKeys(client)
+            followUp = CommandTable.flushCluster(nil)
         } else {
             client.write(answer)
         }

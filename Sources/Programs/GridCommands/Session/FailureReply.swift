@@ -121,7 +121,7 @@ extension CacheRequest {
     /// All keys that the request is about; some may be there twice.
     package var keys: [[UInt8]] {
         switch self {
-        case .read, .boundedRead, .update: [key]
+        case .read, .boundedRead, .orderedRead, .update: [key]
         case .transaction(let transaction, _): transaction.keys
         }
     }

@@ -73,7 +73,7 @@ package final class KeyEvents: Sendable {
             for case (.update(let update), .updated(let result)) in zip(transaction.steps, answers) {
                 note(update, result)
             }
-        case (.read, _), (.boundedRead, _), (.update, _), (.transaction, _): break
+        case (.read, _), (.boundedRead, _), (.orderedRead, _), (.update, _), (.transaction, _): break
         }
     }
 

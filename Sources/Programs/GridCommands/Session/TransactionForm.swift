@@ -99,7 +99,8 @@ struct TransactionPlan: Sendable {
         }
         for request in requests {
             switch request {
-            case .read(let key, _, _), .boundedRead(let key, _): steps.append(.read(key: key))
+            case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key):
+                steps.append(.read(key: key))
             case .update(let update, _): steps.append(.update(update))
             case .transaction: return .dependsOnEntries
             }

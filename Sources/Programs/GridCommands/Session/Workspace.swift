@@ -38,7 +38,7 @@ struct Workspace: Sendable {
     /// Answers as the cache would; `nil` when a copy is missing.
     mutating func answer(_ request: CacheRequest) -> CacheAnswer? {
         switch request {
-        case .read(let key, _, _), .boundedRead(let key, _):
+        case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key):
             return read(key)
         case .update(let update, _):
             return apply(update)

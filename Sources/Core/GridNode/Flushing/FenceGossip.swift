@@ -1,0 +1,62 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Brings flush fences to the members that missed a flush: those that were cut off, and those that join later.
+///
+/// Whenever membership gossip comes in on a connection, its sender is told the fences, unless they went over that connection before.
+struct FenceGossip: Sendable {
+    /// How far ahead of the clock fences may be that are tried again later.
+    private static let patience = Duration.seconds(60)
+
+    /// By the place of a connection: the revision that was sent on it.
+    private var told: [(link: LinkID, revision: UInt64)?] = []
+    /// Fences that were refused, because the clock here is behind.
+    private var deferred: FlushFences?
+
+    mutating func exchange(
+        of replica: Replica, on link: LinkID, through links: inout LinkTable, at now: Moment
+    ) {
+        if let fences = deferred, fences.latest.wall <= now.wall + replica.clock.maximumOffset {
+            deferred = nil
+            receive(fences, at: replica, now: now)
+        }
+        let revision = replica.store.flushRevision
+        guard revision != 0, links.capabilities(of: link).contains(.flushFences) else { return }
+        if told.count <= link.place { told += Array(repeating: nil, count: link.place + 1 - told.count) }
+        guard told[link.place].map({ $0 != (link, revision) }) ?? true else { return }
+        let fences = replica.store.flushFences
+        if links.answer(kind: Node.MessageKind.fences, on: link, { $0.write(fences) }) {
+            told[link.place] = (link, revision)
+        }
+    }
+
+    mutating func receive(_ fences: FlushFences, at replica: Replica, now: Moment) {
+        if !replica.raise(fences, at: now.wall), fences.latest.wall < now.wall + Self.patience {
+            deferred = fences
+        }
+    }
+}
+
+extension WireWriter {
+    mutating func write(_ fences: FlushFences) {
+        writeCount(fences.stamps.count)
+        for stamp in fences.stamps { write(stamp.packed) }
+    }
+}
+
+extension WireReader {
+    /// Reads fences; those of key spaces that only a newer version has are skipped.
+    @_lifetime(self: copy self)
+    mutating func readFlushFences() throws(WireError) -> FlushFences {
+        var stamps = [HybridTimestamp](repeating: .zero, count: KeySpace.count)
+        for number in 0..<(try readCount(of: "fences", maximum: 256)) {
+            let stamp = HybridTimestamp(packed: try readUInt64())
+            if number < stamps.count { stamps[number] = stamp }
+        }
+        return FlushFences(stamps: stamps)
+    }
+}

@@ -1,0 +1,214 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Flushes the cluster in two rounds, however many keys there are.
+///
+/// In the first round every member holds its conditional changes, and its answer brings its clock. So the fence, stamped after that, is
+/// above every acknowledged write, and no value is carried over it by a change of its expiry or an increment. The second round raises the
+/// fence and releases the changes. A member that is silent is left to ``FenceGossip``.
+struct FlushCoordinator: ~Copyable {
+    typealias Key = GenerationalTable<Flush>.Key
+
+    struct Flush: Sendable {
+        let id: SurveyID
+        let space: KeySpace?
+        /// Names the flush to the members.
+        let name: HybridTimestamp
+        /// Until when the first round is repeated while members differ in who takes part.
+        let patienceEndsAt: Instant
+        let endsAt: Instant
+        var round: PeerRound
+        /// `nil` in the first round.
+        var fences: FlushFences?
+        var isViewDisputed = false
+        var isClockRefused = false
+    }
+
+    private static let pause = Duration.milliseconds(5)
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var flushes = GenerationalTable<Flush>()
+    private var timetable = Timetable<Key>()
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+    }
+
+    var count: Int { flushes.count }
+
+    var nextDeadline: Instant { timetable.next }
+
+    /// Begins to flush a key space, or all; the answer is a ``CompletedSurvey``.
+    mutating func begin(
+        _ id: SurveyID, of space: KeySpace?, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        let round = roundOfEverybody()
+        guard round.waitingNodes.allSatisfy({ rpc.member($0, of: round.ownership, supports: .flushFences) })
+        else {
+            var findings = SurveyFindings()
+            findings.isUnsupported = true
+            return effects.surveyed.append(CompletedSurvey(survey: id, result: .success(findings)))
+        }
+        let name = replica.clock.stamp(at: now.wall)
+        hold(for: name, at: now)
+        let key = flushes.insert(
+            Flush(
+                id: id, space: space, name: name, patienceEndsAt: now.instant + configuration.patience,
+                endsAt: now.instant + configuration.writeTimeout, round: round))
+        timetable.add(key, at: now.instant + Self.pause)
+        advance(key, isOnTime: false, over: &rpc, at: now, into: &effects)
+    }
+
+    mutating func reachedDeadline(
+        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        while let key = timetable.takeDue(at: now.instant) {
+            advance(key, isOnTime: true, over: &rpc, at: now, into: &effects)
+            if flushes.contains(key) { timetable.add(key, at: now.instant + Self.pause) }
+        }
+    }
+
+    /// A member has answered; `answer` is `nil` when it cannot.
+    mutating func receive(
+        _ answer: FlushAnswer?, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        guard var flush = flushes[key] else { return }
+        if let answer {
+            flush.round.noteAnswer(from: node, over: rpc)
+            if !answer.isClockAcceptable { flush.isClockRefused = true }
+            if answer.view != Self.view(of: flush.round.ownership) { flush.isViewDisputed = true }
+        } else {
+            flush.round.giveUp(node, over: &rpc)
+        }
+        flushes[key] = flush
+        advance(key, isOnTime: false, over: &rpc, at: now, into: &effects)
+    }
+
+    /// Takes a step of a flush that another member coordinates.
+    mutating func serve(
+        _ reader: inout WireReader, _ header: DataHeader, isClockAcceptable: Bool, on link: LinkID,
+        over rpc: inout PeerRPC,
+        at now: Moment
+    ) throws(WireError) {
+        let name = HybridTimestamp(packed: try reader.readUInt64())
+        var isAccepted = isClockAcceptable
+        if try reader.readUInt8() == 0 {
+            hold(for: name, at: now)
+        } else {
+            isAccepted = raise(try reader.readFlushFences(), for: name, at: now)
+        }
+        let answer = FlushAnswer(
+            isClockAcceptable: isAccepted, view: replica.isPlacementDue ? 0 : Self.view(of: replica.ownership)
+        )
+        rpc.reply(kind: DataKind.flushAnswer, to: header.request, on: link, at: now) { $0.write(answer) }
+    }
+
+    // MARK: Private
+
+    /// Goes on as far as it can; a round is repeated only `isOnTime`, which leaves members the time to agree.
+    private mutating func advance(
+        _ key: Key, isOnTime: Bool, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        guard var flush = flushes[key] else { return }
+        ask(&flush, key, isOverdue: isOnTime, over: &rpc, at: now, into: &effects)
+        if flush.fences == nil, flush.round.isOver {
+            let isDisputed =
+                flush.isViewDisputed || replica.isPlacementDue || flush.round.ownership !== replica.ownership
+            if !isDisputed || flush.patienceEndsAt <= now.instant {
+                let fences = FlushFences(flushing: flush.space, upTo: replica.clock.stamp(at: now.wall))
+                _ = raise(fences, for: flush.name, at: now)
+                flush.fences = fences
+            }
+            if flush.fences != nil || isOnTime {
+                flush.isViewDisputed = false
+                flush.round = roundOfEverybody()
+                ask(&flush, key, isOverdue: false, over: &rpc, at: now, into: &effects)
+            }
+        }
+        flushes[key] = flush
+        guard flush.fences != nil && flush.round.isOver || flush.endsAt <= now.instant else { return }
+        var result = Result<SurveyFindings, OperationFailure>.success(SurveyFindings())
+        if !flush.round.isOver || flush.fences == nil {
+            result = .failure(
+                .timedOut(
+                    answered: 0, required: 1, silent: flush.round.ownership.nodes(flush.round.waitingNodes)))
+        } else if flush.isClockRefused {
+            result = .failure(.clockTooFarAhead)
+        }
+        flush.round.giveUp(over: &rpc)
+        flushes.remove(key)
+        effects.surveyed.append(CompletedSurvey(survey: flush.id, result: result))
+    }
+
+    private func ask(
+        _ flush: inout Flush, _ key: Key, isOverdue: Bool, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        let (name, fences, ownership) = (flush.name, flush.fences, flush.round.ownership)
+        flush.round.advance(isOverdue: isOverdue, over: &rpc, at: now, into: &effects) { node, rpc, effects in
+            guard rpc.member(node, of: ownership, supports: .flushFences) else { return nil }
+            let request = rpc.ask(
+                ownership.addresses[Int(node)], kind: DataKind.flush, purpose: .flush(key, node: node),
+                at: now, into: &effects
+            ) { writer in
+                writer.write(name.packed)
+                writer.write(UInt8(fences == nil ? 0 : 1))
+                if let fences { writer.write(fences) }
+            }
+            return request.map { [$0] }
+        }
+    }
+
+    private func roundOfEverybody() -> PeerRound {
+        let ownership = replica.ownership
+        let others = ownership.addresses.indices.map { UInt16($0) }.filter { $0 != ownership.localIndex }
+        return PeerRound(asking: PlantedDefect.localFlush.isPlanted ? [] : others, in: ownership)
+    }
+
+    private func hold(for name: HybridTimestamp, at now: Moment) {
+        replica.primacy.hold(for: name, until: now.instant + configuration.patience * 3 / 2, at: now.instant)
+        // What is being decided at this moment is stamped before the clock is read.
+        replica.store.waitForWriters()
+    }
+
+    private func raise(_ fences: FlushFences, for name: HybridTimestamp, at now: Moment) -> Bool {
+        defer { replica.primacy.hold(for: name, until: now.instant, at: now.instant) }
+        return replica.raise(fences, at: now.wall)
+    }
+
+    /// The same at members that agree on who takes part, whether or not one of them is leaving.
+    private static func view(of ownership: Ownership) -> UInt64 { ownership.ordering.fingerprint }
+}
+
+/// What a member answers to either step of a flush.
+struct FlushAnswer: Hashable, Sendable {
+    let isClockAcceptable: Bool
+    /// The fingerprint of the placement that names its primaries; zero while it is about to place the slots anew.
+    let view: UInt64
+}
+
+extension WireWriter {
+    mutating func write(_ answer: FlushAnswer) {
+        write(UInt8(answer.isClockAcceptable ? 1 : 0))
+        write(answer.view)
+    }
+}
+
+extension WireReader {
+    @_lifetime(self: copy self)
+    mutating func readFlushAnswer() throws(WireError) -> FlushAnswer {
+        FlushAnswer(isClockAcceptable: try readUInt8() == 1, view: try readUInt64())
+    }
+}

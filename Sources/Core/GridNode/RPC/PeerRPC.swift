@@ -1,0 +1,156 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridReplication
+import GridVersioning
+import GridWire
+
+/// The connections of one data plane, and the requests that wait for an answer on them.
+///
+/// It stamps every message with the hybrid clock, knows what each peer understands, and tells a silent peer from a busy one.
+struct PeerRPC: ~Copyable {
+    var links: LinkTable
+    /// What the plane has done; its components count here.
+    var statistics = DataPlaneStatistics()
+
+    private let clock: HybridLogicalClock
+    private let silenceLimit: Duration
+    private var requests = GenerationalTable<PeerRequest>()
+
+    init(local: LinkIdentity, clock: HybridLogicalClock, configuration: DataPlaneConfiguration) {
+        links = LinkTable(local: local, lane: .data, configuration: configuration.link)
+        self.clock = clock
+        silenceLimit = configuration.silenceLimit
+    }
+
+    // MARK: Sending
+
+    /// Sends a request; returns `nil` when the member cannot be reached now, or too much waits for it.
+    mutating func ask(
+        _ address: NodeAddress, kind: UInt8, purpose: PeerRequest.Purpose,
+        tracedBy trace: TraceContext? = nil, at now: Moment,
+        into effects: inout DataPlaneEffects, _ payload: (inout WireWriter) -> Void
+    ) -> PeerRequest.Key? {
+        let request = reserve(purpose, at: now)
+        if let trace {
+            _ = send(kind: DataKind.trace, as: request.rawValue, to: address, at: now, into: &effects) {
+                $0.write(trace)
+            }
+        }
+        return ask(address, kind: kind, as: request, at: now, into: &effects, payload) ? request : nil
+    }
+
+    /// Names a request before its content is known; it has to be asked or cancelled.
+    mutating func reserve(_ purpose: PeerRequest.Purpose, at now: Moment) -> PeerRequest.Key {
+        requests.insert(PeerRequest(link: LinkID(rawValue: 0), purpose: purpose, sentAt: now.instant))
+    }
+
+    /// Sends a request that was reserved; returns `false`, and forgets it, when it cannot be sent.
+    mutating func ask(
+        _ address: NodeAddress, kind: UInt8, as request: PeerRequest.Key, at now: Moment,
+        into effects: inout DataPlaneEffects, _ payload: (inout WireWriter) -> Void
+    ) -> Bool {
+        guard let link = send(kind: kind, as: request.rawValue, to: address, at: now, into: &effects, payload)
+        else {
+            requests.remove(request)
+            return false
+        }
+        _ = requests.update(request) { $0.link = link }
+        statistics.sentMessageCount += 1
+        return true
+    }
+
+    /// Sends a message whose answer nobody waits for; it is lost when the member cannot be reached now.
+    mutating func tell(
+        _ address: NodeAddress, kind: UInt8, at now: Moment, into effects: inout DataPlaneEffects,
+        _ payload: (inout WireWriter) -> Void
+    ) {
+        guard send(kind: kind, as: 0, to: address, at: now, into: &effects, payload) != nil else { return }
+        statistics.sentMessageCount += 1
+    }
+
+    /// Answers a request of a peer.
+    mutating func reply(
+        kind: UInt8, to request: UInt64, on link: LinkID, at now: Moment,
+        _ payload: (inout WireWriter) -> Void
+    ) {
+        let header = DataHeader(request: request, clock: clock.stamp(at: now.wall))
+        let isSent = links.answer(kind: kind, on: link) { writer in
+            writer.write(header)
+            payload(&writer)
+        }
+        if isSent { statistics.sentMessageCount += 1 }
+    }
+
+    /// Skips a message that only a newer version understands, and tells its sender if that waits for an answer.
+    mutating func decline(kind: UInt8, _ header: DataHeader, on link: LinkID, at now: Moment) {
+        statistics.skippedMessageCount += 1
+        guard DataKind.isRequest(kind), header.request != 0,
+            links.capabilities(of: link).contains(.unsupportedReply)
+        else { return }
+        reply(kind: DataKind.unsupported, to: header.request, on: link, at: now) { $0.write(kind) }
+    }
+
+    private mutating func send(
+        kind: UInt8, as request: UInt64, to address: NodeAddress, at now: Moment,
+        into effects: inout DataPlaneEffects,
+        _ payload: (inout WireWriter) -> Void
+    ) -> LinkID? {
+        let header = DataHeader(request: request, clock: clock.stamp(at: now.wall))
+        return links.send(kind: kind, to: address, at: now.instant, into: &effects.links) { writer in
+            writer.write(header)
+            payload(&writer)
+        }
+    }
+
+    // MARK: Pending requests
+
+    var pendingCount: Int { requests.count }
+
+    subscript(key: PeerRequest.Key) -> PeerRequest? { requests[key] }
+
+    func isPending(_ key: PeerRequest.Key) -> Bool { requests.contains(key) }
+
+    /// Stops waiting for a request, and returns it unless that was done before.
+    @discardableResult
+    mutating func take(_ key: PeerRequest.Key) -> PeerRequest? { requests.remove(key) }
+
+    /// The requests that were sent on a connection and are not answered.
+    func requests(on link: LinkID) -> [PeerRequest.Key] {
+        requests.keys.filter { requests.read($0) { $0.link == link } ?? false }
+    }
+
+    /// Whether an order was sent to `address` and is not answered.
+    func awaitsOrder(at address: NodeAddress) -> Bool {
+        requests.keys.contains { key in
+            guard let request = requests[key], case .write(.order) = request.purpose else { return false }
+            return links.address(of: request.link) == address
+        }
+    }
+
+    // MARK: Peers
+
+    /// Whether a member may be sent what needs `capability`: its handshake says so, or gossip while there has been none.
+    func member(_ node: UInt16, of ownership: Ownership, supports capability: Capabilities) -> Bool {
+        let known =
+            links.capabilities(at: ownership.addresses[Int(node)])
+            ?? links.local.capabilities.intersection(ownership.capabilities[Int(node)])
+        return known.contains(capability)
+    }
+
+    /// Asks a member for a sign of life, because an answer takes long.
+    mutating func probe(_ address: NodeAddress, at now: Moment, into effects: inout DataPlaneEffects) {
+        links.probe(address, at: now.instant, into: &effects.links)
+    }
+
+    /// Whether nothing at all has come from a member for too long after it was probed.
+    func isSilent(_ address: NodeAddress, at now: Moment) -> Bool {
+        links.probeStart(at: address).map { $0 + silenceLimit <= now.instant } ?? false
+    }
+
+    /// Whether connecting to a member has just failed; a connection that is merely full does not count.
+    func isUnreachable(_ address: NodeAddress, at now: Moment) -> Bool {
+        !links.hasLink(to: address) && !links.canSend(to: address, at: now.instant)
+    }
+}

@@ -1,0 +1,72 @@
+import GridDeterminism
+import GridIdentity
+
+/// One question to several members at once, which waits for those that are busy and not for those that are silent.
+///
+/// A member may be sent several requests; it has answered when all of them are.
+struct PeerRound: Sendable {
+    private struct Member: Sendable {
+        let node: UInt16
+        /// `nil` before it is asked.
+        var requests: [PeerRequest.Key]?
+    }
+
+    let ownership: Ownership
+    /// The members that could not be reached, or fell silent.
+    private(set) var missed: [UInt16] = []
+    private var waiting: [Member]
+
+    init(asking nodes: [UInt16], in ownership: Ownership) {
+        self.ownership = ownership
+        waiting = nodes.map { Member(node: $0) }
+    }
+
+    var isOver: Bool { waiting.isEmpty }
+
+    /// Whether somebody could not be asked yet.
+    var hasUnasked: Bool { waiting.contains { $0.requests == nil } }
+
+    var waitingNodes: [UInt16] { waiting.map(\.node) }
+
+    /// Gives up the members that are out of reach, and has `ask` send to the others that have not been asked.
+    ///
+    /// `ask` returns `nil` to be called again the next time. With `isOverdue` everybody who is waited for is probed.
+    mutating func advance(
+        isOverdue: Bool, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects,
+        ask: (UInt16, inout PeerRPC, inout DataPlaneEffects) -> [PeerRequest.Key]?
+    ) {
+        for member in waiting {
+            let address = ownership.addresses[Int(member.node)]
+            guard !rpc.isSilent(address, at: now), !rpc.isUnreachable(address, at: now) else {
+                giveUp(member.node, over: &rpc)
+                continue
+            }
+            if member.requests == nil, let index = waiting.firstIndex(where: { $0.node == member.node }) {
+                waiting[index].requests = ask(member.node, &rpc, &effects)
+            }
+            if isOverdue { rpc.probe(address, at: now, into: &effects) }
+        }
+    }
+
+    /// A request was answered, and is pending no more.
+    mutating func noteAnswer(from node: UInt16, over rpc: borrowing PeerRPC) {
+        guard let index = waiting.firstIndex(where: { $0.node == node }) else { return }
+        // Answers come in the order of the requests.
+        while let last = waiting[index].requests?.last, !rpc.isPending(last) {
+            waiting[index].requests?.removeLast()
+        }
+        if waiting[index].requests?.isEmpty == true { waiting.remove(at: index) }
+    }
+
+    /// Waits no more for a member.
+    mutating func giveUp(_ node: UInt16, over rpc: inout PeerRPC) {
+        guard let index = waiting.firstIndex(where: { $0.node == node }) else { return }
+        for request in waiting.remove(at: index).requests ?? [] { rpc.take(request) }
+        missed.append(node)
+    }
+
+    /// Waits no more for anybody.
+    mutating func giveUp(over rpc: inout PeerRPC) {
+        for node in waitingNodes { giveUp(node, over: &rpc) }
+    }
+}

@@ -1,0 +1,36 @@
+import GridCollections
+import GridDeterminism
+
+/// What a component of a data plane has to do later, in the order of time.
+struct Timetable<Task: Sendable>: Sendable {
+    private struct Item: Comparable, Sendable {
+        let instant: Instant
+        let task: Task
+
+        static func < (left: Item, right: Item) -> Bool { left.instant < right.instant }
+
+        /// Equal for the queue: tasks of one instant keep the order in which they were added.
+        static func == (left: Item, right: Item) -> Bool { left.instant == right.instant }
+    }
+
+    private var items = PriorityQueue<Item>()
+
+    var count: Int { items.count }
+
+    /// When the first task is due.
+    var next: Instant { items.first?.instant ?? .distantFuture }
+
+    var first: Task? { items.first?.task }
+
+    mutating func removeFirst() { _ = items.popFirst() }
+
+    mutating func add(_ task: Task, at instant: Instant) { items.insert(Item(instant: instant, task: task)) }
+
+    /// Removes and returns the first task if it is due.
+    mutating func takeDue(at now: Instant) -> Task? { next <= now ? items.popFirst()?.task : nil }
+
+    /// Forgets the first tasks as long as they are obsolete, so that nobody is woken for nothing.
+    mutating func skip(while isObsolete: (Task) -> Bool) {
+        while let first = items.first, isObsolete(first.task) { _ = items.popFirst() }
+    }
+}

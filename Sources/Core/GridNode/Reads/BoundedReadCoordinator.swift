@@ -1,0 +1,193 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Reads that want an answer of a proven age: the owners are asked one after the other until one can prove it.
+struct BoundedReadCoordinator: ~Copyable {
+    typealias Key = GenerationalTable<Read>.Key
+
+    /// One read with a bound on its way through the owners of a key.
+    struct Read: Sendable {
+        let id: OperationID
+        let key: [UInt8]
+        let stamp: HybridTimestamp
+        let ownership: Ownership
+        let trace: TraceContext?
+        /// The owners that may still be asked.
+        var unasked: [UInt16]
+        var waitingFor: [UInt16] = []
+        /// Who keeps the owners that were asked from proving what they have.
+        var holders: [NodeID] = []
+        var requests: [PeerRequest.Key] = []
+
+        /// Why nobody can prove anything, when those who are waited for have not answered.
+        var failure: OperationFailure {
+            .stalenessUnproven(
+                holders: holders + ownership.nodes(waitingFor).filter { !holders.contains($0) })
+        }
+    }
+
+    private enum Task: Sendable {
+        case expire
+        case askNextOwner
+    }
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var reads = GenerationalTable<Read>()
+    private var timetable = Timetable<(key: Key, task: Task)>()
+    private var prover: StalenessProver
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+        prover = StalenessProver(replica: replica, configuration: configuration)
+    }
+
+    var count: Int { reads.count }
+
+    var nextDeadline: Instant { min(timetable.next, prover.nextDeadline) }
+
+    /// Begins a read; its answer is a ``CompletedOperation``.
+    mutating func begin(
+        _ id: OperationID, key: [UInt8], maximumStaleness: Duration, tracedBy trace: TraceContext?,
+        over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(OperationFailure) {
+        try replica.check(key: key)
+        let (ownership, slot) = (replica.ownership, KeySlot(of: key.span))
+        guard let localIndex = ownership.localIndex else { throw .notReady }
+        let read = reads.insert(
+            Read(
+                id: id, key: key, stamp: replica.latestStamp(before: maximumStaleness, at: now.wall),
+                ownership: ownership, trace: trace,
+                unasked: (ownership.owns(slot) ? [localIndex] : []) + ownership.otherOwners(of: slot)))
+        timetable.add((read, .expire), at: now.instant + configuration.readTimeout)
+        askNextOwner(for: read, over: &rpc, at: now, into: &effects)
+    }
+
+    /// An owner has an answer of which it is sure, or cannot be sure; `answer` is `nil` when it says nothing.
+    mutating func receive(
+        _ answer: BoundedAnswer?, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        guard var read = reads[key] else { return }
+        switch answer ?? .incomplete(read.ownership.nodes([node])) {
+        case .complete(.held(let form)):
+            complete(
+                key, with: replica.answer(from: form, ofKey: read.key.span, at: now.wall), over: &rpc,
+                into: &effects)
+        case .complete(.nothing):
+            complete(key, with: .missing, over: &rpc, into: &effects)
+        case .incomplete(let holders):
+            read.waitingFor.removeAll { $0 == node }
+            read.holders += holders.filter { !read.holders.contains($0) }
+            reads[key] = read
+            askNextOwner(for: key, over: &rpc, at: now, into: &effects)
+        }
+    }
+
+    /// A member has told its watermark; `nil` when it cannot.
+    mutating func receive(
+        _ watermark: Watermark?, to request: PeerRequest.Key, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        tell(prover.receive(watermark, to: request, at: now), over: &rpc, at: now, into: &effects)
+    }
+
+    /// Proves a read for a peer.
+    mutating func serve(
+        _ reader: inout WireReader, _ header: DataHeader, on link: LinkID, over rpc: inout PeerRPC,
+        at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let key = [UInt8](
+            copying: try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount))
+        let stamp = HybridTimestamp(packed: try reader.readUInt64())
+        let proofs = prover.prove(
+            key, upTo: stamp, for: .peer(link, request: header.request), over: &rpc, at: now, into: &effects)
+        tell(proofs, over: &rpc, at: now, into: &effects)
+    }
+
+    mutating func reachedDeadline(
+        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        while let (key, task) = timetable.takeDue(at: now.instant) {
+            switch task {
+            case .askNextOwner: askNextOwner(for: key, over: &rpc, at: now, into: &effects)
+            case .expire:
+                if let read = reads[key] {
+                    complete(key, with: .failed(read.failure), over: &rpc, into: &effects)
+                }
+            }
+        }
+        tell(prover.reachedDeadline(over: &rpc, at: now, into: &effects), over: &rpc, at: now, into: &effects)
+    }
+
+    // MARK: Private
+
+    /// Asks one more owner; when there is none left to wait for, nobody can prove the age of what it has.
+    private mutating func askNextOwner(
+        for key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        guard var read = reads[key] else { return }
+        guard !read.unasked.isEmpty else {
+            if read.waitingFor.isEmpty {
+                complete(key, with: .failed(read.failure), over: &rpc, into: &effects)
+            }
+            return
+        }
+        let node = read.unasked.removeFirst()
+        read.waitingFor.append(node)
+        reads[key] = read
+        guard node != read.ownership.localIndex else {
+            let proofs = prover.prove(
+                read.key, upTo: read.stamp, for: .user(key, node: node), over: &rpc, at: now, into: &effects)
+            return tell(proofs, over: &rpc, at: now, into: &effects)
+        }
+        // One that is silent does not keep the others from being asked.
+        timetable.add((key, .askNextOwner), at: now.instant + prover.patience * 3 / 2)
+        let request = rpc.ask(
+            read.ownership.addresses[Int(node)], kind: DataKind.boundedRead,
+            purpose: .boundedRead(key, node: node), tracedBy: read.trace,
+            at: now, into: &effects
+        ) { writer in
+            writer.writeCountedBytes(read.key.span)
+            writer.write(read.stamp.packed)
+        }
+        guard let request else {
+            return receive(nil, from: node, for: key, over: &rpc, at: now, into: &effects)
+        }
+        _ = reads.update(key) { $0.requests.append(request) }
+    }
+
+    private mutating func tell(
+        _ proofs: [StalenessProver.Proof], over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        for (origin, answer) in proofs {
+            switch origin {
+            case .user(let key, let node):
+                receive(answer, from: node, for: key, over: &rpc, at: now, into: &effects)
+            case .peer(let link, let request):
+                rpc.reply(kind: DataKind.boundedAnswer, to: request, on: link, at: now) { $0.write(answer) }
+            }
+        }
+    }
+
+    private mutating func complete(
+        _ key: Key, with answer: CacheAnswer, over rpc: inout PeerRPC, into effects: inout DataPlaneEffects
+    ) {
+        guard let read = reads.remove(key) else { return }
+        for request in read.requests { rpc.take(request) }
+        timetable.skip { [reads] in !reads.contains($0.key) }
+        if case .failed = answer { rpc.statistics.failedOperationCount += 1 }
+        effects.completed.append(CompletedOperation(operation: read.id, answer: answer))
+    }
+}

@@ -1,0 +1,313 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Reads of users that other owners answer: hedged, counted by their level, and followed by read repair.
+///
+/// As a rule the primary is asked, answers with a copy, and that is all. So nothing more is noted until something else happens: an
+/// owner that holds nothing or takes long, a lost connection. Then a ``ReadOperation`` goes on from there.
+struct ReadCoordinator: ~Copyable {
+    typealias Key = GenerationalTable<Read>.Key
+
+    /// What a user wants to read.
+    struct Query: Sendable {
+        let id: OperationID
+        let key: [UInt8]
+        var level = ReadLevel.one
+        /// Nothing older will do.
+        var floor: Version?
+        /// Whether people want to know what one owner holds, deletions included.
+        var isInspection = false
+        /// The ``RecentWrites/revision(of:)`` of the slot, if a near copy is kept and the owner is to tell when the key changes.
+        var copyRevision: UInt64?
+        var trace: TraceContext?
+    }
+
+    struct Read: Sendable {
+        let query: Query
+        let slot: KeySlot
+        /// Node indexes refer to it.
+        var ownership: Ownership
+        let kinshipRevision: UInt32
+        /// `nil` as long as the answer of the primary is all that is waited for.
+        var operation: ReadOperation?
+        var requests: [PeerRequest.Key] = []
+    }
+
+    private enum Task: Sendable {
+        case expire
+        case hedge
+        /// To ask again who owns the key.
+        case askStrangers
+    }
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var reads = GenerationalTable<Read>()
+    private var timetable = Timetable<(key: Key, task: Task)>()
+    private var hedging: HedgeDelays
+    private var repair: ReadRepair
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+        hedging = HedgeDelays(configuration)
+        repair = ReadRepair(replica: replica, countPerSecond: configuration.readRepairsPerSecond)
+    }
+
+    var count: Int { reads.count }
+
+    var nextDeadline: Instant { timetable.next }
+
+    mutating func ownershipChanged(to ownership: Ownership) { hedging.ownershipChanged(to: ownership) }
+
+    // MARK: Events
+
+    /// Begins a read; its answer is a ``CompletedOperation``.
+    ///
+    /// With `avoidsPrimary` that has been waited for in vain, and is asked last.
+    mutating func begin(
+        _ query: Query, under ownership: Ownership, until end: Instant, avoidsPrimary: Bool = false,
+        over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        let slot = KeySlot(of: query.key.span)
+        var read = Read(
+            query: query, slot: slot, ownership: ownership, kinshipRevision: replica.kinship.revision)
+        let first: ReadOperation.Step
+        if query.level == .one, query.floor == nil, !avoidsPrimary, !ownership.owns(slot),
+            let primary = ownership.table.primary(of: slot)
+        {
+            first = .ask([primary])
+        } else {
+            var operation = operation(for: read, avoidsPrimary: avoidsPrimary, at: now)
+            first = operation.start()
+            read.operation = operation
+        }
+        let key = reads.insert(read)
+        timetable.add((key, .expire), at: end)
+        timetable.add((key, .hedge), at: now.instant + hedging.delay(after: first, ownership))
+        perform(first, of: key, over: &rpc, at: now, into: &effects)
+    }
+
+    /// Begins to read what one other member holds; nobody else is asked, and nothing is repaired.
+    mutating func inspect(
+        _ query: Query, at node: UInt16, in ownership: Ownership, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        var operation = ReadOperation(required: 1, owners: [node], others: [])
+        let first = operation.start()
+        let key = reads.insert(
+            Read(
+                query: query, slot: KeySlot(of: query.key.span), ownership: ownership,
+                kinshipRevision: replica.kinship.revision, operation: operation))
+        timetable.add((key, .expire), at: now.instant + configuration.readTimeout)
+        perform(first, of: key, over: &rpc, at: now, into: &effects)
+    }
+
+    /// Reads the answer of a node that was asked at `sentAt`.
+    mutating func receive(
+        _ reader: inout WireReader, from node: UInt16, sentAt: Instant, for key: Key, over rpc: inout PeerRPC,
+        at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let answer = try reader.readReplicaAnswer()
+        let isOwner = try reader.readOwnerMark() || replica.isLeaving
+        // Only an old entry comes with marks.
+        let marks = try reader.readMarks()
+        guard
+            let (ownership, slot, isFetch) = reads.read(key, { ($0.ownership, $0.slot, $0.operation == nil) })
+        else { return }
+        guard marks.isEmpty || replica.kinship.trusts(marks) else {
+            return fail(node, for: key, over: &rpc, at: now, into: &effects)
+        }
+        hedging.noteAnswer(of: node, in: ownership, after: now.instant.elapsed(since: sentAt))
+        // Former owners are asked on purpose.
+        if !isOwner, ownership.table.owns(node, slot) {
+            let isCurrent = ownership === replica.ownership
+            if isCurrent { effects.dissenter = ownership.addresses[Int(node)] }
+            timetable.add(
+                (key, .askStrangers), at: now.instant + (isCurrent ? configuration.hedgeDelay : .zero))
+        }
+        switch answer {
+        case .held(let form) where isFetch:
+            finish(key, with: .newest(form, stale: []), over: &rpc, at: now, into: &effects)
+        case .nothing(isSettled: false) where isFetch:
+            // Only now this node looks at what it has itself from before, and that may just have gone to the owner.
+            advance(key, over: &rpc, at: now, into: &effects) { _ in .ask([node]) }
+        case .held, .nothing:
+            advance(key, over: &rpc, at: now, into: &effects) {
+                $0.receive(answer, from: node, isOwner: isOwner)
+            }
+        }
+    }
+
+    /// A node that was asked cannot answer.
+    mutating func fail(
+        _ node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        advance(key, over: &rpc, at: now, into: &effects) { $0.fail(node) }
+    }
+
+    mutating func reachedDeadline(
+        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        while let (key, task) = timetable.takeDue(at: now.instant) {
+            switch task {
+            case .hedge: advance(key, over: &rpc, at: now, into: &effects) { $0.hedge() }
+            case .askStrangers: askStrangers(of: key, over: &rpc, at: now, into: &effects)
+            case .expire:
+                guard let read = reads[key] else { continue }
+                let primary = Array(read.ownership.table.owners(of: read.slot).prefix(1))
+                let progress = read.operation?.progress ?? (answered: 0, required: 1, silent: primary)
+                let failure = OperationFailure.timedOut(
+                    answered: progress.answered, required: progress.required,
+                    silent: read.ownership.nodes(progress.silent))
+                complete(key, with: .failed(failure), over: &rpc, into: &effects)
+            }
+        }
+    }
+
+    // MARK: Steps
+
+    /// The read as the owners under its ownership can answer it.
+    private func operation(for read: borrowing Read, avoidsPrimary: Bool = false, at now: Moment)
+        -> ReadOperation
+    {
+        let (ownership, slot, level) = (read.ownership, read.slot, read.query.level)
+        let localIndex = ownership.owns(slot) ? ownership.localIndex : nil
+        let required = level.requiredAnswers(ownerCount: ownership.table.ownerCount)
+        // If one answer is enough, this node's own memory has been read already.
+        let countsAsRead = localIndex != nil && (required > 1 || avoidsPrimary)
+        let own = replica.answer(forKey: read.query.key.span, in: slot, readAt: countsAsRead ? now.wall : nil)
+        var owners = ownership.otherOwners(of: slot)
+        if avoidsPrimary, !owners.isEmpty, owners.first == ownership.table.primary(of: slot) {
+            owners.append(owners.removeFirst())
+        }
+        return ReadOperation(
+            required: required, demandsOwners: level.demandsOwners, floor: read.query.floor, owners: owners,
+            others: ownership.bystanders(of: slot, limit: configuration.maximumBystanderCount),
+            local: localIndex.map { ($0, own) }, leftover: localIndex == nil ? own.form : nil)
+    }
+
+    /// Feeds one event to the operation of a read, which is made now if there is none yet, and does what follows.
+    private mutating func advance(
+        _ key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects,
+        _ event: (inout ReadOperation) -> ReadOperation.Step
+    ) {
+        // It is taken out meanwhile: with a second reference to them its lists would be copied.
+        guard let taken = reads.update(key, { $0.operation.take() }),
+            var operation = taken ?? widened(key, at: now)
+        else { return }
+        let step = event(&operation)
+        _ = reads.update(key) { $0.operation = operation }
+        perform(step, of: key, over: &rpc, at: now, into: &effects)
+    }
+
+    private func widened(_ key: Key, at now: Moment) -> ReadOperation? {
+        guard let read = reads[key] else { return nil }
+        var operation = operation(for: read, at: now)
+        let first = operation.start()
+        precondition(
+            first == .ask(Array(read.ownership.table.owners(of: read.slot).prefix(1))),
+            "a read began with the primary, not \(first)")
+        return operation
+    }
+
+    private mutating func perform(
+        _ step: ReadOperation.Step, of key: Key, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        switch step {
+        case .wait:
+            return
+        case .finished(let outcome):
+            finish(key, with: outcome, over: &rpc, at: now, into: &effects)
+        case .ask(let nodes):
+            guard let (query, ownership) = reads.read(key, { ($0.query, $0.ownership) }) else { return }
+            for node in nodes where reads.contains(key) {
+                let request = rpc.ask(
+                    ownership.addresses[Int(node)], kind: DataKind.read, purpose: .read(key, node: node),
+                    tracedBy: query.trace, at: now,
+                    into: &effects
+                ) { writer in
+                    writer.writeCountedBytes(query.key.span)
+                    writer.write(UInt8(query.copyRevision == nil ? 0 : 1))
+                }
+                if let request {
+                    _ = reads.update(key) { $0.requests.append(request) }
+                } else {
+                    fail(node, for: key, over: &rpc, at: now, into: &effects)
+                }
+            }
+        }
+    }
+
+    /// Asks those again who did not take themselves for owners; when the slots were placed anew, all present owners instead.
+    private mutating func askStrangers(
+        of key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        guard var read = reads[key], read.operation?.hasStrangers == true else { return }
+        let ownership = replica.ownership
+        guard read.ownership !== ownership else {
+            return advance(key, over: &rpc, at: now, into: &effects) { $0.askStrangers() }
+        }
+        guard ownership.table.ownerCount > 0 else { return }
+        for request in exchange(&read.requests, with: []) { rpc.take(request) }
+        read.ownership = ownership
+        var operation = operation(for: read, at: now)
+        let first = operation.start()
+        read.operation = operation
+        reads[key] = read
+        timetable.add((key, .hedge), at: now.instant + hedging.delay(after: first, ownership))
+        perform(first, of: key, over: &rpc, at: now, into: &effects)
+    }
+
+    private mutating func finish(
+        _ key: Key, with outcome: ReadOperation.Outcome, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        guard let query = reads.read(key, { $0.query }) else { return }
+        let answer: CacheAnswer
+        switch outcome {
+        case .newest(let form, let stale):
+            if !stale.isEmpty, let read = reads[key] {
+                rpc.statistics.repairedCopyCount += repair.send(
+                    form, to: stale, after: read, at: now, into: &effects)
+            }
+            answer =
+                query.isInspection
+                ? replica.inspectionAnswer(from: form, ofKey: query.key.span, at: now.wall)
+                : replica.answer(from: form, ofKey: query.key.span, at: now.wall)
+            if let revision = query.copyRevision {
+                replica.keepCopy(of: answer, forKey: query.key, readAsOf: revision, at: now.wall)
+            }
+        case .nothing:
+            answer = .missing
+        case .outdated:
+            answer = .failed(.outdated)
+        case .unreachable(let answered, let required, let nodes):
+            let unreachable = reads.read(key) { $0.ownership.nodes(nodes) } ?? []
+            answer = .failed(
+                .ownersUnreachable(answered: answered, required: required, unreachable: unreachable))
+        }
+        complete(key, with: answer, over: &rpc, into: &effects)
+    }
+
+    private mutating func complete(
+        _ key: Key, with answer: CacheAnswer, over rpc: inout PeerRPC, into effects: inout DataPlaneEffects
+    ) {
+        guard let read = reads.remove(key) else { return }
+        for request in read.requests { rpc.take(request) }
+        timetable.skip { [reads] in !reads.contains($0.key) }
+        if case .failed = answer { rpc.statistics.failedOperationCount += 1 }
+        effects.completed.append(CompletedOperation(operation: read.query.id, answer: answer))
+    }
+}

@@ -1,0 +1,44 @@
+import GridDeterminism
+import GridPlacement
+import GridReplication
+import GridStore
+
+/// Gives the newest version that a read has found, with its own stamp, to the owners that were found without it.
+struct ReadRepair: Sendable {
+    private let replica: Replica
+    private var budget: RateLimit
+
+    init(replica: Replica, countPerSecond: Int) {
+        self.replica = replica
+        budget = RateLimit(countPerSecond: countPerSecond)
+    }
+
+    /// Returns how many owners are sent the entry.
+    mutating func send(
+        _ form: StoredForm, to stale: [UInt16], after read: ReadCoordinator.Read, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> UInt64 {
+        // This node may have given the entry up since it looked at it.
+        guard
+            replica.kinship.isCurrent(read.kinshipRevision)
+                || !replica.kinship.isOld(form.metadata.version, at: now.wall)
+        else { return 0 }
+        let form = PlantedDefect.restampedRepair.isPlanted ? replica.restamped(form, at: now.wall) : form
+        let (key, owners) = (read.query.key, read.ownership.table.owners(of: read.slot))
+        let isLocal = read.ownership.isLocal(owners)
+        if isLocal {
+            _ = replica.merge(key: key.span, metadata: form.metadata, stored: form.bytes.span, at: now.wall)
+        }
+        var count: UInt64 = 0
+        for node in stale where owners.contains(node) && budget.take(at: now.instant) {
+            guard let outbox = read.ownership.outboxes[Int(node)] else { continue }
+            let admission =
+                isLocal
+                ? outbox.enqueue(key, in: read.slot, version: form.metadata.version, isRepetition: true)
+                : outbox.enqueue(key, in: read.slot, carrying: form, isRepetition: true)
+            if admission == .wakesFlusher { effects.wokenOutboxes.append(outbox) }
+            if admission != .full { count += 1 }
+        }
+        return count
+    }
+}

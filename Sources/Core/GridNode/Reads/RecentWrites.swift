@@ -1,0 +1,37 @@
+import GridDeterminism
+import GridIdentity
+private import Synchronization
+
+/// The slots that this node's users have changed lately at another member; all threads share it.
+///
+/// Until every owner has such a change, only the primary is sure to show it. Slots share places, so some count as changed that are not.
+final class RecentWrites: Sendable {
+    /// How long replication takes at most while members reach each other.
+    private static let lifetime = Duration.seconds(10)
+
+    /// Each place has the millisecond until which its slots count, and in the lowest 16 bits a count of its changes.
+    private let places = InlineArray<1_024, Atomic<UInt64>> { _ in Atomic(0) }
+    private let unorderedEnd = Atomic<UInt64>(0)
+
+    /// Until when the slot counts as changed.
+    func end(of slot: KeySlot) -> WallTime { WallTime(milliseconds: revision(of: slot) >> 16) }
+
+    /// Differs after every change of the slot.
+    func revision(of slot: KeySlot) -> UInt64 {
+        places[Int(slot.index) % places.count].load(ordering: .sequentiallyConsistent)
+    }
+
+    func note(_ slot: KeySlot, at wall: WallTime) {
+        let index = Int(slot.index) % places.count
+        places[index].wrappingAdd(1, ordering: .sequentiallyConsistent)
+        places[index].max((wall + Self.lifetime).milliseconds << 16, ordering: .sequentiallyConsistent)
+    }
+
+    /// A write of concern `local` was stamped here, and goes to the primary through an outbox.
+    func noteUnordered(at wall: WallTime) {
+        unorderedEnd.store((wall + Self.lifetime).milliseconds, ordering: .relaxed)
+    }
+
+    /// Whether such a write may still be in an outbox.
+    func hasUnordered(at wall: WallTime) -> Bool { wall.milliseconds < unorderedEnd.load(ordering: .relaxed) }
+}

@@ -1,0 +1,184 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// What a member that is about to decide asks a witness about one key.
+struct Inquiry: Hashable, Sendable {
+    let key: [UInt8]
+    /// Whether the entry is wanted, if it is newer than `known`.
+    var wantsEntry = false
+    /// The version that the asker holds.
+    var known: Version?
+    /// Whether the asker has become the primary, and wants to know when it can stop asking.
+    var wantsWatermark = false
+    /// Whether the asker decides in place of a silent primary.
+    var isOfStandIn = false
+}
+
+/// What a witness answers to an ``Inquiry``.
+struct Testimony: Hashable, Sendable {
+    /// Whom the witness takes for the primary of the slot.
+    enum Primary: Hashable, Sendable {
+        /// The asker, or nobody.
+        case undisputed
+        /// Itself; it decides without asking when that `isConfirmed`.
+        case witness(isConfirmed: Bool)
+        case other(NodeID)
+    }
+
+    /// Where the witness may hold entries of slots that it does not own.
+    enum Leftovers: UInt8, Hashable, Sendable {
+        case nowhere
+        case elsewhere
+        case inThisSlot
+    }
+
+    var primary = Primary.undisputed
+    var holdsKey = false
+    /// What it holds, if that is wanted and newer.
+    var entry: StoredForm?
+    /// Those of its lineage, if the entry is old.
+    var marks: [Lineage.Mark] = []
+    /// Whether it would know of an entry.
+    var isSettled = false
+    var leftovers = Leftovers.nowhere
+    /// `nil` unless it was asked for.
+    var watermark: Watermark?
+}
+
+extension Testimony {
+    /// What the answer of a member of wire 1.0 to a plain read amounts to.
+    init(_ answer: ReplicaAnswer, marks: [Lineage.Mark]) {
+        self.init(
+            holdsKey: answer.form != nil, entry: answer.form, marks: marks,
+            isSettled: answer == .nothing(isSettled: true))
+    }
+}
+
+extension Replica {
+    /// Answers an inquiry of `asker`.
+    func testify(_ inquiry: Inquiry, to asker: NodeID?, at wall: WallTime) -> Testimony {
+        let (slot, ownership) = (KeySlot(of: inquiry.key.span), ownership)
+        var testimony = Testimony(isSettled: isSettled(slot))
+        // All of this before the store: see ``Primacy``.
+        if ownership.isPrimary(of: slot) {
+            if !primacy.hasResigned {
+                testimony.primary = .witness(isConfirmed: primacy.confirmed.contains(slot))
+            }
+            if inquiry.isOfStandIn { primacy.doubt(slot, at: clock.stamp(at: wall)) }
+        } else if let index = ownership.ordering.primary(of: slot),
+            ownership.table.members[Int(index)].id != asker
+        {
+            testimony.primary = .other(ownership.table.members[Int(index)].id)
+        }
+        if inquiry.wantsWatermark {
+            testimony.watermark =
+                asker.flatMap(ownership.outbox).map { watermark(for: $0, at: wall) } ?? Watermark.none
+            testimony.leftovers =
+                leftovers.contains(slot) ? .inThisSlot : leftovers.count > 0 ? .elsewhere : .nowhere
+        }
+        let marks = kinship.marks
+        store.withStoredEntry(forKey: inquiry.key.span, in: slot) { metadata, stored in
+            testimony.holdsKey = true
+            guard inquiry.wantsEntry, inquiry.known.map({ $0 < metadata.version }) ?? true else { return }
+            testimony.entry = StoredForm(metadata: metadata, copying: stored)
+            if kinship.isOld(metadata.version, at: wall) { testimony.marks = marks }
+        }
+        return testimony
+    }
+}
+
+/// The numbers are part of the protocol.
+private enum InquiryFlags {
+    static let wantsEntry: UInt8 = 1
+    static let hasKnown: UInt8 = 2
+    static let wantsWatermark: UInt8 = 4
+    static let isOfStandIn: UInt8 = 8
+
+    static let holdsKey: UInt8 = 1
+    static let hasEntry: UInt8 = 2
+    static let isSettled: UInt8 = 4
+    static let hasWatermark: UInt8 = 8
+    static let claimsSlot: UInt8 = 16
+    static let isConfirmed: UInt8 = 32
+    static let namesOther: UInt8 = 64
+
+    static func byte(_ flags: (UInt8, Bool)...) -> UInt8 { flags.reduce(0) { $1.1 ? $0 | $1.0 : $0 } }
+}
+
+extension WireWriter {
+    mutating func write(_ inquiry: Inquiry) {
+        writeCountedBytes(inquiry.key.span)
+        write(
+            InquiryFlags.byte(
+                (InquiryFlags.wantsEntry, inquiry.wantsEntry), (InquiryFlags.hasKnown, inquiry.known != nil),
+                (InquiryFlags.wantsWatermark, inquiry.wantsWatermark),
+                (InquiryFlags.isOfStandIn, inquiry.isOfStandIn)))
+        if let known = inquiry.known { write(known) }
+    }
+
+    mutating func write(_ testimony: Testimony) {
+        let primary: UInt8 =
+            switch testimony.primary {
+            case .undisputed: 0
+            case .witness(let isConfirmed):
+                InquiryFlags.claimsSlot | (isConfirmed ? InquiryFlags.isConfirmed : 0)
+            case .other: InquiryFlags.namesOther
+            }
+        write(
+            primary
+                | InquiryFlags.byte(
+                    (InquiryFlags.holdsKey, testimony.holdsKey),
+                    (InquiryFlags.hasEntry, testimony.entry != nil),
+                    (InquiryFlags.isSettled, testimony.isSettled),
+                    (InquiryFlags.hasWatermark, testimony.watermark != nil)))
+        if case .other(let member) = testimony.primary { write(member) }
+        if let watermark = testimony.watermark {
+            write(watermark)
+            write(testimony.leftovers.rawValue)
+        }
+        if let entry = testimony.entry {
+            writeStoredForm(metadata: entry.metadata, stored: entry.bytes.span)
+            write(marks: testimony.marks)
+        }
+    }
+}
+
+extension WireReader {
+    @_lifetime(self: copy self)
+    mutating func readInquiry() throws(WireError) -> Inquiry {
+        let key = [UInt8](
+            copying: try readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount))
+        let flags = try readUInt8()
+        return Inquiry(
+            key: key, wantsEntry: flags & InquiryFlags.wantsEntry != 0,
+            known: flags & InquiryFlags.hasKnown != 0 ? try readVersion() : nil,
+            wantsWatermark: flags & InquiryFlags.wantsWatermark != 0,
+            isOfStandIn: flags & InquiryFlags.isOfStandIn != 0)
+    }
+
+    @_lifetime(self: copy self)
+    mutating func readTestimony() throws(WireError) -> Testimony {
+        let flags = try readUInt8()
+        var testimony = Testimony(
+            holdsKey: flags & InquiryFlags.holdsKey != 0, isSettled: flags & InquiryFlags.isSettled != 0)
+        if flags & InquiryFlags.claimsSlot != 0 {
+            testimony.primary = .witness(isConfirmed: flags & InquiryFlags.isConfirmed != 0)
+        }
+        if flags & InquiryFlags.namesOther != 0 { testimony.primary = .other(try readNodeID()) }
+        if flags & InquiryFlags.hasWatermark != 0 {
+            testimony.watermark = try readWatermark()
+            testimony.leftovers = Testimony.Leftovers(rawValue: try readUInt8()) ?? .inThisSlot
+        }
+        if flags & InquiryFlags.hasEntry != 0 {
+            testimony.entry = try readStoredForm()
+            testimony.marks = try readMarks()
+        }
+        return testimony
+    }
+}

@@ -1,0 +1,185 @@
+import GridCollections
+import GridDeterminism
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// An order as it travels.
+///
+///     ┌─────────┬───────┬──────┬──────────┬─────────┬─────────────┬─────────┬──────┬──────────┐
+///     │ concern │ flags │ hops │ deadline │ timeout │ passed over │ [doubt] │ kind │ decision │
+///     │ 1       │ 1     │ 1    │ 8        │ ms      │ counted, 4  │ 4 + 8   │ 1    │          │
+///     └─────────┴───────┴──────┴──────────┴─────────┴─────────────┴─────────┴──────┴──────────┘
+struct OrderMessage: Hashable, Sendable {
+    let decision: Decision
+    let concern: WriteConcern
+    let terms: OrderTerms
+    /// For how long the sender still waits.
+    let timeout: Duration
+}
+
+/// The numbers are part of the protocol.
+private enum OrderTag {
+    static let insists: UInt8 = 1
+    static let wantsCopies: UInt8 = 2
+    static let wantsNews: UInt8 = 4
+    static let hasDoubt: UInt8 = 8
+
+    static let update: UInt8 = 0
+    static let transaction: UInt8 = 1
+    static let read: UInt8 = 2
+    static let thoroughRead: UInt8 = 3
+
+    static let decided: UInt8 = 0
+    static let found: UInt8 = 1
+    static let missing: UInt8 = 2
+    static let again: UInt8 = 3
+    static let notPrimary: UInt8 = 4
+    static let inDoubt: UInt8 = 5
+}
+
+extension WireWriter {
+    mutating func write(_ message: OrderMessage) {
+        let terms = message.terms
+        var flags: UInt8 = terms.doubt == nil ? 0 : OrderTag.hasDoubt
+        if terms.insists { flags |= OrderTag.insists }
+        if terms.wantsCopies { flags |= OrderTag.wantsCopies }
+        if terms.wantsNews { flags |= OrderTag.wantsNews }
+        write(message.concern.rawValue)
+        write(flags)
+        write(terms.hopCount)
+        write(terms.deadline.packed)
+        writeVariableInteger(message.timeout.wholeMilliseconds)
+        writeCount(terms.passedOver.count)
+        for member in terms.passedOver { write(member.rawValue) }
+        if let doubt = terms.doubt {
+            write(doubt.suspect.rawValue)
+            write(doubt.since.packed)
+        }
+        switch message.decision {
+        case .update(let update):
+            write(OrderTag.update)
+            write(update)
+        case .transaction(let transaction):
+            write(OrderTag.transaction)
+            write(transaction)
+        case .read(let key, let isThorough):
+            write(isThorough ? OrderTag.thoroughRead : OrderTag.read)
+            writeCountedBytes(key.span)
+        }
+    }
+
+    /// Writes the request of wire 1.0 for the same, which has no deadline.
+    ///
+    /// - Precondition: it is no read.
+    mutating func write(legacy message: OrderMessage) {
+        write(message.concern.rawValue)
+        switch message.decision {
+        case .update(let update): write(update)
+        case .transaction(let transaction): write(transaction)
+        case .read: preconditionFailure("wire 1.0 has no ordered reads")
+        }
+        write(UInt8(message.terms.hopCount > 0 || message.terms.insists ? 1 : 0))
+        if message.terms.wantsNews { write(UInt8(1)) }
+    }
+
+    mutating func write(_ answer: OrderAnswer) {
+        switch answer {
+        case .decided(let answer, let copies):
+            write(OrderTag.decided)
+            write(UpdateAnswer.decided(answer))
+            writeCount(copies.count)
+            for copy in copies {
+                let stored = copy.bytes ?? []
+                writeCount(copy.step)
+                write(UInt8(copy.bytes == nil ? 0 : 1))
+                writeStoredForm(metadata: copy.metadata, stored: stored.span)
+            }
+        case .read(let form?, let marks):
+            write(OrderTag.found)
+            writeStoredForm(metadata: form.metadata, stored: form.bytes.span)
+            write(marks: marks)
+        case .read(nil, _): write(OrderTag.missing)
+        case .again: write(OrderTag.again)
+        case .notPrimary: write(OrderTag.notPrimary)
+        case .inDoubt: write(OrderTag.inDoubt)
+        }
+    }
+}
+
+extension WireReader {
+    /// How many owners an order may have passed over.
+    private static var maximumPassedOverCount: Int { 64 }
+
+    @_lifetime(self: copy self)
+    mutating func readOrderMessage() throws(WireError) -> OrderMessage {
+        let concern = WriteConcern(rawValue: try readUInt8()) ?? .one
+        let flags = try readUInt8()
+        var terms = OrderTerms()
+        terms.insists = flags & OrderTag.insists != 0
+        terms.wantsCopies = flags & OrderTag.wantsCopies != 0
+        terms.wantsNews = flags & OrderTag.wantsNews != 0
+        terms.hopCount = try readUInt8()
+        terms.deadline = HybridTimestamp(packed: try readUInt64())
+        let timeout = Duration.milliseconds(try readCount(of: "timeout", maximum: Int(UInt32.max)))
+        for _ in 0..<(try readCount(of: "owners passed over", maximum: Self.maximumPassedOverCount)) {
+            terms.passedOver.append(OriginTag(rawValue: try readUInt32()))
+        }
+        if flags & OrderTag.hasDoubt != 0 {
+            terms.doubt = OrderTerms.Doubt(
+                suspect: OriginTag(rawValue: try readUInt32()),
+                since: HybridTimestamp(packed: try readUInt64()))
+        }
+        return OrderMessage(decision: try readDecision(), concern: concern, terms: terms, timeout: timeout)
+    }
+
+    /// Reads an update or a transaction of wire 1.0; one that was passed on is to be decided by its receiver.
+    @_lifetime(self: copy self)
+    mutating func readLegacyOrderMessage(kind: UInt8, timeout: Duration) throws(WireError) -> OrderMessage {
+        let concern = WriteConcern(rawValue: try readUInt8()) ?? .one
+        let decision: Decision =
+            kind == DataKind.transaction
+            ? .transaction(try readSlotTransaction()) : .update(try readEntryUpdate())
+        var terms = OrderTerms()
+        terms.insists = remainingByteCount > 0 ? try readUInt8() == 1 : false
+        terms.wantsNews = remainingByteCount > 0 ? try readUInt8() == 1 : false
+        return OrderMessage(decision: decision, concern: concern, terms: terms, timeout: timeout)
+    }
+
+    @_lifetime(self: copy self)
+    mutating func readOrderAnswer() throws(WireError) -> OrderAnswer {
+        let tag = try readUInt8()
+        switch tag {
+        case OrderTag.decided:
+            guard case .decided(let answer) = try readUpdateAnswer() else { return .notPrimary }
+            var copies: [OrderedCopy] = []
+            for _ in 0..<(try readCount(of: "copies", maximum: SlotTransaction.maximumStepCount)) {
+                let step = try readCount(of: "step", maximum: SlotTransaction.maximumStepCount)
+                let (hasBytes, form) = (try readUInt8() == 1, try readStoredForm())
+                copies.append(
+                    OrderedCopy(step: step, metadata: form.metadata, bytes: hasBytes ? form.bytes : nil))
+            }
+            return .decided(answer, copies: copies)
+        case OrderTag.found: return .read(try readStoredForm(), marks: try readMarks())
+        case OrderTag.missing: return .read(nil, marks: [])
+        case OrderTag.again: return .again
+        case OrderTag.notPrimary: return .notPrimary
+        case OrderTag.inDoubt: return .inDoubt
+        default: throw .invalidValue(field: "order answer", value: UInt64(tag))
+        }
+    }
+
+    @_lifetime(self: copy self)
+    private mutating func readDecision() throws(WireError) -> Decision {
+        let tag = try readUInt8()
+        switch tag {
+        case OrderTag.update: return .update(try readEntryUpdate())
+        case OrderTag.transaction: return .transaction(try readSlotTransaction())
+        case OrderTag.read, OrderTag.thoroughRead:
+            let key = try readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
+            return .read(key: [UInt8](copying: key), isThorough: tag == OrderTag.thoroughRead)
+        default: throw .invalidValue(field: "decision", value: UInt64(tag))
+        }
+    }
+}

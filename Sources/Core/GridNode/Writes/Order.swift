@@ -1,0 +1,122 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// A decision on its way through this node, from whoever asked for it to the member that makes it.
+struct Order: Sendable {
+    /// Who waits for the answer.
+    enum Client: Hashable, Sendable {
+        case user(OperationID)
+        case peer(LinkID, request: UInt64)
+        /// A member of wire 1.0, which takes no answer but a decision and "not the owner".
+        case legacyPeer(LinkID, request: UInt64)
+    }
+
+    let decision: Decision
+    let concern: WriteConcern
+    let slot: KeySlot
+    let client: Client
+    let trace: TraceContext?
+    let beganAt: Instant
+    let endsAt: Instant
+    var terms: OrderTerms
+    /// What an ``OrderForwarder`` has tried so far.
+    var history = OrderForwarder.History()
+    /// The ``RecentWrites/revision(of:)`` of the slot when a read began of which a near copy is kept.
+    var copyRevision: UInt64?
+
+    init(
+        _ decision: Decision, _ concern: WriteConcern, for client: Client, terms: OrderTerms = OrderTerms(),
+        tracedBy trace: TraceContext?,
+        timeout: Duration, at now: Instant
+    ) {
+        self.decision = decision
+        self.concern = concern
+        slot = KeySlot(of: decision.key.span)
+        self.client = client
+        self.trace = trace
+        beganAt = now
+        endsAt = now + timeout
+        self.terms = terms
+    }
+
+    var isForUser: Bool {
+        if case .user = client { true } else { false }
+    }
+
+    /// The slots of all its keys.
+    var slots: [KeySlot] {
+        if case .transaction(let transaction) = decision { transaction.slots } else { [slot] }
+    }
+}
+
+/// What the sender of an order asks of its receiver beside the decision.
+struct OrderTerms: Hashable, Sendable {
+    /// That a member may have made the decision already, without its answer having arrived.
+    struct Doubt: Hashable, Sendable {
+        let suspect: OriginTag
+        /// When it was sent there.
+        let since: HybridTimestamp
+    }
+
+    /// The order gets no later stamp than this.
+    ///
+    /// The sender turns to a stand-in only when its own clock has passed it. So what a paused primary decides afterwards loses.
+    var deadline = HybridTimestamp(packed: .max)
+    /// How often the order has been passed on.
+    var hopCount: UInt8 = 0
+    /// The owners that the sender has tried in vain.
+    var passedOver: [OriginTag] = []
+    var doubt: Doubt?
+    /// Whether any owner is to decide, whoever else claims the slot: the members have disagreed for too long.
+    var insists = false
+    /// Whether the entry node owns the key, and wants the new entry with the answer.
+    var wantsCopies = false
+    /// Whether the entry node keeps a copy without owning the key, and wants to hear when it changes.
+    var wantsNews = false
+}
+
+/// An entry that a decision made, for an entry node that is an owner.
+struct OrderedCopy: Hashable, Sendable {
+    /// The step of the transaction that made it; 0 for an update.
+    let step: Int
+    let metadata: EntryMetadata
+    /// The value as stored; `nil` when it is the one that the step brought along.
+    let bytes: [UInt8]?
+}
+
+/// What came of an order.
+enum OrderAnswer: Hashable, Sendable {
+    case decided(CacheAnswer, copies: [OrderedCopy] = [])
+    /// What the primary holds of a key that is read; an old entry comes with the marks of its lineage.
+    case read(StoredForm?, marks: [Lineage.Mark])
+    /// Nothing was done, and the same member may be asked again: the deadline had passed, or the slot was busy.
+    case again
+    /// Nothing was done, because the members disagree about who is the primary.
+    case notPrimary
+    /// Nothing was done this time, but the suspect of the ``OrderTerms/doubt`` may have done it before.
+    case inDoubt
+
+    /// The answer to an order whose fate is unknown.
+    static func timedOut(silent: [NodeID]) -> OrderAnswer {
+        .decided(.failed(.timedOut(answered: 0, required: 1, silent: silent)))
+    }
+}
+
+/// What is to happen to an order next; the parts of a ``WriteCoordinator`` hand it to each other so.
+enum OrderStep: Sendable {
+    /// Find the member that decides; a `rival` has just claimed to be it.
+    case route(Order, rival: UInt16? = nil)
+    /// Decide here, with what a poll has found if there was one.
+    case decide(Order, after: WitnessPoll.Findings? = nil)
+    /// Read the new entries from the member of wire 1.0 that has decided, then answer.
+    case fetchCopies(Order, CacheAnswer, from: NodeID)
+    /// It was decided here: answer, at the pace of the slowest owner.
+    case pace(Order, OrderAnswer)
+    /// Try again, or pass the refusal on.
+    case retry(Order, after: OrderAnswer)
+    case answer(Order, OrderAnswer)
+}

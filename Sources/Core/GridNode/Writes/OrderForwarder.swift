@@ -1,0 +1,355 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridVersioning
+
+/// Brings orders to the member that decides them, and tries again until their time is over.
+///
+/// A busy primary is waited for, and a silent one is replaced by the next member of the ``OrderRoute``. An order that must not be
+/// carried out twice then takes its ``OrderTerms/Doubt`` along, and its first attempt stays open in case the answer still comes.
+struct OrderForwarder: ~Copyable {
+    typealias Key = GenerationalTable<Attempt>.Key
+
+    /// What has been tried for one order.
+    struct History: Sendable {
+        fileprivate var retryCount = 0
+        /// Whom the latest attempt went to.
+        fileprivate var target: NodeID?
+        /// The clock of the member that answered last, which may be too far ahead to be merged.
+        fileprivate var peerClock = HybridTimestamp.zero
+        /// That an attempt of this node may have been carried out.
+        fileprivate var doubt: OrderTerms.Doubt?
+        /// That attempt, as long as its answer may come.
+        fileprivate var abandoned: Key?
+
+        /// The doubt that a decision has to heed: the earlier one, of the sender or of this node.
+        func doubt(inheriting terms: OrderTerms) -> OrderTerms.Doubt? { terms.doubt ?? doubt }
+    }
+
+    struct Sent: Sendable {
+        let order: Order
+        let ownership: Ownership
+        let node: UInt16
+        let request: PeerRequest.Key
+        let stamp: HybridTimestamp
+        let deadline: HybridTimestamp
+        /// When the clocks have passed the deadline.
+        let deadlineAt: Instant
+        let isLegacy: Bool
+    }
+
+    enum Attempt: Sendable {
+        case sent(Sent)
+        case pausing(Order)
+        case abandoned(PeerRequest.Key, answer: OrderAnswer?)
+    }
+
+    /// How often an order is passed on at most, however the members differ in whom they take for the primary.
+    private static let maximumHopCount: UInt8 = 2
+    private static let longestPause = Duration.milliseconds(16)
+    /// How much longer a member is waited for with each byte that it has to receive first: 16 MB in a second.
+    private static let nanosecondsPerByte = 60
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var attempts = GenerationalTable<Attempt>()
+    private var timetable = Timetable<Key>()
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+    }
+
+    var count: Int { attempts.count }
+
+    var nextDeadline: Instant { timetable.next }
+
+    /// Sends an order on its way, or says that it is to be decided here.
+    mutating func route(
+        _ order: Order, rival: UInt16?, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        var order = order
+        if let answer = takeAnswerOfAbandoned(&order) { return .answer(order, answer) }
+        guard now.instant < order.endsAt else { return timeOut(order) }
+        let ownership = replica.ownership
+        let isPrimary = ownership.isPrimary(of: order.slot) && order.terms.passedOver.isEmpty
+        if rival == nil, isPrimary || order.terms.insists && !order.isForUser {
+            return isPrimary || ownership.owns(order.slot)
+                ? .decide(order) : .retry(order, after: .notPrimary)
+        }
+        guard order.slots.count == 1 else { return .answer(order, .decided(.failed(.notReady))) }
+        let route = OrderRoute(of: order, in: ownership)
+        var choice = rival.flatMap {
+            Int($0) < ownership.addresses.count ? OrderRoute.Choice(node: $0, skipped: []) : nil
+        }
+        choice = choice ?? route.choose(over: rpc, at: now)
+        if choice == nil, order.decision.isPlainRead { return .answer(order, .notPrimary) }
+        // A primary that has just said good-bye needs no stand-in.
+        let isEarly = now.instant < order.beganAt + configuration.probeDelay
+        if choice?.skipped.isEmpty != true, isEarly, replica.isPlacementDue { return pause(order, at: now) }
+        guard let choice = choice ?? route.lastResort(over: rpc, at: now) else {
+            let failure = OperationFailure.ownersUnreachable(
+                answered: 0, required: 1, unreachable: ownership.nodes(route.candidates))
+            return .answer(order, .decided(.failed(failure)))
+        }
+        guard choice.node != ownership.localIndex else { return .decide(order) }
+        guard order.isForUser || order.terms.hopCount < Self.maximumHopCount else {
+            return .retry(order, after: .notPrimary)
+        }
+        return send(order, choice, route, over: &rpc, at: now, into: &effects)
+    }
+
+    /// Tries again soon after an answer that is no decision, or passes it on to the peer that is to do so.
+    mutating func retry(_ order: consuming Order, after answer: OrderAnswer, at now: Moment) -> OrderStep? {
+        let isPassedUp = if case .peer = order.client { true } else { false }
+        let age = now.instant.elapsed(since: order.beganAt)
+        let mayGoOn: Bool
+        switch answer {
+        case .decided, .read:
+            preconditionFailure("an order that has its answer is not tried again")
+        case .again:
+            mayGoOn = replica.clock.stamp(at: now.wall) <= order.terms.deadline
+        case .inDoubt:
+            mayGoOn = order.history.abandoned != nil
+        case .notPrimary where order.decision.isPlainRead:
+            mayGoOn = !isPassedUp && age < configuration.patience
+        case .notPrimary:
+            mayGoOn = !isPassedUp && (order.isForUser || !order.terms.insists)
+            if order.terms.insists {
+                order.terms.passedOver.append(order.history.target.map(OriginTag.init) ?? replica.origin)
+            }
+            if age >= configuration.writeTimeout / 2 { order.terms.insists = true }
+        }
+        guard !mayGoOn else { return pause(order, at: now) }
+        let isDoubtUnknown = order.terms.doubt == nil && (order.history.doubt != nil || answer == .inDoubt)
+        return isDoubtUnknown ? timeOut(order) : .answer(order, answer)
+    }
+
+    /// Takes the answer to an attempt; `clock` is that of its sender.
+    mutating func receive(
+        _ answer: OrderAnswer, clock: HybridTimestamp, for key: Key, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        guard let sent = takeSent(key, abandonedWith: answer) else { return nil }
+        var order = sent.order
+        order.history.peerClock = clock
+        switch answer {
+        case .decided(let decided, _):
+            guard order.decision.isAnswered(by: decided) else { return timeOut(order) }
+            guard sent.isLegacy, order.terms.wantsCopies, order.decision.isUpdate, order.isForUser else {
+                return .answer(order, answer)
+            }
+            return .fetchCopies(order, decided, from: sent.ownership.table.members[Int(sent.node)].id)
+        case .read(_, let marks):
+            guard case .read = order.decision else { return timeOut(order) }
+            return .answer(order, marks.isEmpty || replica.kinship.trusts(marks) ? answer : .notPrimary)
+        case .notPrimary:
+            effects.dissenter = sent.ownership.addresses[Int(sent.node)]
+            return .retry(order, after: answer)
+        case .again, .inDoubt:
+            return .retry(order, after: answer)
+        }
+    }
+
+    /// The connection of an attempt is gone; `wasSent` tells whether the order may have arrived all the same.
+    mutating func fail(_ key: Key, wasSent: Bool, at now: Moment) -> OrderStep? {
+        guard let sent = takeSent(key, abandonedWith: .inDoubt) else { return nil }
+        guard wasSent else { return .route(sent.order) }
+        guard let order = doubting(sent) else { return timeOut(sent.order) }
+        return pause(order, at: now)
+    }
+
+    /// Does one thing that is due; returns `false` when there is none.
+    mutating func takeDue(
+        into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> Bool {
+        guard let key = timetable.takeDue(at: now.instant) else { return false }
+        switch attempts[key] {
+        case .pausing(let order):
+            attempts.remove(key)
+            step = .route(order)
+        case .sent(let sent):
+            step = supervise(sent, key, over: &rpc, at: now, into: &effects)
+        case .abandoned, nil:
+            break
+        }
+        return true
+    }
+
+    /// An order has been answered.
+    mutating func forget(_ history: History, over rpc: inout PeerRPC) {
+        if let key = history.abandoned, case .abandoned(let request, _) = attempts.remove(key) {
+            rpc.take(request)
+        }
+    }
+
+    // MARK: Private
+
+    private mutating func send(
+        _ order: consuming Order, _ choice: OrderRoute.Choice, _ route: OrderRoute, over rpc: inout PeerRPC,
+        at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        let (ownership, address) = (route.ownership, route.ownership.addresses[Int(choice.node)])
+        order.history.target = ownership.table.members[Int(choice.node)].id
+        let isLegacy = !rpc.member(choice.node, of: ownership, supports: .ordering)
+        if isLegacy, case .read = order.decision { return .answer(order, .notPrimary) }
+        if isLegacy, order.history.doubt(inheriting: order.terms) != nil { return timeOut(order) }
+        if wouldOvertake(order, at: ownership.outboxes[Int(choice.node)], at: now) {
+            rpc.probe(address, at: now, into: &effects)
+            return pause(order, at: now)
+        }
+        if order.isForUser { order.terms.wantsCopies = ownership.owns(order.slot) }
+        let stamp = replica.clock.stamp(at: now.wall)
+        let (timeout, allowance) = (
+            order.endsAt.elapsed(since: now.instant), allowance(of: order, at: choice, route)
+        )
+        var terms = order.terms
+        terms.doubt = order.history.doubt(inheriting: terms)
+        // A millisecond less, because the clock counts whole ones.
+        let deadline = max(stamp, order.history.peerClock).wall + min(timeout, allowance) - .milliseconds(1)
+        terms.deadline = min(terms.deadline, HybridTimestamp(wall: deadline, counter: 0))
+        if !order.isForUser {
+            terms.hopCount += 1
+            terms.wantsNews = false
+            terms.passedOver = Array(
+                (terms.passedOver + choice.skipped.map(route.tag)).suffix(OwnerList.capacity))
+        }
+        let message = OrderMessage(
+            decision: order.decision, concern: order.concern, terms: terms, timeout: timeout)
+        let legacyKind =
+            if case .transaction = order.decision { DataKind.transaction } else { DataKind.update }
+        let key = attempts.insert(.abandoned(PeerRequest.Key(rawValue: 0), answer: nil))
+        let request = rpc.ask(
+            address, kind: isLegacy ? legacyKind : DataKind.order, purpose: .write(.order(key)),
+            tracedBy: order.trace, at: now, into: &effects
+        ) { if isLegacy { $0.write(legacy: message) } else { $0.write(message) } }
+        guard let request else {
+            // The connection is full: the order waits for room.
+            attempts.remove(key)
+            rpc.probe(address, at: now, into: &effects)
+            return pause(order, at: now)
+        }
+        timetable.add(key, at: min(now.instant + configuration.probeDelay, order.endsAt))
+        attempts[key] = .sent(
+            Sent(
+                order: order, ownership: ownership, node: choice.node, request: request, stamp: stamp,
+                deadline: terms.deadline,
+                deadlineAt: now.instant + allowance, isLegacy: isLegacy))
+        return nil
+    }
+
+    /// For how long the member that is chosen may decide: whoever is not the primary may have to wait for it first.
+    private func allowance(of order: borrowing Order, at choice: OrderRoute.Choice, _ route: OrderRoute)
+        -> Duration
+    {
+        let transfer = Duration.nanoseconds(order.decision.byteCount * Self.nanosecondsPerByte)
+        guard route.candidates.count > 1 || order.decision.isPlainRead else {
+            return configuration.writeTimeout
+        }
+        return configuration.patience * (choice.node == route.candidates.first ? 1 : 2) + transfer
+    }
+
+    /// Whether a write of concern `local` that was made here has yet to reach the member, and is worth waiting for.
+    private func wouldOvertake(_ order: borrowing Order, at outbox: Outbox?, at now: Moment) -> Bool {
+        guard order.isForUser, replica.recentWrites.hasUnordered(at: now.wall), let outbox,
+            now.instant < order.beganAt + configuration.patience
+        else { return false }
+        return order.decision.keys.contains(where: outbox.isSending)
+    }
+
+    /// Looks after an attempt that takes long.
+    private mutating func supervise(
+        _ sent: Sent, _ key: Key, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        guard now.instant < sent.order.endsAt else {
+            attempts.remove(key)
+            rpc.take(sent.request)
+            return timeOut(sent.order)
+        }
+        let (address, route) = (
+            sent.ownership.addresses[Int(sent.node)], OrderRoute(of: sent.order, in: replica.ownership)
+        )
+        if rpc.isSilent(address, at: now), sent.deadlineAt <= now.instant,
+            sent.order.decision.isPlainRead || route.choose(over: rpc, at: now) != nil,
+            var order = doubting(sent)
+        {
+            // The deadline lies within the permitted offset, unless a clock is wrong; the stand-in then stamps as it can.
+            try? replica.clock.observe(sent.deadline, at: now.wall)
+            if order.history.doubt != nil, sent.order.history.doubt == nil {
+                attempts[key] = .abandoned(sent.request, answer: nil)
+                order.history.abandoned = key
+            } else {
+                attempts.remove(key)
+                rpc.take(sent.request)
+            }
+            return .route(order)
+        }
+        // The next ones may be behind the same partition, and there is time to wait for one silence only.
+        rpc.probe(address, at: now, into: &effects)
+        for node in route.candidates where node != route.ownership.localIndex {
+            rpc.probe(route.ownership.addresses[Int(node)], at: now, into: &effects)
+        }
+        timetable.add(key, at: min(now.instant + configuration.probeDelay / 2, sent.order.endsAt))
+        return nil
+    }
+
+    /// The order as it may go elsewhere although its attempt may have been carried out; `nil` when nobody could tell there.
+    private func doubting(_ sent: Sent) -> Order? {
+        var order = sent.order
+        guard !order.decision.isRepeatable else { return order }
+        let suspect = OriginTag(of: sent.ownership.table.members[Int(sent.node)].id)
+        guard !sent.isLegacy, sent.node == sent.ownership.ordering.primary(of: order.slot),
+            order.history.doubt(inheriting: order.terms)?.suspect ?? suspect == suspect
+        else { return nil }
+        order.history.doubt = order.history.doubt ?? OrderTerms.Doubt(suspect: suspect, since: sent.stamp)
+        // The answer to an earlier attempt would end the doubt, and says nothing about this one.
+        return order.history.abandoned == nil ? order : nil
+    }
+
+    /// Returns the decision of an abandoned attempt; when that was refused instead, the doubt is over.
+    private mutating func takeAnswerOfAbandoned(_ order: inout Order) -> OrderAnswer? {
+        guard let key = order.history.abandoned, case .abandoned(_, let answer?) = attempts[key] else {
+            return nil
+        }
+        attempts.remove(key)
+        order.history.abandoned = nil
+        switch answer {
+        case .decided(let decided, _) where order.decision.isAnswered(by: decided): return answer
+        case .again, .notPrimary: order.history.doubt = nil
+        case .decided, .read, .inDoubt: break
+        }
+        return nil
+    }
+
+    /// Removes an attempt that an order waits for; one that was abandoned keeps `answer` instead.
+    private mutating func takeSent(_ key: Key, abandonedWith answer: OrderAnswer) -> Sent? {
+        if let request = attempts.read(
+            key, { if case .abandoned(let request, _) = $0 { request } else { nil } }) ?? nil
+        {
+            attempts[key] = .abandoned(request, answer: answer)
+            return nil
+        }
+        guard case .sent(let sent) = attempts.remove(key) else { return nil }
+        timetable.skip { [attempts] in !attempts.contains($0) }
+        return sent
+    }
+
+    private mutating func pause(_ order: consuming Order, at now: Moment) -> OrderStep? {
+        let delay = min(.milliseconds(1 << min(order.history.retryCount, 8)), Self.longestPause)
+        order.history.retryCount += 1
+        let dueAt = min(now.instant + delay, order.endsAt)
+        timetable.add(attempts.insert(.pausing(order)), at: dueAt)
+        return nil
+    }
+
+    private func timeOut(_ order: Order) -> OrderStep {
+        .answer(order, .timedOut(silent: order.history.target.map { [$0] } ?? []))
+    }
+}

@@ -1,0 +1,64 @@
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridVersioning
+
+/// The members that an order tries, one after the other: the owners of its slot, the primary first.
+///
+/// An owner that is not the primary tries the same from where it stands. So the next owner stands in only when the primary is out of
+/// reach for two members. For that reason an entry node that is itself next asks somebody else first.
+struct OrderRoute {
+    /// Whom the order goes to now.
+    struct Choice {
+        let node: UInt16
+        /// The members before it, which are out of reach.
+        let skipped: [UInt16]
+    }
+
+    let ownership: Ownership
+    let candidates: [UInt16]
+
+    private let passedOver: [OriginTag]
+
+    init(of order: Order, in ownership: Ownership) {
+        self.ownership = ownership
+        passedOver = order.terms.passedOver
+        var candidates = Array(ownership.ordering.owners(of: order.slot))
+        if order.decision.isPlainRead {
+            candidates = Array(candidates.prefix(1))
+        } else if order.isForUser, !order.terms.insists,
+            let place = candidates.firstIndex(where: { $0 == ownership.localIndex }), place > 0
+        {
+            let others = candidates[(place + 1)...] + ownership.bystanders(of: order.slot, limit: 1)
+            if let helper = others.first { candidates.insert(helper, at: place) }
+        }
+        self.candidates = candidates
+    }
+
+    /// The first member that may answer; `nil` when all are out of reach.
+    func choose(over rpc: borrowing PeerRPC, at now: Moment) -> Choice? {
+        var skipped: [UInt16] = []
+        for node in candidates {
+            let address = ownership.addresses[Int(node)]
+            let isOutOfReach =
+                node != ownership.localIndex
+                && (rpc.isSilent(address, at: now) || rpc.isUnreachable(address, at: now))
+            guard isOutOfReach || !passedOver.isEmpty && passedOver.contains(tag(of: node)) else {
+                return Choice(node: node, skipped: skipped)
+            }
+            skipped.append(node)
+        }
+        return nil
+    }
+
+    /// When all are out of reach: the first that is only silent, and may speak again in time.
+    func lastResort(over rpc: borrowing PeerRPC, at now: Moment) -> Choice? {
+        for node in candidates
+        where rpc.isSilent(ownership.addresses[Int(node)], at: now) && !passedOver.contains(tag(of: node)) {
+            return Choice(node: node, skipped: [])
+        }
+        return nil
+    }
+
+    func tag(of node: UInt16) -> OriginTag { OriginTag(of: ownership.table.members[Int(node)].id) }
+}

@@ -1,0 +1,279 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Asks other members what they hold of the keys of an order, before this node decides it without being sure of its own copy.
+///
+/// The newest entries are merged here, and the answers bring the clocks of the witnesses, so the decision sees and follows every change
+/// that they know of.
+struct WitnessPoll: ~Copyable {
+    typealias Key = GenerationalTable<Poll>.Key
+
+    /// Why the members are asked.
+    enum Reason: Hashable, Sendable {
+        /// The primary lacks an entry that it may have evicted.
+        case eviction
+        /// The owners of the slot have changed; see ``Primacy``.
+        case takeover
+        /// The primary is out of reach.
+        case standIn
+        /// A member of wire 1.0 has given this answer, and does not send the new entries with it.
+        case copying(CacheAnswer)
+    }
+
+    /// What a decision needs to know of a poll.
+    struct Findings: Sendable {
+        let ownership: Ownership
+        /// Former owners that still hold a key: they are sent its change, so that they never hand an outdated value back.
+        var holders: [(key: [UInt8], node: UInt16)] = []
+    }
+
+    struct Poll: Sendable {
+        let order: Order
+        let reason: Reason
+        let inquiries: [Inquiry]
+        let beganAt: Instant
+        let stamp: HybridTimestamp
+        let kinshipRevision: UInt32
+        var round: PeerRound
+        var findings: Findings
+        /// For each inquiry the newest entry that came.
+        var entries: [StoredForm?]
+        /// Whether anybody who answered would know of an entry.
+        var isSettled: Bool
+        var tally: TakeoverTally
+    }
+
+    /// How soon a witness is looked at again that could not be asked yet.
+    private static let pause = Duration.milliseconds(1)
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var polls = GenerationalTable<Poll>()
+    private var timetable = Timetable<Key>()
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+    }
+
+    var count: Int { polls.count }
+
+    var nextDeadline: Instant { timetable.next }
+
+    /// Begins a poll; `source` is the only member to be asked for copies.
+    mutating func begin(
+        _ order: Order, because reason: Reason, source: NodeID? = nil, over rpc: inout PeerRPC,
+        at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        let ownership = replica.ownership
+        let stamp = replica.clock.stamp(at: now.wall)
+        let inquiries = inquiries(for: order, reason)
+        var nodes =
+            source.map { [ownership.table.index(of: $0)].compactMap { $0 } }
+            ?? witnesses(of: order, reason, ownership)
+        if reason == .standIn, let primary = ownership.ordering.primary(of: order.slot) {
+            // It is not waited for once more, but hears of this when it is back.
+            nodes.removeAll { $0 == primary }
+            if rpc.member(primary, of: ownership, supports: .ordering) {
+                rpc.tell(ownership.addresses[Int(primary)], kind: DataKind.inquiry, at: now, into: &effects) {
+                    $0.write(Inquiry(key: order.decision.key, isOfStandIn: true))
+                }
+            }
+        }
+        let key = polls.insert(
+            Poll(
+                order: order, reason: reason, inquiries: inquiries, beganAt: now.instant, stamp: stamp,
+                kinshipRevision: replica.kinship.revision,
+                round: PeerRound(asking: nodes, in: ownership), findings: Findings(ownership: ownership),
+                entries: inquiries.map { _ in nil }, isSettled: order.slots.allSatisfy(replica.isSettled),
+                tally: TakeoverTally(ownership, witnessCount: nodes.count)))
+        return advance(key, over: &rpc, at: now, into: &effects)
+    }
+
+    /// A witness has answered an inquiry; `testimony` is `nil` when it cannot.
+    mutating func receive(
+        _ testimony: Testimony?, from node: UInt16, about index: Int, for key: Key, over rpc: inout PeerRPC,
+        at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        let kinship = replica.kinship
+        let isOver = polls.update(key) { poll in
+            guard let testimony else {
+                poll.round.giveUp(node, over: &rpc)
+                return poll.round.isOver
+            }
+            poll.round.noteAnswer(from: node, over: rpc)
+            poll.tally.add(testimony, of: node)
+            if testimony.isSettled { poll.isSettled = true }
+            let name = poll.inquiries[index].key
+            if testimony.holdsKey, !poll.round.ownership.table.owns(node, KeySlot(of: name.span)) {
+                poll.findings.holders.append((name, node))
+            }
+            if let entry = testimony.entry, testimony.marks.isEmpty || kinship.trusts(testimony.marks),
+                poll.entries[index].map({ $0.metadata.version < entry.metadata.version }) ?? true
+            {
+                poll.entries[index] = entry
+            }
+            return poll.round.isOver
+        }
+        return isOver == true ? conclude(key, at: now, into: &effects) : nil
+    }
+
+    /// Does one thing that is due; returns `false` when there is none.
+    mutating func takeDue(
+        into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> Bool {
+        guard let key = timetable.takeDue(at: now.instant) else { return false }
+        step = advance(key, over: &rpc, at: now, into: &effects)
+        return true
+    }
+
+    // MARK: Asking
+
+    private func inquiries(for order: Order, _ reason: Reason) -> [Inquiry] {
+        let sorted = (reason == .eviction ? order.decision.consultedKeys : order.decision.keys).sorted {
+            $0.lexicographicallyPrecedes($1)
+        }
+        let wantsEntries = if case .copying = reason { true } else { !order.decision.isBlind }
+        return sorted.indices.filter { $0 == 0 || sorted[$0] != sorted[$0 - 1] }.map { index in
+            let key = sorted[index]
+            return Inquiry(
+                key: key, wantsEntry: wantsEntries,
+                known: replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version,
+                wantsWatermark: reason == .takeover)
+        }
+    }
+
+    private func witnesses(of order: Order, _ reason: Reason, _ ownership: Ownership) -> [UInt16] {
+        order.slots.reduce(into: []) { nodes, slot in
+            let areOwnersEnough =
+                reason == .eviction
+                || reason == .standIn && replica.isSettled(slot) && !replica.isPlacementDue
+            let witnesses = ownership.witnesses(
+                of: slot, limit: areOwnersEnough ? 0 : configuration.maximumBystanderCount)
+            nodes += witnesses.filter { !nodes.contains($0) }
+        }
+    }
+
+    private mutating func advance(
+        _ key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        guard var poll = polls[key] else { return nil }
+        let (ownership, inquiries, trace) = (poll.round.ownership, poll.inquiries, poll.order.trace)
+        guard now.instant < poll.order.endsAt else {
+            let silent = ownership.nodes(poll.round.waitingNodes)
+            poll.round.giveUp(over: &rpc)
+            polls.remove(key)
+            if case .copying(let answer) = poll.reason { return .answer(poll.order, .decided(answer)) }
+            return .answer(poll.order, .timedOut(silent: silent))
+        }
+        let age = now.instant.elapsed(since: poll.beganAt)
+        let lacking =
+            age < configuration.patience ? inquiries.filter { $0.wantsEntry && $0.known == nil } : []
+        poll.round.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now, into: &effects) {
+            node, rpc, effects in
+            // What this node has written and evicted since must arrive first, or the witness would answer with what it replaced.
+            if let outbox = ownership.outboxes[Int(node)],
+                lacking.contains(where: { outbox.isSending($0.key) })
+            {
+                return nil
+            }
+            return Self.ask(
+                inquiries, of: node, in: ownership, for: key, tracedBy: trace, over: &rpc, at: now,
+                into: &effects)
+        }
+        polls[key] = poll
+        guard !poll.round.isOver else { return conclude(key, at: now, into: &effects) }
+        let delay = poll.round.hasUnasked ? Self.pause : configuration.probeDelay / 2
+        timetable.add(key, at: min(now.instant + delay, poll.order.endsAt))
+        return nil
+    }
+
+    /// Returns `nil`, and waits for nothing, when the connection has no room for all inquiries.
+    private static func ask(
+        _ inquiries: [Inquiry], of node: UInt16, in ownership: Ownership, for key: Key,
+        tracedBy trace: TraceContext?,
+        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) -> [PeerRequest.Key]? {
+        let isLegacy = !rpc.member(node, of: ownership, supports: .ordering)
+        var requests: [PeerRequest.Key] = []
+        for (index, inquiry) in inquiries.enumerated() {
+            let request = rpc.ask(
+                ownership.addresses[Int(node)], kind: isLegacy ? DataKind.read : DataKind.inquiry,
+                purpose: .write(.inquiry(key, node: node, index: index)), tracedBy: trace, at: now,
+                into: &effects
+            ) { if isLegacy { $0.writeCountedBytes(inquiry.key.span) } else { $0.write(inquiry) } }
+            guard let request else {
+                for request in requests { rpc.take(request) }
+                return nil
+            }
+            requests.append(request)
+        }
+        return requests
+    }
+
+    // MARK: Concluding
+
+    private mutating func conclude(_ key: Key, at now: Moment, into effects: inout DataPlaneEffects)
+        -> OrderStep?
+    {
+        guard let poll = polls.remove(key) else { return nil }
+        timetable.skip { [polls] in !polls.contains($0) }
+        let (order, ownership) = (poll.order, poll.round.ownership)
+        if poll.reason == .takeover || poll.reason == .standIn, !order.terms.insists,
+            let dispute = poll.tally.dispute
+        {
+            effects.dissenter = ownership.addresses[Int(dispute.node)]
+            guard dispute.isConfirmed, ownership === replica.ownership else {
+                return .retry(order, after: .notPrimary)
+            }
+            return .route(order, rival: dispute.node)
+        }
+        let isCurrent = mergeEntries(of: poll, at: now.wall)
+        if case .copying(let answer) = poll.reason { return .answer(order, .decided(answer)) }
+        guard isCurrent else { return .retry(order, after: .again) }
+        let lacksEntry = zip(poll.inquiries, poll.entries).contains {
+            $0.wantsEntry && $0.known == nil && $1 == nil
+        }
+        if lacksEntry, !poll.isSettled, !poll.round.missed.isEmpty, poll.reason != .eviction {
+            // An owner that does not answer is never a missing key.
+            let failure = OperationFailure.ownersUnreachable(
+                answered: 0, required: 1, unreachable: ownership.nodes(poll.round.missed))
+            return .answer(order, .decided(.failed(failure)))
+        }
+        if poll.reason == .takeover, poll.round.missed.isEmpty {
+            poll.tally.confirm(order.slots, at: replica)
+        }
+        return .decide(order, after: poll.findings)
+    }
+
+    /// Returns `false` when an entry has left the store during the poll, which may have been newer than what the witnesses told.
+    private func mergeEntries(of poll: Poll, at wall: WallTime) -> Bool {
+        let store = replica.store
+        for (inquiry, entry) in zip(poll.inquiries, poll.entries) where inquiry.wantsEntry {
+            let slot = KeySlot(of: inquiry.key.span)
+            if store.metadata(forKey: inquiry.key.span, in: slot) == nil,
+                inquiry.known != nil || store.evictedStamp(in: slot) > poll.stamp.packed
+            {
+                return false
+            }
+            guard let entry,
+                replica.kinship.isCurrent(poll.kinshipRevision)
+                    || !replica.kinship.isOld(entry.metadata.version, at: wall)
+            else { continue }
+            _ = replica.merge(
+                key: inquiry.key.span, metadata: entry.metadata, stored: entry.bytes.span,
+                refillsEvicted: true, at: wall)
+        }
+        return true
+    }
+}

@@ -1,0 +1,310 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Sends what was decided here straight to the other owners, and counts their copies for the concerns `quorum` and `all`.
+///
+/// An owner that does not confirm gets the write through its outbox. Members that do not take themselves for owners are asked again,
+/// under the new placement if there is one.
+struct WriteConfirmer: ~Copyable {
+    typealias Key = GenerationalTable<Confirmation>.Key
+
+    /// One write of an order.
+    struct Part: Sendable {
+        let key: [UInt8]
+        var write: Replica.AcceptedWrite
+        var copies: WriteOperation
+        var requests: [PeerRequest.Key] = []
+    }
+
+    struct Confirmation: Sendable {
+        let order: Order
+        /// What is told when enough copies are held; `nil` once the client has an answer, while further owners are waited for.
+        var answer: OrderAnswer?
+        var parts: [Part]
+        var unacknowledgedCount: Int
+        var unfinishedCount: Int
+        /// What ends when every owner has confirmed the writes or has them in its outbox.
+        let directWrite: UInt64
+    }
+
+    private enum Task: Sendable {
+        case expire(Key)
+        case askStrangers(Key, part: Int)
+
+        var key: Key {
+            switch self {
+            case .expire(let key), .askStrangers(let key, _): key
+            }
+        }
+    }
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var confirmations = GenerationalTable<Confirmation>()
+    private var timetable = Timetable<Task>()
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+    }
+
+    var count: Int { confirmations.count }
+
+    var nextDeadline: Instant { timetable.next }
+
+    /// - Precondition: there are writes.
+    mutating func begin(
+        _ order: Order, _ writes: [Replica.DecidedWrite], answer: OrderAnswer, over rpc: inout PeerRPC,
+        at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        let parts = writes.map {
+            Part(key: $0.key, write: $0.write, copies: WriteOperation($0.write, order.concern))
+        }
+        let key = confirmations.insert(
+            Confirmation(
+                order: order, answer: answer, parts: parts, unacknowledgedCount: parts.count,
+                unfinishedCount: parts.count,
+                directWrite: replica.directWrites.begin()))
+        timetable.add(.expire(key), at: order.endsAt)
+        var step: OrderStep?
+        for index in parts.indices {
+            effects.wokenOutboxes += parts[index].write.wokenByNews
+            step =
+                send(
+                    index, of: key, to: parts[index].copies.waitingNodes, over: &rpc, at: now, into: &effects)
+                ?? step
+        }
+        return step
+    }
+
+    /// An owner has answered; `receipt` is `nil` when it cannot, and `isOwner` tells whether it takes itself for one.
+    mutating func receive(
+        _ receipt: ReplicationReceipt?, isOwner: Bool = true, from node: UInt16, about index: Int,
+        for key: Key, over rpc: inout PeerRPC,
+        at now: Moment, into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        guard let (name, write) = confirmations.read(key, { ($0.parts[index].key, $0.parts[index].write) })
+        else { return nil }
+        if receipt?.isForNow ?? true {
+            leaveToOutbox(write, key: name, nodes: [node], into: &effects)
+        } else {
+            write.ownership.outboxes[Int(node)]?.noteArrival(of: write.version, at: now.wall)
+        }
+        if !isOwner {
+            let isCurrent = write.ownership === replica.ownership
+            if isCurrent { effects.dissenter = write.ownership.addresses[Int(node)] }
+            timetable.add(
+                .askStrangers(key, part: index),
+                at: now.instant + (isCurrent ? configuration.hedgeDelay : .zero))
+        }
+        return advance(index, of: key, over: &rpc, into: &effects) { copies in
+            receipt.map { copies.receive($0, from: node, isOwner: isOwner) } ?? copies.fail(node)
+        }
+    }
+
+    /// Does one thing that is due; returns `false` when there is none.
+    mutating func takeDue(
+        into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> Bool {
+        guard let task = timetable.takeDue(at: now.instant) else { return false }
+        switch task {
+        case .expire(let key): step = expire(key, over: &rpc, into: &effects)
+        case .askStrangers(let key, let index):
+            step = askStrangers(index, of: key, over: &rpc, at: now, into: &effects)
+        }
+        return true
+    }
+
+    // MARK: Private
+
+    private mutating func send(
+        _ index: Int, of key: Key, to nodes: [UInt16], over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        guard let (part, trace) = confirmations.read(key, { ($0.parts[index], $0.order.trace) }) else {
+            return nil
+        }
+        let (ownership, form) = (part.write.ownership, form(of: part))
+        var step: OrderStep?
+        for node in nodes {
+            // When memory is so short that the entry was evicted as soon as it was written, the outbox says so.
+            let request = form.flatMap { form in
+                rpc.ask(
+                    ownership.addresses[Int(node)], kind: DataKind.replicate,
+                    purpose: .write(.confirmation(key, node: node, index: index)),
+                    tracedBy: trace, at: now, into: &effects
+                ) {
+                    $0.write(ownership.table.fingerprint)
+                    $0.write(marks: [])
+                    $0.writeBatch(ofKey: part.key.span, metadata: form.metadata, stored: form.bytes.span)
+                }
+            }
+            if let request {
+                _ = confirmations.update(key) { $0.parts[index].requests.append(request) }
+            } else {
+                step =
+                    receive(nil, from: node, about: index, for: key, over: &rpc, at: now, into: &effects)
+                    ?? step
+            }
+        }
+        return advance(index, of: key, over: &rpc, into: &effects) { $0.start() } ?? step
+    }
+
+    /// The entry as it is stored now: a later version is as good as the one that was written.
+    private func form(of part: Part) -> StoredForm? {
+        part.write.carried ?? replica.answer(forKey: part.key.span, in: part.write.slot).form
+    }
+
+    /// Feeds one event to the count of a part and does what follows.
+    private mutating func advance(
+        _ index: Int, of key: Key, over rpc: inout PeerRPC, into effects: inout DataPlaneEffects,
+        _ event: (inout WriteOperation) -> WriteOperation.Step
+    ) -> OrderStep? {
+        var step: OrderStep?
+        let isFinished = confirmations.update(key) { confirmation in
+            let wasComplete = confirmation.parts[index].copies.isComplete
+            switch event(&confirmation.parts[index].copies) {
+            case .wait: break
+            case .acknowledged:
+                confirmation.unacknowledgedCount -= 1
+                guard confirmation.unacknowledgedCount == 0, let answer = confirmation.answer.take() else {
+                    break
+                }
+                step = .pace(confirmation.order, answer)
+            case .failed(let failure):
+                guard let answer = confirmation.answer.take() else { break }
+                step = .answer(confirmation.order, answer.failing(confirmation.parts[index].failure(failure)))
+            }
+            if !wasComplete, confirmation.parts[index].copies.isComplete { confirmation.unfinishedCount -= 1 }
+            return confirmation.unfinishedCount == 0
+        }
+        if isFinished == true { finish(key, over: &rpc, into: &effects) }
+        return step
+    }
+
+    private mutating func askStrangers(
+        _ index: Int, of key: Key, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        guard var part = confirmations.read(key, { $0.parts[index] }), part.copies.hasStrangers else {
+            return nil
+        }
+        var nodes = part.copies.takeStrangers()
+        if part.write.ownership !== replica.ownership {
+            // Without the entry nothing can be asked; whether others have it is unknown when the time is over.
+            guard replica.ownership.table.ownerCount > 0, let form = form(of: part) else { return nil }
+            for request in exchange(&part.requests, with: []) { rpc.take(request) }
+            part.write = replica.renewed(part.write, form, key: part.key)
+            part.copies = WriteOperation(part.write, part.copies.concern)
+            nodes = part.copies.waitingNodes
+        }
+        _ = confirmations.update(key) { $0.parts[index] = part }
+        return send(index, of: key, to: nodes, over: &rpc, at: now, into: &effects)
+    }
+
+    private mutating func expire(_ key: Key, over rpc: inout PeerRPC, into effects: inout DataPlaneEffects)
+        -> OrderStep?
+    {
+        guard let confirmation = confirmations[key] else { return nil }
+        for part in confirmation.parts where !part.copies.waitingNodes.isEmpty {
+            leaveToOutbox(part.write, key: part.key, nodes: part.copies.waitingNodes, into: &effects)
+        }
+        finish(key, over: &rpc, into: &effects)
+        guard let answer = confirmation.answer,
+            let part = confirmation.parts.first(where: {
+                $0.copies.progress.answered < $0.copies.progress.required
+            })
+        else { return nil }
+        let (answered, required, silent) = part.copies.progress
+        let failure = OperationFailure.timedOut(
+            answered: answered, required: required, silent: part.write.ownership.nodes(silent))
+        return .answer(confirmation.order, answer.failing(failure))
+    }
+
+    private mutating func finish(_ key: Key, over rpc: inout PeerRPC, into effects: inout DataPlaneEffects) {
+        guard let confirmation = confirmations.remove(key) else { return }
+        timetable.skip { [confirmations] in !confirmations.contains($0.key) }
+        for part in confirmation.parts {
+            for request in part.requests { rpc.take(request) }
+            // Members that became owners meanwhile were not asked.
+            if part.write.ownership !== replica.ownership {
+                leaveToOutbox(part.write, key: part.key, nodes: [], into: &effects)
+            }
+        }
+        replica.directWrites.end(confirmation.directWrite)
+    }
+
+    /// Owners that did not confirm a write get it later.
+    private func leaveToOutbox(
+        _ write: Replica.AcceptedWrite, key: [UInt8], nodes: [UInt16], into effects: inout DataPlaneEffects
+    ) {
+        do throws(OperationFailure) {
+            effects.wokenOutboxes += try replica.replicate(write, key: key, to: nodes)
+        } catch {
+            // The replica has counted the copies that are abandoned.
+            effects.wokenOutboxes += replica.ownership.tellOfGap(in: write.slot)
+        }
+    }
+}
+
+extension WriteConfirmer.Part {
+    fileprivate func failure(_ failure: WriteOperation.Failure) -> OperationFailure {
+        switch failure {
+        case .unreachable:
+            .ownersUnreachable(
+                answered: copies.progress.answered, required: copies.progress.required,
+                unreachable: write.ownership.nodes(copies.unreachableNodes))
+        case .clockTooFarAhead: .clockTooFarAhead
+        }
+    }
+}
+
+extension OrderAnswer {
+    /// A failure in place of this answer; the change was made all the same, so the entry node still gets its copies.
+    fileprivate func failing(_ failure: OperationFailure) -> OrderAnswer {
+        guard case .decided(_, let copies) = self else { return .decided(.failed(failure)) }
+        return .decided(.failed(failure), copies: copies)
+    }
+}
+
+extension Replica.AcceptedWrite {
+    /// Whether the concern asks for more copies than this node holds.
+    func needsConfirmation(for concern: WriteConcern) -> Bool {
+        concern.requiredCopies(ownerCount: owners.count) > heldCopyCount(for: concern)
+    }
+
+    /// How many copies count before anybody is asked: this node's, unless it has just ceased to be an owner.
+    fileprivate func heldCopyCount(for concern: WriteConcern) -> Int {
+        isHeldLocally && (!concern.demandsOwners || ownership.isLocal(owners)) ? 1 : 0
+    }
+}
+
+extension WriteOperation {
+    fileprivate init(_ write: Replica.AcceptedWrite, _ concern: WriteConcern) {
+        self.init(
+            concern, ownerCount: write.owners.count, held: write.heldCopyCount(for: concern),
+            owners: write.owners.filter { $0 != write.ownership.localIndex })
+    }
+}
+
+extension Replica {
+    /// The same write under the present ownership: held here only if this node is an owner now.
+    fileprivate func renewed(_ write: AcceptedWrite, _ form: StoredForm, key: [UInt8]) -> AcceptedWrite {
+        let ownership = ownership
+        let isHeldLocally = ownership.owns(write.slot)
+        if isHeldLocally { keepCarried(form, forKey: key) }
+        return AcceptedWrite(
+            slot: write.slot, version: write.version, ownership: ownership,
+            owners: ownership.table.owners(of: write.slot),
+            isHeldLocally: isHeldLocally, carried: isHeldLocally ? nil : form, wokenByNews: [])
+    }
+}

@@ -1,0 +1,334 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Puts the changes of each key into one order: that in which the primary of its slot decides them.
+///
+///     user or peer ──► OrderForwarder ──► another member
+///                           │ this node decides
+///                           ▼
+///                      Replica.judge ◄──► WitnessPoll       unless it is sure of its copy
+///                           │
+///                           ├──► WriteConfirmer             for `quorum` and `all`
+///                           ▼
+///                      back-pressure ──► answer
+struct WriteCoordinator: ~Copyable {
+    /// What a request to a peer was for.
+    enum Question: Sendable {
+        case order(OrderForwarder.Key)
+        case inquiry(WitnessPoll.Key, node: UInt16, index: Int)
+        case confirmation(WriteConfirmer.Key, node: UInt16, index: Int)
+    }
+
+    private typealias Paced = (order: Order, answer: OrderAnswer)
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var forwarder: OrderForwarder
+    private var poll: WitnessPoll
+    private var confirmer: WriteConfirmer
+    private var paced = Timetable<Paced>()
+    /// Reads of users that the primary has not answered.
+    private var degradedReads: [Order] = []
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+        forwarder = OrderForwarder(replica: replica, configuration: configuration)
+        poll = WitnessPoll(replica: replica, configuration: configuration)
+        confirmer = WriteConfirmer(replica: replica, configuration: configuration)
+    }
+
+    /// How many orders are under way.
+    var count: Int { forwarder.count + poll.count + confirmer.count + paced.count }
+
+    var nextDeadline: Instant {
+        min(forwarder.nextDeadline, poll.nextDeadline, confirmer.nextDeadline, paced.next)
+    }
+
+    /// Returns a read that any owner has to answer now.
+    mutating func takeDegradedRead() -> Order? { degradedReads.popLast() }
+
+    // MARK: Events
+
+    /// Begins an order of a user; its answer is a ``CompletedOperation``.
+    mutating func begin(
+        _ order: Order, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) throws(OperationFailure) {
+        let ownership = replica.ownership
+        guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
+        try check(order.decision, under: ownership)
+        guard case .update(let update) = order.decision, update.isBlind,
+            isImmediate(order, ownership, over: rpc, at: now)
+        else {
+            return proceed(.route(order), over: &rpc, at: now, into: &effects)
+        }
+        let write = try replica.accept(update, at: now.wall)
+        replica.recentWrites.noteUnordered(at: now.wall)
+        effects.wokenOutboxes += try replica.replicate(write, key: update.key, to: write.owners)
+        proceed(
+            .pace(order, .decided(.updated(UpdateResult(version: write.version)))), over: &rpc, at: now,
+            into: &effects)
+    }
+
+    /// Begins an order of a peer, unless there is a `refusal`.
+    mutating func serve(
+        _ order: Order, refusal: OperationFailure?, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        let step: OrderStep
+        if let refusal = refusal ?? order.decision.keys.lazy.compactMap(Replica.problem).first {
+            step = .answer(order, .decided(.failed(refusal)))
+        } else if replica.ownership.ordering.ownerCount == 0 || replica.ownership.localIndex == nil {
+            step = .answer(order, .notPrimary)
+        } else {
+            step = .route(order)
+        }
+        proceed(step, over: &rpc, at: now, into: &effects)
+    }
+
+    /// Reads the answer to a question; returns `false` when it is of a kind that does not answer it.
+    mutating func receive(
+        kind: UInt8, _ reader: inout WireReader, _ header: DataHeader, to question: Question,
+        over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) -> Bool {
+        let step: OrderStep?
+        switch (question, kind) {
+        case (.order(let key), DataKind.orderAnswer):
+            step = forwarder.receive(
+                try reader.readOrderAnswer(), clock: header.clock, for: key, over: &rpc, at: now,
+                into: &effects)
+        case (.order(let key), DataKind.updateAnswer):
+            let answer: OrderAnswer =
+                if case .decided(let answer) = try reader.readUpdateAnswer() { .decided(answer) } else {
+                    .notPrimary
+                }
+            step = forwarder.receive(
+                answer, clock: header.clock, for: key, over: &rpc, at: now, into: &effects)
+        case (.inquiry(let key, let node, let index), DataKind.testimony):
+            step = poll.receive(
+                try reader.readTestimony(), from: node, about: index, for: key, over: &rpc, at: now,
+                into: &effects)
+        case (.inquiry(let key, let node, let index), DataKind.readAnswer):
+            let (answer, _, marks) = (
+                try reader.readReplicaAnswer(), try reader.readOwnerMark(), try reader.readMarks()
+            )
+            step = poll.receive(
+                Testimony(answer, marks: marks), from: node, about: index, for: key, over: &rpc, at: now,
+                into: &effects)
+        case (.confirmation(let key, let node, let index), DataKind.replicated):
+            let receipt = ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries
+            let isOwner = try reader.readOwnerMark() || replica.isLeaving
+            step = confirmer.receive(
+                receipt, isOwner: isOwner, from: node, about: index, for: key, over: &rpc, at: now,
+                into: &effects)
+        case (.order, _), (.inquiry, _), (.confirmation, _):
+            return false
+        }
+        proceed(step, over: &rpc, at: now, into: &effects)
+        return true
+    }
+
+    /// A question will not be answered; `wasSent` tells whether it may have been acted on all the same.
+    mutating func fail(
+        _ question: Question, wasSent: Bool, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        let step =
+            switch question {
+            case .order(let key):
+                forwarder.fail(key, wasSent: wasSent, at: now)
+            case .inquiry(let key, let node, let index):
+                poll.receive(nil, from: node, about: index, for: key, over: &rpc, at: now, into: &effects)
+            case .confirmation(let key, let node, let index):
+                confirmer.receive(
+                    nil, from: node, about: index, for: key, over: &rpc, at: now, into: &effects)
+            }
+        proceed(step, over: &rpc, at: now, into: &effects)
+    }
+
+    mutating func reachedDeadline(
+        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        while let (order, answer) = paced.takeDue(at: now.instant) {
+            finish(order, answer, isDecidedHere: true, over: &rpc, at: now, into: &effects)
+        }
+        var step: OrderStep?
+        while forwarder.takeDue(into: &step, over: &rpc, at: now, into: &effects)
+            || poll.takeDue(into: &step, over: &rpc, at: now, into: &effects)
+            || confirmer.takeDue(into: &step, over: &rpc, at: now, into: &effects)
+        {
+            proceed(step.take(), over: &rpc, at: now, into: &effects)
+        }
+    }
+
+    // MARK: Steps
+
+    /// Takes an order from step to step until it has to wait; whatever is tried again waits first, so this ends.
+    private mutating func proceed(
+        _ first: consuming OrderStep?, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        var next = first
+        while let step = next.take() {
+            switch consume step {
+            case .route(let order, let rival):
+                next = forwarder.route(order, rival: rival, over: &rpc, at: now, into: &effects)
+            case .decide(let order, let findings):
+                next = decide(order, after: findings, over: &rpc, at: now, into: &effects)
+            case .fetchCopies(let order, let answer, let source):
+                next = poll.begin(
+                    order, because: .copying(answer), source: source, over: &rpc, at: now, into: &effects)
+            case .retry(let order, let answer):
+                next = forwarder.retry(order, after: answer, at: now)
+            case .pace(let order, let answer):
+                pace(order, answer, over: &rpc, at: now, into: &effects)
+            case .answer(let order, let answer):
+                finish(order, answer, isDecidedHere: false, over: &rpc, at: now, into: &effects)
+            }
+        }
+    }
+
+    private mutating func decide(
+        _ order: Order, after findings: WitnessPoll.Findings?, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> OrderStep? {
+        do throws(OperationFailure) {
+            switch try replica.judge(order, after: findings, at: now) {
+            case .made(let ruling):
+                return try spread(ruling, of: order, after: findings, over: &rpc, at: now, into: &effects)
+            case .read(let form, let marks):
+                return .pace(order, .read(form, marks: marks))
+            case .needs(let reason):
+                let isPrimary = replica.ownership.isPrimary(of: order.slot)
+                // The slots may have been placed anew since the order was routed.
+                guard isPrimary || replica.ownership.owns(order.slot) else {
+                    return .retry(order, after: .notPrimary)
+                }
+                return poll.begin(
+                    order, because: isPrimary ? reason : .standIn, over: &rpc, at: now, into: &effects)
+            case .refused(let answer):
+                return .retry(order, after: answer)
+            }
+        } catch {
+            return .answer(order, .decided(.failed(error)))
+        }
+    }
+
+    /// Replicates what was decided here.
+    private mutating func spread(
+        _ ruling: Replica.Ruling, of order: Order, after findings: WitnessPoll.Findings?,
+        over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(OperationFailure) -> OrderStep? {
+        var unconfirmed: [Replica.DecidedWrite] = []
+        for made in ruling.writes {
+            for holder in findings?.holders ?? [] where holder.key == made.key {
+                guard let outbox = findings?.ownership.outboxes[Int(holder.node)] else { continue }
+                let admission = outbox.enqueue(made.key, in: made.write.slot, version: made.write.version)
+                if admission == .wakesFlusher { effects.wokenOutboxes.append(outbox) }
+            }
+            if made.write.needsConfirmation(for: order.concern) {
+                unconfirmed.append(made)
+            } else {
+                effects.wokenOutboxes += try replica.replicate(
+                    made.write, key: made.key, to: made.write.owners)
+            }
+        }
+        let copies =
+            order.terms.wantsCopies && !order.isForUser ? replica.copies(of: ruling, order.decision) : []
+        let answer = OrderAnswer.decided(ruling.answer, copies: copies)
+        guard !unconfirmed.isEmpty else { return .pace(order, answer) }
+        return confirmer.begin(order, unconfirmed, answer: answer, over: &rpc, at: now, into: &effects)
+    }
+
+    /// Answers at once, or after a while if it was a write and one of its owners is far behind.
+    private mutating func pace(
+        _ order: Order, _ answer: OrderAnswer, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        let pressure =
+            order.decision.isUpdate
+            ? replica.backPressure.percentage(in: order.slot, replica.ownership, at: now.wall) : 0
+        guard pressure > 0 else {
+            return finish(order, answer, isDecidedHere: true, over: &rpc, at: now, into: &effects)
+        }
+        replica.counters.count(.writeSlowed)
+        let pause = min(configuration.maximumWritePause, configuration.writeTimeout) * pressure / 100
+        paced.add((order, answer), at: min(now.instant + pause, order.endsAt))
+    }
+
+    private mutating func finish(
+        _ order: Order, _ answer: OrderAnswer, isDecidedHere: Bool, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        forwarder.forget(order.history, over: &rpc)
+        switch order.client {
+        case .user(let id):
+            var told = replica.adopt(answer, of: order, isDecidedHere: isDecidedHere, at: now.wall)
+            if case .failed = told, order.decision.isPlainRead, now.instant < order.endsAt { told = nil }
+            guard let told else {
+                if case .read = order.decision { return degradedReads.append(order) }
+                preconditionFailure("the change of a user ended with \(answer)")
+            }
+            if case .failed = told { rpc.statistics.failedOperationCount += 1 }
+            effects.completed.append(CompletedOperation(operation: id, answer: told))
+        case .peer(let link, let request):
+            rpc.reply(kind: DataKind.orderAnswer, to: request, on: link, at: now) { $0.write(answer) }
+        case .legacyPeer(let link, let request):
+            let told: UpdateAnswer =
+                if case .decided(let decided, _) = answer { .decided(decided) } else { .notOwner }
+            rpc.reply(kind: DataKind.updateAnswer, to: request, on: link, at: now) { $0.write(told) }
+        }
+    }
+
+    // MARK: Admission
+
+    /// Requires that keys and values are within their limits, and that a transaction is decided here or fits into a message.
+    private func check(_ decision: Decision, under ownership: Ownership) throws(OperationFailure) {
+        switch decision {
+        case .read(let key, _):
+            try replica.check(key: key)
+        case .update(let update):
+            try replica.check(key: update.key)
+            if case .store(let value) = update.value {
+                try replica.check(valueByteCount: value.count, forKey: update.key)
+            }
+        case .transaction(let transaction):
+            for key in transaction.keys { try replica.check(key: key) }
+            guard !replica.decidesTogether(transaction.slots, under: ownership) else { return }
+            // Whoever asked has seen another ownership a moment ago.
+            guard transaction.slots.count == 1 else { throw .notReady }
+            let maximum = 2 * replica.store.configuration.maximumValueByteCount
+            guard transaction.byteCount <= maximum else {
+                throw .valueTooLarge(byteCount: transaction.byteCount, maximum: maximum)
+            }
+        }
+    }
+
+    /// Whether a blind write is stamped here at once: with the concern `local`, unless it would be lost for lack of room on its way.
+    private func isImmediate(
+        _ order: Order, _ ownership: Ownership, over rpc: borrowing PeerRPC, at now: Moment
+    ) -> Bool {
+        guard order.concern == .local else {
+            return PlantedDefect.unorderedWrite.isPlanted && order.concern == .one
+                && ownership.owns(order.slot)
+        }
+        guard !ownership.owns(order.slot) else { return true }
+        for case let outbox? in ownership.table.owners(of: order.slot).map({ ownership.outboxes[Int($0)] })
+        where !outbox.canCarry(byteCount: order.decision.byteCount) {
+            // To wait for an owner that takes nothing would help nobody.
+            if !rpc.isUnreachable(outbox.address, at: now), !rpc.isSilent(outbox.address, at: now) {
+                return false
+            }
+        }
+        return true
+    }
+}
