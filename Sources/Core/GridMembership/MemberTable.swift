@@ -217,6 +217,13 @@ package struct MemberTable: Sendable {
         body(&records[place])
     }
 
+    /// Adds what a claim that is no news otherwise says about the capabilities of the member at `place`.
+    mutating func learnCapabilities(of member: Member, at place: Int) {
+        if records[place].member.id == member.id {
+            records[place].member.capabilities.formUnion(member.capabilities)
+        }
+    }
+
     /// Forgets the tombstones that have expired, and returns where they were, which can be read until somebody else comes.
     package mutating func removeExpired(at now: Instant) -> [Int] {
         let expired = places.filter { records[$0].expiresAt <= now }
@@ -382,18 +389,5 @@ extension MemberTable {
                 records[left].member.id.name.precedesInBytes(records[right].member.id.name),
                 "\(records[left].member) is not before \(records[right].member)")
         }
-    }
-}
-
-extension String {
-    /// Whether the text has these UTF-8 bytes.
-    func hasBytes(_ bytes: Span<UInt8>) -> Bool {
-        guard utf8.count == bytes.count else { return false }
-        var index = 0
-        for byte in utf8 {
-            guard bytes[index] == byte else { return false }
-            index += 1
-        }
-        return true
     }
 }

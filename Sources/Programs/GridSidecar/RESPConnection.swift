@@ -13,7 +13,7 @@ import GridTLS
 /// and requests between the session and the plane.
 ///
 /// Three limits keep a client from filling the memory:
-/// - replies that the client does not read: further requests wait, and nothing more is received;
+/// - replies that the client does not read: see ``BacklogPolicy``;
 /// - requests behind one that is being carried out: nothing more is received;
 /// - one request or reply: the session's own limits.
 ///
@@ -23,13 +23,8 @@ final class RESPConnection: @unchecked Sendable {
     // happens on the loop's thread, as the stream checks.
     // What every request uses goes without checks for overlapping access: nothing that the session calls comes back here.
 
-    /// Below so much unread output a client's further requests are carried out.
-    private static let outputLowWaterByteCount = 256 << 10
-
-    /// How much a client may leave unread that listens to channels; then it is cut off, as by Redis.
-    private static let maximumUnreadMessageByteCount = 32 << 20
-
     private let stream: TCPStream
+    private let backlog: ClientBacklog
     private let plane: PlaneDriver
     private let administration: Administration
     private let replica: Replica
@@ -39,7 +34,6 @@ final class RESPConnection: @unchecked Sendable {
     private let inputHighWaterByteCount: Int
     private let clock = SystemClock()
     @safe @exclusivity(unchecked) private var session: CommandSession
-    @safe @exclusivity(unchecked) private var ownWrites = OwnWrites()
     private var isAdvancing = false
     @safe @exclusivity(unchecked) private var isAwaitingDrain = false
     private var isReadingPaused = false
@@ -73,6 +67,7 @@ final class RESPConnection: @unchecked Sendable {
         stream.onRead = { bytes in connection.receive(bytes) }
         stream.onDrained = { connection.outputDrained() }
         stream.onClosed = { _ in connection.closed() }
+        connection.backlog.onDue = { connection.judgeBacklog() }
     }
 
     private init(
@@ -91,7 +86,9 @@ final class RESPConnection: @unchecked Sendable {
         session = CommandSession(
             connection: client, configuration: configuration.session, facilities: administration.facilities,
             tally: roster.tally(of: configuration.session.dialect))
-        stream.lowWaterMark = Self.outputLowWaterByteCount
+        backlog = ClientBacklog(
+            of: stream, limitInBytes: configuration.maximumBacklogByteCount, counters: counters,
+            onOccurrence: onOccurrence)
     }
 
     // MARK: Events
@@ -100,8 +97,7 @@ final class RESPConnection: @unchecked Sendable {
     private func receive(_ bytes: Span<UInt8>) {
         roster.traffic.count(received: bytes.count)
         receivedByteCount += bytes.count
-        guard !ownWrites.awaitsCopies, !isAwaitingDrain else {
-            ownWrites.forgetCopies(thatArrived: replica.holds)
+        guard !isAwaitingDrain else {
             session.receive(bytes)
             return advance()
         }
@@ -112,7 +108,17 @@ final class RESPConnection: @unchecked Sendable {
     }
 
     private func outputDrained() {
+        backlog.drained()
         isAwaitingDrain = false
+        advance()
+    }
+
+    private func judgeBacklog() {
+        switch backlog.judge(waitingByteCount: session.bufferedByteCount) {
+        case .wait: break
+        case .runAhead: isAwaitingDrain = false
+        case .close: return cutOff()
+        }
         advance()
     }
 
@@ -122,11 +128,17 @@ final class RESPConnection: @unchecked Sendable {
     }
 
     private func closed() {
+        stopServing()
+        backlog.trim()
+        counters.clientLeft()
+    }
+
+    private func stopServing() {
         isClosed = true
+        backlog.stop()
         roster.remove(self)
         stopListening()
         countCommands()
-        counters.clientLeft()
     }
 
     // MARK: Supervision
@@ -148,9 +160,9 @@ final class RESPConnection: @unchecked Sendable {
         let timeout = Duration.seconds(administration.idleTimeoutInSeconds.withLock { $0 })
         let isOver = progress.hasStalled(
             received: receivedByteCount, unread: stream.queuedByteCount,
-            isBehind: session.isWithinRequest && !isAwaitingDrain || session.isAnonymous,
+            isBehind: session.isWithinRequest && !backlog.hasUnreadReplies || session.isAnonymous,
             isIdle: timeout > .zero && !isMonitoring && session.idleTime(at: clock.wall) > timeout)
-        if isOver { cutOff() }
+        if isOver { cutOff() } else { backlog.trimIfWorkedOff(waitingByteCount: session.bufferedByteCount) }
     }
 
     /// Ends the connection; if the client itself asked for that, after its reply.
@@ -176,7 +188,7 @@ final class RESPConnection: @unchecked Sendable {
         let now = clock.wall
         var needsNothing = false
         while !needsNothing, !isAwaitingDrain, !session.isAwaitingAnswer {
-            let step = session.next(at: now, using: ownWrites.awaitsCopies ? nil : replica)
+            let step = session.next(at: now, using: replica)
             // A client that loses its connection finds another node; an error it may pass on to its user.
             if step.asksCluster, !replica.acceptsRequests { return end() }
             switch step {
@@ -192,12 +204,8 @@ final class RESPConnection: @unchecked Sendable {
                 needsNothing = true
             case .deliverOutput: deliverOutput()
             case .needsInput: needsNothing = true
-            case .close:
-                end()
-                return
-            case .abort:
-                abort()
-                return
+            case .close: return end()
+            case .abort: return abort()
             }
         }
         guard !isClosed else { return }
@@ -217,11 +225,11 @@ final class RESPConnection: @unchecked Sendable {
     private func end() {
         let reply = session.takeOutput()
         roster.traffic.count(sent: reply.count)
-        isClosed = true
-        roster.remove(self)
-        stopListening()
-        countCommands()
-        LingeringEnd.begin(stream, after: reply) { [counters] in counters.clientLeft() }
+        stopServing()
+        LingeringEnd.begin(stream, after: reply) { [counters, backlog] in
+            backlog.trim()
+            counters.clientLeft()
+        }
     }
 
     /// Cuts off a client that speaks HTTP, as Redis does: whatever it sent may not come from its user.
@@ -231,7 +239,7 @@ final class RESPConnection: @unchecked Sendable {
     }
 
     private func perform(_ request: CacheRequest, at now: WallTime) {
-        let request = prepared(request, at: now)
+        administration.trackedKeys.note(request, at: now)
         var answer: CacheAnswer?
         if case .read(let key, .one, nil) = request {
             // Many commands want only a part of a value, or none of it, so it is not copied.
@@ -251,31 +259,24 @@ final class RESPConnection: @unchecked Sendable {
             note(request, answer)
             guard !isClosed else { return }
             guard !answer.isOfShutdown else { return end() }
-            session.resume(with: answer.forClient)
+            session.resume(with: answer)
             advance()
         }
     }
 
-    /// What is asked of the cache for a request of the session.
-    private func prepared(_ request: CacheRequest, at now: WallTime) -> CacheRequest {
-        administration.trackedKeys.note(request, at: now)
-        return ownWrites.raised(request)
-    }
-
     private func performAll(_ requests: [CacheRequest], at now: WallTime) {
         let node = administration.node
-        let requests = requests.map { prepared($0, at: now) }
+        for request in requests { administration.trackedKeys.note(request, at: now) }
         RequestGroup.perform(requests, on: plane, of: node, at: now) { [self] answers in
             guard !isClosed else { return }
             guard !answers.contains(where: \.isOfShutdown) else { return end() }
             for (request, answer) in zip(requests, answers) { note(request, answer) }
-            session.resume(with: answers.map(\.forClient))
+            session.resume(with: answers)
             advance()
         }
     }
 
     private func note(_ request: CacheRequest, _ answer: CacheAnswer) {
-        ownWrites.note(request, answer, owns: replica.owns, holds: replica.holds)
         let keyEvents = administration.facilities.keyEvents
         if keyEvents.watchesRequests { keyEvents.note(request, answer) }
         guard isTracking || administration.trackedKeys.hasPrefixes, case .found(let entry) = answer,
@@ -340,9 +341,7 @@ final class RESPConnection: @unchecked Sendable {
     private func deliver(_ push: (inout CommandSession) -> Void) {
         guard !isClosed else { return }
         push(&session)
-        guard stream.queuedByteCount < Self.maximumUnreadMessageByteCount else {
-            return cutOff()
-        }
+        guard backlog.admitsMessage() else { return cutOff() }
         if !isAdvancing { deliverOutput() }
     }
 
@@ -359,7 +358,7 @@ final class RESPConnection: @unchecked Sendable {
     private func deliverOutput(atOnce: Bool = false) {
         let isSent = pass(session.output, atOnce: atOnce)
         session.forgetOutput()
-        if !isSent { isAwaitingDrain = stream.queuedByteCount > stream.lowWaterMark }
+        if !isSent, !isAwaitingDrain { isAwaitingDrain = backlog.holdsRequestsBack() }
     }
 
     /// Returns whether none of the replies has to wait.
@@ -374,8 +373,10 @@ final class RESPConnection: @unchecked Sendable {
     /// Leaves further input in the kernel while enough of it waits here.
     private func adjustReading() {
         let mustPause =
-            (isAwaitingDrain || session.isAwaitingAnswer || session.isPostponed)
-            && session.bufferedByteCount > inputHighWaterByteCount
+            isAwaitingDrain
+            ? backlog.exceedsLimit(waitingByteCount: session.bufferedByteCount)
+            : (session.isAwaitingAnswer || session.isPostponed)
+                && session.bufferedByteCount > inputHighWaterByteCount
         guard mustPause != isReadingPaused else { return }
         isReadingPaused = mustPause
         if mustPause { stream.pauseReading() } else { stream.resumeReading() }

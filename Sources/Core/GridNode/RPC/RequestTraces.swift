@@ -1,0 +1,60 @@
+package import GridIdentity
+import GridLink
+package import GridReplication
+
+/// A request of a peer that belongs to the trace of a client.
+package struct TracedRequest: Hashable, Sendable {
+    package enum Kind: String, Hashable, Sendable {
+        case read
+        /// To store or delete, whatever there is.
+        case write
+        /// To decide what is to be stored.
+        case update
+        case transaction
+    }
+
+    package let trace: TraceContext
+    package let kind: Kind
+    /// Who asks.
+    package let sender: NodeID
+}
+
+extension TracedRequest.Kind {
+    init(_ decision: Decision) {
+        switch decision {
+        case .update(let update): self = update.isBlind ? .write : .update
+        case .transaction: self = .transaction
+        case .read: self = .read
+        }
+    }
+
+    /// The kind of a request that is made for a client; `nil` for other messages.
+    init?(messageKind: UInt8) {
+        switch messageKind {
+        case DataKind.read, DataKind.boundedRead, DataKind.inquiry: self = .read
+        case DataKind.replicate: self = .write
+        case DataKind.update: self = .update
+        case DataKind.transaction: self = .transaction
+        default: return nil
+        }
+    }
+}
+
+/// The trace that a peer has announced for its next request.
+///
+/// A member says so ahead of each request that it sends for a traced operation, and tells the peers that it asks in turn.
+struct RequestTraces {
+    /// What a peer said of its next request.
+    private var announced: (link: LinkID, request: UInt64, trace: TraceContext)?
+
+    mutating func announce(_ request: UInt64, on link: LinkID, _ trace: TraceContext) {
+        announced = (link, request, trace)
+    }
+
+    /// Takes the trace that was announced for a request; whatever else comes first makes it void.
+    mutating func take(for request: UInt64, on link: LinkID) -> TraceContext? {
+        guard let announced else { return nil }
+        self.announced = nil
+        return announced.link == link && announced.request == request ? announced.trace : nil
+    }
+}
