@@ -36,7 +36,7 @@ struct SwarmCommand {
         return tally.hasPassed(runner.source) ? .passed : .violated
     }
 
-    /// One screen about a failure, or one line for each when they are collected.
+    /// One screen about a failure, or two lines for each when they are collected.
     private func tell(of report: SimulationReport) {
         let path = runner.source.path
         guard collectsFailures else {
@@ -44,5 +44,6 @@ struct SwarmCommand {
         }
         let rule = report.violations.first.map { ": \($0.rule.rawValue)" } ?? ""
         print("FAILED     gridsim run \(path) --seed \(report.seed)\(rule)")
+        if let violation = report.violations.first { print("           \(violation.details)") }
     }
 }

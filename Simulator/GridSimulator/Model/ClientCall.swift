@@ -60,6 +60,7 @@ enum ClientCall {
         case (.flush, .flushed): return .judged(.flush)
         case (.request(.read, _), .answer(let answer)): return Self.effect(ofRead: answer, freshness)
         case (.request(.boundedRead, _), .answer(let answer)): return Self.effect(ofRead: answer, .lagging)
+        case (.request(.orderedRead, _), .answer(let answer)): return Self.effect(ofRead: answer, .decided)
         case (.request(.update(let update, _), _), .answer(.updated(let result))):
             return .judged(.change(update, result))
         case (.request(.transaction(let transaction, _), _), .answer(.decided(let answers))):

@@ -18,7 +18,7 @@ struct KeyEvent {
         case lagging
         /// All, because reads go to the primary.
         case primary
-        /// All, because it is a step of a transaction, which is decided like a change.
+        /// All, because it is an ordered read or a step of a transaction, which are decided like changes.
         case decided
     }
 

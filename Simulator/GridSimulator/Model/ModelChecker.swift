@@ -37,7 +37,7 @@ final class ModelChecker {
         health = HealthWatch(scenario)
         copies = keys.map(KeyCopies.init)
         models = Array(repeating: KeyModel(lag: lag), count: keys.count)
-        freshness = .lagging
+        freshness = settings.readsFromPrimary ? .primary : .lagging
     }
 
     var windows: FaultWindows { health.windows }

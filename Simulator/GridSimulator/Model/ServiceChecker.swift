@@ -56,7 +56,7 @@ extension ClientCall {
         case .request(.read(_, let level, _), _): level.demandsOwners
         case .request(.update(_, let concern), _), .request(.transaction(_, let concern), _):
             concern.demandsOwners
-        case .request(.boundedRead, _), .listing, .flush: false
+        case .request(.boundedRead, _), .request(.orderedRead, _), .listing, .flush: false
         }
     }
 

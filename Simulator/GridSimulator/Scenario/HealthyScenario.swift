@@ -39,6 +39,7 @@ struct HealthyScenario {
             scenario.network.reorderingPartsPerMillion = chance.next(below: 50_000)
         }
         if chance.next(below: 5) == 0 { scenario.configuration.replication.hotCacheCapacity = 64 }
+        scenario.configuration.replication.readsFromPrimary = chance.next(below: 4) == 0
         scenario.duration = .seconds(22)
         scenario.settleTime = .seconds(35)
     }

@@ -52,6 +52,7 @@ extension Scenario {
         if scenario.comparesCopies, tokens.next(below: 2) == 0 {
             scenario.workload.tokenPercentage = 1 + tokens.next(below: 60)
         }
+        scenario.configuration.replication.readsFromPrimary = kind.next(below: 6) == 0
         if kind.next(below: 7) == 0 {
             if hasLimits { scenario.outlastTombstones(random.stream(.scenario, 7)) }
         } else if kind.next(below: 3) == 0 {

@@ -55,12 +55,17 @@ struct SequenceClient {
         }
         remainingCount -= 1
         if isDue(sequences.listingInterval) { return .listing }
+        if isDue(sequences.flushInterval) {
+            let spaces: [KeySpace?] = workload.sequenceSpaces + (workload.clientCount == 0 ? [nil] : [])
+            return .flush(spaces[chance.next(below: spaces.count)])
+        }
         let concern = workload.writeConcern.flatMap { $0 == .local ? nil : $0 } ?? .one
         let number = workload.keyCount + key
         switch chance.next(below: 20) {
         case 0..<6:
             return .request(.read(key: keys[number], level: workload.readLevel ?? .one), keys: [number])
-        case 6..<8: return transaction(concern, at: wall)
+        case 6: return .request(.orderedRead(key: keys[number]), keys: [number])
+        case 7..<9: return transaction(concern, at: wall)
         default: return .request(.update(update(of: key, at: wall), concern: concern), keys: [number])
         }
     }

@@ -111,7 +111,7 @@ final class SequenceDriver {
         switch call.call {
         case .request(let request, _): return send(request, of: client, call, in: world)
         case .listing: survey = .list(from: call.listing.next, limit: Self.pageKeyCount)
-        case .flush: preconditionFailure("no client flushes")
+        case .flush(let space): survey = .flush(space)
         }
         world.drivePlane(call.plane, of: call.life) { plane, moment, effects in
             pending[client]?.handle = .survey(plane.begin(survey, at: moment, into: &effects))
