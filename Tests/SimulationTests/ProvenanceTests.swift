@@ -18,16 +18,19 @@ struct ProvenanceTests {
     }
 
     private static func write(_ concern: WriteConcern) -> OperationRecord {
-        OperationRecord(
+        var write = OperationRecord(
             number: 5, client: 0, member: 1, life: 1, kind: .write, key: 9,
             request: .update(EntryUpdate(key: [1], value: .store([1])), concern: concern), begunAt: .zero,
             versionFloor: floor)
+        write.answeredAt = .zero
+        return write
     }
 
     @Test("A local write carries the stamp of the process that accepted it, above what its clock had reached")
     func ownStamp() {
         func finding(_ version: Version) -> String? {
-            ProvenanceChecker().check(version, of: Self.write(.local), writtenBy: Self.origin)
+            ProvenanceChecker(writeTimeout: .seconds(1)).check(
+                version, of: Self.write(.local), writtenBy: Self.origin)
         }
 
         #expect(finding(Self.version(1_001)) == nil)
@@ -40,13 +43,17 @@ struct ProvenanceTests {
         var write = Self.write(.one)
         func finding(_ milliseconds: UInt64) -> String? {
             let version = Self.version(milliseconds, OriginTag(rawValue: 8))
-            return ProvenanceChecker().check(version, of: write, writtenBy: Self.origin)
+            return ProvenanceChecker(writeTimeout: .seconds(1)).check(
+                version, of: write, writtenBy: Self.origin)
         }
         #expect(finding(9_000) == nil)
 
         write.answer = .updated(UpdateResult(version: Self.version(1_200)))
         write.stampCeiling = WallTime(milliseconds: 1_300)
+        #expect(finding(2_300) == nil)
+        #expect(finding(2_301) != nil)
 
+        write.isOrdered = true
         #expect(finding(1_300) == nil)
         #expect(finding(1_301)?.contains("after it was acknowledged") == true)
     }

@@ -35,7 +35,7 @@ package struct Holding: Hashable, Sendable {
 extension Holding: CustomStringConvertible {
     package var description: String {
         let name = Scenario.memberName(member)
-        guard let version else { return "\(name): nothing" }
+        guard let version else { return "\(name): nothing\(isOwner && !isSettled ? " (unsettled)" : "")" }
         return "\(name): \(version)\(isLive ? "" : " (no value)")"
     }
 }

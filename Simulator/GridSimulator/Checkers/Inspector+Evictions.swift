@@ -45,6 +45,12 @@ extension Inspector {
         hasAnybodyEvicted(write.stamp, of: write.key, in: world)
     }
 
+    /// Whether owners may hold no value in place of a write: it was removed, or a newer one was evicted before it was
+    /// replicated, which leaves them a tombstone.
+    func mayBeGone(_ write: SurvivalChecker.AcknowledgedWrite, in world: World) -> Bool {
+        world.history.mayBeGone(write.operation, at: horizon(world)) || hasAnybodyEvicted(write, in: world)
+    }
+
     /// How many entries of a key's slot all stores have dropped up to this moment.
     func evictionCount(of key: Int) -> UInt64 {
         UInt64(lives.reduce(0) { $0 + $1.evictions[keys[key].slot].count })

@@ -51,15 +51,19 @@ extension Inspector {
         context.oldestVersion = versions.min()
         context.earliestExpiry = copies.compactMap(\.expiry).min() ?? .maximum
         context.evictionCount = evictionCount(of: operation.key)
+        context.isEvicted =
+            versions.min().map { hasEvicted($0, of: operation.key, among: copies, in: world) } ?? false
         context.membersWithoutKey = membersWithoutPresentKey(operation, among: copies, in: world)
     }
 
     /// Judges a read of a key that was present at its beginning.
     ///
-    /// A read counts as excused whenever "missing" would have passed, even if it found the entry.
+    /// A read counts as excused whenever "missing" would have passed, even if it found the entry. The exception is a hit
+    /// on a key that some owner has evicted, which is no case at all.
     func checkPresence(for operation: OperationRecord, in world: World) {
         let context = operation.context
         guard context.isPresent, let oldest = context.oldestVersion else { return }
+        guard !context.isEvicted || operation.answer == .missing else { return }
         guard context.membersWithoutKey != nil else { return excuse(.miss, in: world) }
         guard operation.answer == .missing else { return report(.miss, nil, in: world) }
         noteStores(of: world)
@@ -69,7 +73,21 @@ extension Inspector {
             isSurelyPresent: context.evictionCount == evictionCount(of: operation.key)
                 && membersWithoutPresentKey(operation, among: copies, in: world) != nil,
             wasRemoved: world.history.mayBeRemoved(operation.key, from: oldest, at: horizon(world)))
-        if finding == nil { excuse(.miss, in: world) } else { report(.miss, finding, in: world) }
+        guard let finding else { return excuse(.miss, in: world) }
+        report(.miss, "\(finding): \(copies.filter { $0.isOwner || $0.version != nil })", in: world)
+    }
+
+    /// Whether a member that may be asked for a key lacks it, and may have evicted `version`.
+    private func hasEvicted(_ version: Version, of key: Int, among holdings: [Holding], in world: World)
+        -> Bool
+    {
+        let isHealthy = world.model.windows.isHealthy(since: world.now)
+        return holdings.contains { holding in
+            guard holding.version == nil, holding.isOwner || !isHealthy,
+                let life = world.members[holding.member].life
+            else { return false }
+            return mayHaveEvicted(version.timestamp, of: key, life)
+        }
     }
 
     /// Who does not hold the key, if the member that takes a read cannot rightly call it missing.
@@ -95,12 +113,7 @@ extension Inspector {
             return nil
         }
         guard let newest = versions.max(), let oldest = versions.min(), !mayBeGivenUp(newest, in: world),
-            !holdings.contains(where: { holding in
-                holding.version == nil && (holding.isOwner || !isHealthy)
-                    && world.members[holding.member].life.map { life in
-                        mayHaveEvicted(oldest.timestamp, of: operation.key, life)
-                    } ?? false
-            })
+            !hasEvicted(oldest, of: operation.key, among: holdings, in: world)
         else { return nil }
         // On a healthy cluster every owner has an entry after the replication delay, or asks for it.
         let mayLag =

@@ -1,3 +1,4 @@
+import GridConfiguration
 import GridDeterminism
 import GridIdentity
 import GridNode
@@ -37,7 +38,9 @@ extension Inspector {
             return excuse(.provenance, in: world)
         }
         report(
-            .provenance, ProvenanceChecker().check(version, of: operation, writtenBy: writer.origin),
+            .provenance,
+            ProvenanceChecker(writeTimeout: world.scenario.configuration.replication.writeTimeout).check(
+                version, of: operation, writtenBy: writer.origin),
             in: world)
     }
 

@@ -76,7 +76,7 @@ extension Inspector {
         let owners = owners(of: key, in: world)
         func isAtHand(_ index: Int) -> Bool { self.isAtHand(lives[index], with: key, in: world) }
         func mayBeGone(_ write: SurvivalChecker.AcknowledgedWrite) -> Bool {
-            world.history.mayBeGone(write.operation, at: horizon(world))
+            self.mayBeGone(write, in: world)
         }
         let finding = survival.checkOwners(owners, of: key, isAlive: isAtHand, mayBeGone: mayBeGone)
         report(.survival, finding, in: world)

@@ -352,7 +352,7 @@ final class Inspector {
                 let isExcused =
                     mayHaveEvicted(write.stamp, of: key, lives[index])
                     || held.map(writesOfStrangers.contains) ?? true
-                        && world.history.mayBeGone(write.operation, at: horizon(world))
+                        && mayBeGone(write, in: world)
                 if isExcused { excuse(.monotony, in: world) }
                 return isExcused
             })

@@ -30,6 +30,8 @@ package struct OperationRecord: Sendable {
     package var answer: CacheAnswer?
     /// The furthest that any clock had come when the answer was given: no stamp given until then is later.
     package var stampCeiling: WallTime?
+    /// Whether the cluster was healthy until the answer, or had no other fault than one silent member.
+    package var isOrdered = false
     /// Whether the process was suspended or ended while the request was under way.
     package var isExcused = false
     /// What the client does when a read finds nothing, if it does anything.
@@ -70,6 +72,8 @@ package struct OperationContext: Sendable {
     package var oldestVersion: Version?
     /// Whether the newest version that anybody holds is a live entry, so that "missing" needs a reason.
     package var isPresent = false
+    /// Whether an owner lacks that entry because it has evicted it.
+    package var isEvicted = false
     /// How many entries of the key's slot all stores together had dropped.
     package var evictionCount: UInt64 = 0
     /// Changes with every ownership that any member publishes, and with every start and crash.

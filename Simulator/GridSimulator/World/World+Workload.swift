@@ -131,6 +131,9 @@ extension World {
         markAnswer(answer, to: history[operation].request)
         trace.record(
             .answer, at: now, member: history[operation].member, machine: .control, text: answer.account)
+        let begunAt = history[operation].begunAt
+        history[operation].isOrdered =
+            model.windows.isHealthy(since: begunAt) || model.windows.soleSilentMember(since: begunAt) != nil
         history[operation].stampCeiling = inspector.stampCeiling(in: self)
         if let ticket = tickets.removeValue(forKey: operation) {
             model.end(ticket, with: .answer(answer), in: self)
