@@ -10,6 +10,7 @@ import GridStore
 struct HealthyScenario {
     /// When clients begin: the first processes have found each other by then.
     private static let beginning: Duration = .seconds(6)
+    private static let largeValues = ValueSizes(4_096...(24 << 10))
 
     private(set) var scenario = Scenario(name: Scenario.randomName)
     private var chance: RandomStream
@@ -69,7 +70,7 @@ struct HealthyScenario {
     /// Makes the values several times as large as the memory, so that owners evict different keys.
     private mutating func fillMemory() {
         scenario.limitMemory()
-        scenario.workload.valueSizes = ValueSizes(4_096...(24 << 10))
+        scenario.workload.valueSizes = Self.largeValues
         scenario.workload.keyCount = 600
         scenario.workload.isCacheAside = true
         scenario.workload.fillTime = .seconds(2)
@@ -89,8 +90,19 @@ struct HealthyScenario {
             let near = join - .milliseconds(500)...join + .seconds(1)
             let leave = chance.duration(in: chance.next(below: 2) == 0 ? near : times)
             scenario.timeline.append(TimedFault(at: leave, .leave([leaver])))
+        } else if !scenario.lateNodes.isEmpty {
+            slowHandoff()
         }
         scenario.timeline = scenario.timeline.sortedByTime
+    }
+
+    /// Lets the handoff to a new owner take seconds; a member that leaves would not wait so long.
+    private mutating func slowHandoff() {
+        scenario.configuration.replication.handOverMebibytesPerSecond = 1
+        scenario.configuration.storage.compresses = false
+        scenario.workload.valueSizes = Self.largeValues
+        let keyCount = max(400, scenario.workload.sequences?.keyCount ?? 0)
+        scenario.workload.sequences?.keyCount = keyCount
     }
 
     /// One member falls silent, so that others stand in for it; clients go on until that has healed.
