@@ -63,6 +63,8 @@ enum FrameAccount {
         case DataKind.orderAnswer: "order answered"
         case DataKind.flush: "flush"
         case DataKind.flushAnswer: "flush answered"
+        case DataKind.barrier: "barrier"
+        case DataKind.barrierAnswer: "barrier answered"
         default: "frame of kind \(kind)"
         }
     }

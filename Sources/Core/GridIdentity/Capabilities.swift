@@ -11,7 +11,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let unsupportedReply = Capabilities(rawValue: 1)
     /// Entries with an extension area.
     package static let extendedEntries = Capabilities(rawValue: 2)
-    /// Orders for the primary of a slot, and the inquiries that precede them.
+    /// Orders for the primary of a slot, the inquiries that precede them, and delivery barriers.
     package static let ordering = Capabilities(rawValue: 4)
     /// Flushes as fences.
     package static let flushFences = Capabilities(rawValue: 8)

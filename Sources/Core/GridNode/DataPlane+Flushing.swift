@@ -200,7 +200,7 @@ extension DataPlane {
             }
         case .indirectBatch(let link, let request):
             answerBatch(receipt, isOwner: isOwner, pause: pause, to: request, on: link, at: now)
-        case .read, .boundedRead, .watermark, .write, .flush, .comparison, .survey:
+        case .read, .boundedRead, .watermark, .write, .flush, .barrier, .comparison, .survey:
             return
         }
     }

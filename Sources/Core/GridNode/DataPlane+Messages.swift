@@ -45,6 +45,8 @@ extension DataPlane {
         case DataKind.flush:
             try fences.serve(
                 &reader, header, isClockAcceptable: isClockAcceptable, on: link, over: &rpc, at: now)
+        case DataKind.barrier:
+            barrier.serve(header.request, on: link, over: &rpc, at: now, into: &effects)
         case DataKind.boundedRead:
             try boundedReads.serve(&reader, header, on: link, over: &rpc, at: now, into: &effects)
         case DataKind.watermark:
@@ -70,7 +72,7 @@ extension DataPlane {
             DataKind.compareAnswer,
             DataKind.watermarkAnswer, DataKind.boundedAnswer, DataKind.surveyAnswer, DataKind.unsupported,
             DataKind.testimony,
-            DataKind.orderAnswer, DataKind.flushAnswer:
+            DataKind.orderAnswer, DataKind.flushAnswer, DataKind.barrierAnswer:
             try receiveAnswer(kind: kind, &reader, header, at: now, into: &effects)
         default:
             rpc.decline(kind: kind, header, on: link, at: now)
@@ -114,6 +116,10 @@ extension DataPlane {
         case (.flush(let flush, let node), DataKind.flushAnswer):
             fences.receive(
                 try reader.readFlushAnswer(), from: node, for: flush, over: &rpc, at: now, into: &effects)
+        case (.barrier(let wait, let node), DataKind.barrierAnswer):
+            resumeSurvey(
+                barrier.receive(from: node, for: wait, over: &rpc, at: now, into: &effects), at: now,
+                into: &effects)
         case (.batch, DataKind.replicated), (.indirectBatch, DataKind.replicated):
             let receipt = ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries
             let (isOwner, pause) = (try reader.readOwnerMark() || replica.isLeaving, try reader.readPause())
@@ -127,7 +133,8 @@ extension DataPlane {
                 try reader.readSlotAnswers(), of: outbox, sentAt: request.sentAt, at: now, into: &effects)
         case (.survey(let survey), DataKind.surveyAnswer):
             receivedSurveyAnswer(try reader.readMemberAnswer(), for: survey, at: now, into: &effects)
-        case (.read, _), (.boundedRead, _), (.watermark, _), (.flush, _), (.batch, _), (.indirectBatch, _),
+        case (.read, _), (.boundedRead, _), (.watermark, _), (.flush, _), (.barrier, _), (.batch, _),
+            (.indirectBatch, _),
             (.comparison, _), (.survey, _):
             return false
         }
@@ -148,6 +155,10 @@ extension DataPlane {
             writes.fail(question, wasSent: wasSent, over: &rpc, at: now, into: &effects)
         case .flush(let flush, let node):
             fences.receive(nil, from: node, for: flush, over: &rpc, at: now, into: &effects)
+        case .barrier(let wait, let node):
+            resumeSurvey(
+                barrier.receive(from: node, for: wait, over: &rpc, at: now, into: &effects), at: now,
+                into: &effects)
         case .batch(let outbox, let isIndirect):
             batchFailed(key.rawValue, of: outbox, isIndirect: isIndirect, at: now)
         case .indirectBatch(let source, let request):

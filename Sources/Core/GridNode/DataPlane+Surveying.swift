@@ -34,7 +34,8 @@ extension DataPlane {
         }
         let operation = SurveyOperation(
             survey, in: ownership.table, localKeyCount: replica.store.liveEntryCount)
-        let key = surveys.insert(Survey(id: id, ownership: ownership, operation: operation))
+        let key = surveys.insert(
+            Survey(id: id, ownership: ownership, operation: operation, needsBarrier: barrier.isNeeded))
         advance(key, at: now, into: &effects) { $0.step }
         links.flush(into: &effects.links)
         return id
@@ -46,15 +47,22 @@ extension DataPlane {
         _ event: (inout SurveyOperation) -> SurveyOperation.Step
     ) {
         let replica = replica
-        let advanced = surveys.update(key) { survey -> (SurveyOperation.Step, Ownership) in
+        let advanced = surveys.update(key) { survey -> (SurveyOperation.Step?, Ownership) in
             var step = event(&survey.operation)
-            while case .ask(let member, let question) = step, member == survey.ownership.localIndex {
+            while case .ask(let member, let question) = step {
+                if question.takesKeysOfAnyOwner, exchange(&survey.needsBarrier, with: false) {
+                    return (nil, survey.ownership)
+                }
+                guard member == survey.ownership.localIndex else { break }
                 step = survey.operation.receive(replica.answer(question, at: now.wall))
             }
             return (step, survey.ownership)
         }
         guard let (step, ownership) = advanced else { return }
         switch step {
+        case nil:
+            resumeSurvey(
+                barrier.begin(for: key, over: &rpc, at: now, into: &effects), at: now, into: &effects)
         case .ask(let member, let question):
             let purpose = PeerRequest.Purpose.survey(key)
             let request = rpc.ask(
@@ -70,6 +78,11 @@ extension DataPlane {
                 answered: 0, required: 1, unreachable: ownership.nodes(silent))
             finish(key, with: .failure(failure), into: &effects)
         }
+    }
+
+    /// Goes on with a survey that has waited at the barrier, if there is one.
+    mutating func resumeSurvey(_ key: Survey.Key?, at now: Moment, into effects: inout DataPlaneEffects) {
+        if let key { advance(key, at: now, into: &effects) { $0.step } }
     }
 
     private mutating func finish(
@@ -117,4 +130,16 @@ struct Survey: Sendable {
     /// The ownership by which members are asked.
     var ownership: Ownership
     var operation: SurveyOperation
+    /// Whether it has to pass a ``DeliveryBarrier`` before it takes keys of members that are not their primaries.
+    var needsBarrier: Bool
+}
+
+extension MemberQuestion {
+    fileprivate var takesKeysOfAnyOwner: Bool {
+        switch self {
+        case .list(let question): question.isThorough
+        case .draw: true
+        case .count, .clientAddress, .custody: false
+        }
+    }
 }

@@ -26,6 +26,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     var boundedReads: BoundedReadCoordinator
     var writes: WriteCoordinator
     var fences: FlushCoordinator
+    var barrier: DeliveryBarrier
     var traces = RequestTraces()
     var ownership = Ownership.none
     var deadlines = Timetable<Deadline>()
@@ -54,6 +55,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         boundedReads = BoundedReadCoordinator(replica: replica, configuration: configuration)
         writes = WriteCoordinator(replica: replica, configuration: configuration)
         fences = FlushCoordinator(replica: replica, configuration: configuration)
+        barrier = DeliveryBarrier(replica: replica, configuration: configuration)
         handOverBytes = RateLimit(countPerSecond: configuration.handOverBytesPerSecond)
         pulledBytes = handOverBytes
     }
@@ -79,6 +81,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             next = min(next, boundedReads.nextDeadline)
             next = min(next, writes.nextDeadline)
             next = min(next, fences.nextDeadline)
+            next = min(next, barrier.nextDeadline)
             return next == .distantFuture ? nil : next
         }
     }
@@ -102,6 +105,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         reads.reachedDeadline(over: &rpc, at: now, into: &effects)
         boundedReads.reachedDeadline(over: &rpc, at: now, into: &effects)
         fences.reachedDeadline(over: &rpc, at: now, into: &effects)
+        for survey in barrier.reachedDeadline(over: &rpc, at: now, into: &effects) {
+            resumeSurvey(survey, at: now, into: &effects)
+        }
         links.flush(into: &effects.links)
     }
 

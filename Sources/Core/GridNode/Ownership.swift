@@ -79,6 +79,13 @@ package final class Ownership: Sendable {
         table.index(of: member) != nil || former.table.index(of: member) != nil
     }
 
+    /// Whether an owner of the slot was one before the latest change, too.
+    func keepsAnOwner(_ slot: KeySlot) -> Bool {
+        former.table.owners(of: slot).contains {
+            former.indexes[Int($0)].map { table.owns($0, slot) } ?? false
+        }
+    }
+
     /// The outbox of a member; `nil` for this node and for strangers.
     func outbox(of member: NodeID) -> Outbox? { table.index(of: member).flatMap { outboxes[Int($0)] } }
 

@@ -66,6 +66,7 @@ extension Replica {
         guard takesWrite(to: key, in: slot, concern, at: wall) else { return nil }
         let version = Version(timestamp: clock.stamp(at: wall), origin: origin)
         try keep(Span(), .tombstone(version: version), forKey: key, in: slot, at: wall)
+        recentWrites.noteRemoval()
         return try spread(version, ofKey: key, in: slot, concern, waking: &woken) ? version : nil
     }
 

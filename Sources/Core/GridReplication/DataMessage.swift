@@ -66,6 +66,10 @@ package enum DataKind {
     package static let flush: UInt8 = 60
     /// The answer to that.
     package static let flushAnswer: UInt8 = 61
+    /// Asks for an answer once the other owners have the changes that the receiver has made so far; it has no content.
+    package static let barrier: UInt8 = 62
+    /// The answer to that, without content.
+    package static let barrierAnswer: UInt8 = 63
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }

@@ -253,6 +253,11 @@ package final class Outbox: Sendable {
         state.withLock { $0.frontier.map { mark <= $0 } ?? false }
     }
 
+    /// The same for changed keys alone, whatever is compared or handed over meanwhile.
+    package func hasDeliveredKeys(before mark: UInt64) -> Bool {
+        state.withLock { $0.keyFrontier.map { mark <= $0 } ?? false }
+    }
+
     /// The stamps up to which the owner has every write that this node accepted for it, and everything that this node held.
     ///
     /// They advance only when they are asked for. `now` is the latest stamp: a write with an earlier one is in the outbox, among

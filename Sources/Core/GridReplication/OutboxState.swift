@@ -126,12 +126,15 @@ struct OutboxState: Sendable {
 
     /// Everything that was put in before this mark has been delivered; `nil` while nobody can say how much.
     var frontier: UInt64? {
-        guard slots.isEmpty, deliveries.count == 0, scan == nil, complete.isEmpty else { return nil }
-        var least = keys.firstValue?.number ?? .max
-        for flight in flights {
-            guard !flight.hasSlots else { return nil }
-            least = min(least, flight.firstNumber)
-        }
+        guard slots.isEmpty, deliveries.count == 0, scan == nil, complete.isEmpty,
+            !flights.contains(where: \.hasSlots)
+        else { return nil }
+        return keyFrontier
+    }
+
+    /// The same for changed keys alone.
+    var keyFrontier: UInt64? {
+        let least = flights.reduce(keys.firstValue?.number ?? .max) { min($0, $1.firstNumber) }
         return least >= renumberedBelow ? least : nil
     }
 

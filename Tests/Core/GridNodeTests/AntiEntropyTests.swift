@@ -5,6 +5,7 @@ import GridPlacement
 import GridReplication
 import GridStore
 import GridVersioning
+import GridWire
 import Testing
 
 @testable import GridNode
@@ -126,9 +127,12 @@ struct AntiEntropyTests {
         cluster.wire.stations[1].isDeaf = true
         _ = outbox.enqueue(repairing: SlotSet([KeySlot(of: key.span)]))
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
-        let question = try #require(cluster.wire.stations[0].machine.requests.keys.first)
+        #expect(cluster.wire.stations[0].machine.rpc.pendingCount == 1)
 
-        cluster.wire.run(0) { $0.receivedCheckAnswer(.same, for: question.rawValue, at: $1, into: &$2) }
+        cluster.inject(kind: DataKind.checkAnswer, request: firstRequest, at: 0) {
+            $0.write(DigestAnswer.same)
+        }
+        #expect(cluster.wire.stations[0].machine.rpc.pendingCount == 0)
         cluster.wire.undeafen(1)
         cluster.wire.advance(by: .seconds(6))
 

@@ -65,7 +65,7 @@ struct ChangeWatchTests {
     @Test("Another ownership and the end of all entries are told as a change of everything")
     func everything() {
         #expect(changes { replica.publish(makeOwnership(local: 0, count: 2)) } == [.everything])
-        #expect(changes { replica.removeAll() } == [.everything])
+        #expect(changes { replica.removeAll(at: start) } == [.everything])
     }
 
     @Test("After the end of a watch nothing is told")

@@ -4,6 +4,7 @@ import GridIdentity
 import GridLink
 import GridReplication
 import GridStore
+import GridWire
 import Testing
 
 @testable import GridNode
@@ -220,12 +221,9 @@ struct DataPlaneReadTests {
         cluster.plant("value", key, at: 1)
         cluster.wire.stations[0].isDeaf = true
         let operation = cluster.begin(.read(key: key, level: .one), at: 2)
-        let request = cluster.wire.stations[2].machine.requests.keys[0]
 
-        cluster.wire.run(2) { plane, now, effects in
-            plane.receivedUpdateAnswer(
-                .decided(applied), for: request.rawValue, at: now,
-                into: &effects)
+        cluster.inject(kind: DataKind.updateAnswer, request: firstRequest, at: 2) {
+            $0.write(UpdateAnswer.decided(applied))
         }
 
         guard case .found(let entry) = cluster.answer(to: operation, at: 2) else {

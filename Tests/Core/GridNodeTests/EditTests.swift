@@ -18,7 +18,10 @@ struct EditTests {
     }
 
     private func decide(_ update: EntryUpdate, at wall: WallTime? = nil) throws -> UpdateResult {
-        try replica.decide(update, at: wall ?? start).result
+        guard case .updated(let result) = try replica.decide(update, at: wall ?? start)?.answer else {
+            fatalError("an update was not decided")
+        }
+        return result
     }
 
     private func edit(

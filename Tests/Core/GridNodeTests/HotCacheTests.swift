@@ -37,12 +37,13 @@ struct HotCacheTests {
     @Test("A key is worth a copy when it is read again before another one takes its place")
     func admission() {
         let cache = HotCache(capacity: 1_024)
-        let hash = HotCache.hash(of: bytes("key").span)
+        let key = bytes("key")
 
-        let answers = (0..<3).map { _ in cache.noteRead(of: hash) }
+        let answers = (0..<3).map { _ in cache.noteRead(of: key.span) }
 
         #expect(answers == [false, true, true])
-        #expect(!HotCache().noteRead(of: hash))
+        let isCopiedWithoutRoom = HotCache().noteRead(of: key.span)
+        #expect(!isCopiedWithoutRoom)
     }
 
     @Test("News removes an older copy, and keeps away an answer that it has overtaken")

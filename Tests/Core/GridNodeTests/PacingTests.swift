@@ -117,7 +117,7 @@ struct PacingTests {
         }
 
         var deadlines = cluster.wire.stations[0].machine.deadlines
-        #expect(AnyIterator { deadlines.popFirst() }.count { $0.kind == .flush(outbox: 1) } == 1)
+        #expect(AnyIterator { deadlines.takeDue(at: deadlines.next) }.count { $0 == .flush(outbox: 1) } == 1)
         // A second that was saved up, two that have passed, and a batch.
         #expect((48...64).contains(cluster.replicas[1].store.liveEntryCount))
     }

@@ -12,28 +12,33 @@ import GridVersioning
 func bytes(_ text: String) -> [UInt8] { [UInt8](text.utf8) }
 
 /// `place`: the number of the address, if it is not that of the name.
-func identity(_ number: Int, epoch: UInt64 = 1, at place: Int? = nil) -> LinkIdentity {
+func identity(_ number: Int, epoch: UInt64 = 1, at place: Int? = nil, capabilities: Capabilities = .current)
+    -> LinkIdentity
+{
     guard let cluster = ClusterName("grid"),
         let address = NodeAddress(host: "10.0.0.1", port: UInt16(7_000 + (place ?? number)))
     else { fatalError("name and address are valid") }
     return LinkIdentity(
         cluster: cluster, node: NodeID(name: "node-\(number)", epoch: epoch), address: address,
-        settings: SharedSettings(PlacementConfiguration(), storeConfiguration))
+        settings: SharedSettings(PlacementConfiguration(), storeConfiguration), capabilities: capabilities)
 }
 
 private let storeConfiguration = StoreConfiguration(
     shardCount: 1, memoryLimitInBytes: 16 << 20, compressionThresholdInBytes: nil, hashSeed: 7)
 
-func makeReplica(_ number: Int, epoch: UInt64 = 1, hotCacheCapacity: Int = 0) -> Replica {
+func makeReplica(_ number: Int, epoch: UInt64 = 1, hotCacheCapacity: Int = 0, readsFromPrimary: Bool = false)
+    -> Replica
+{
     Replica(
         node: identity(number, epoch: epoch).node, store: ShardedStore(storeConfiguration),
         clock: HybridLogicalClock(maximumOffset: .milliseconds(500)),
-        hotCache: HotCache(capacity: hotCacheCapacity))
+        hotCache: HotCache(capacity: hotCacheCapacity), readsFromPrimary: readsFromPrimary)
 }
 
 /// The ownership that `local` sees in a cluster of `count` members with two copies of each key.
 func makeOwnership(
-    local: Int, count: Int, replicaCount: Int = 2, limits: Outbox.Limits = Outbox.Limits()
+    local: Int, count: Int, replicaCount: Int = 2, limits: Outbox.Limits = Outbox.Limits(),
+    legacy: Set<Int> = [], replacing former: Ownership = .none
 ) -> Ownership {
     let members = (0..<count).map { RingMember(id: identity($0).node) }
     let table = PlacementTable(
@@ -42,13 +47,15 @@ func makeOwnership(
     let outboxes = (0..<count).map { number in
         number == local
             ? nil
-            : Outbox(
-                peer: identity(number).node, address: identity(number).address, number: UInt32(number),
-                limits: limits)
+            : former.outbox(of: identity(number).node)
+                ?? Outbox(
+                    peer: identity(number).node, address: identity(number).address, number: UInt32(number),
+                    limits: limits)
     }
     return Ownership(
         table: table, localIndex: UInt16(local), addresses: (0..<count).map { identity($0).address },
-        outboxes: outboxes)
+        outboxes: outboxes, former: former.table,
+        capabilities: (0..<count).map { legacy.contains($0) ? [] : .current })
 }
 
 /// Some members, each with one data plane, that agree on who owns what.
@@ -60,27 +67,31 @@ final class PlaneCluster {
     private(set) var traced: [Int: [TracedRequest]] = [:]
     /// With whom each member wants to compare views.
     private(set) var dissenters: [Int: [NodeAddress]] = [:]
+    private(set) var surveyed: [Int: [SurveyID: Result<SurveyFindings, OperationFailure>]] = [:]
 
     init(
         _ count: Int = 3, replicaCount: Int = 2, isSettled: Bool = true,
-        limits: Outbox.Limits = Outbox.Limits(), hotCacheCapacity: Int = 0,
+        limits: Outbox.Limits = Outbox.Limits(), hotCacheCapacity: Int = 0, readsFromPrimary: Bool = false,
+        legacy: Set<Int> = [],
         _ change: (inout DataPlaneConfiguration) -> Void = { _ in }
     ) {
         var configuration = DataPlaneConfiguration()
         change(&configuration)
-        let replicas = (0..<count).map { makeReplica($0, hotCacheCapacity: hotCacheCapacity) }
+        let replicas = (0..<count).map {
+            makeReplica($0, hotCacheCapacity: hotCacheCapacity, readsFromPrimary: readsFromPrimary)
+        }
         self.replicas = replicas
         wire = VirtualWire(
             (0..<count).map { number in
-                Station(
-                    DataPlane(
-                        local: identity(number), replica: replicas[number], configuration: configuration),
-                    identity: identity(number))
+                let local = identity(number, capabilities: legacy.contains(number) ? [] : .current)
+                return Station(
+                    DataPlane(local: local, replica: replicas[number], configuration: configuration),
+                    identity: local)
             })
         for number in 0..<count {
             wire.stations[number].onEffects = { [unowned self] in perform($0, of: number) }
             let ownership = makeOwnership(
-                local: number, count: count, replicaCount: replicaCount, limits: limits)
+                local: number, count: count, replicaCount: replicaCount, limits: limits, legacy: legacy)
             replicas[number].publish(ownership)
             if isSettled { settle(number) }
             wire.run(number) { $0.ownershipChanged(to: ownership, at: $1, into: &$2) }
@@ -89,11 +100,14 @@ final class PlaneCluster {
 
     func settle(_ number: Int) {
         for index in 0..<UInt16(KeySlot.count) { replicas[number].settle(KeySlot(index: index)) }
+        let ownership = replicas[number].ownership
+        replicas[number].primacy.confirm(SlotSet(ownership.primarySlots), by: ownership, delivered: .zero)
     }
 
     /// Lets one member place the slots on the first `count` members.
     func place(_ number: Int, on count: Int, replicaCount: Int = 2) {
-        let ownership = makeOwnership(local: number, count: count, replicaCount: replicaCount)
+        let ownership = makeOwnership(
+            local: number, count: count, replicaCount: replicaCount, replacing: replicas[number].ownership)
         replicas[number].publish(ownership)
         wire.run(number) { $0.ownershipChanged(to: ownership, at: $1, into: &$2) }
     }
@@ -101,6 +115,9 @@ final class PlaneCluster {
     private func perform(_ effects: DataPlaneEffects, of number: Int) {
         for completed in effects.completed {
             answers[number, default: [:]][completed.operation] = completed.answer.withoutStamp
+        }
+        for completed in effects.surveyed {
+            surveyed[number, default: [:]][completed.survey] = completed.result
         }
         if let dissenter = effects.dissenter { dissenters[number, default: []].append(dissenter) }
         if !effects.traced.isEmpty { traced[number, default: []] += effects.traced }
@@ -179,10 +196,10 @@ final class PlaneCluster {
 
     /// What is under way at all members together; zero when nothing leaks.
     var leftovers: [Int] {
-        wire.stations.map { $0.machine.operations.count + $0.machine.requests.count }
+        wire.stations.map { $0.machine.operationCount + $0.machine.rpc.pendingCount }
     }
 
-    private func text(_ answer: CacheAnswer?) -> String? {
+    func text(_ answer: CacheAnswer?) -> String? {
         switch answer {
         case .found(let entry): String(decoding: entry.value, as: UTF8.self)
         case .missing: "missing"

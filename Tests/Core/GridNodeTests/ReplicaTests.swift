@@ -21,7 +21,10 @@ struct ReplicaTests {
     }
 
     private func decide(_ update: EntryUpdate, at wall: WallTime? = nil) throws -> UpdateResult {
-        try replica.decide(update, at: wall ?? start).result
+        guard case .updated(let result) = try replica.decide(update, at: wall ?? start)?.answer else {
+            fatalError("an update was not decided")
+        }
+        return result
     }
 
     private func set(_ value: String, expiry: WallTime? = nil) throws {
@@ -212,7 +215,7 @@ struct ReplicaTests {
             _ = try replica.accept(EntryUpdate(key: long, value: .delete), at: start)
         }
         #expect(throws: OperationFailure.invalidKey(byteCount: 0, maximum: 65_535)) {
-            _ = try replica.decide(EntryUpdate(key: [], value: .delete), at: start)
+            _ = try replica.accept(EntryUpdate(key: [], value: .delete), at: start)
         }
         let value = [UInt8](repeating: 1, count: 16 << 20 + 1)
         #expect(throws: OperationFailure.self) {

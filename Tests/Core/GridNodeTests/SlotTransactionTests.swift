@@ -180,10 +180,10 @@ struct SlotTransactionTests {
         let steps = [SlotTransaction.Step](repeating: .read(key: key), count: 20)
         let transaction = SlotTransaction(steps: steps)
         let answer = cluster.ask(.transaction(transaction, concern: .one), at: 1)
-        let limited = try cluster.replicas[1].decide(
+        let limited = cluster.replicas[1].decide(
             transaction, at: cluster.wire.moment(of: 1).wall, maximumAnswerByteCount: 16 << 20)
 
         #expect(texts(answer)?.count { $0 == "failed" } == 0)
-        #expect(texts(limited.answer)?.count { $0 == "failed" } == 4)
+        #expect(texts(limited?.answer)?.count { $0 == "failed" } == 4)
     }
 }

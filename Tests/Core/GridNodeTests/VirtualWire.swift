@@ -67,6 +67,8 @@ final class VirtualWire<Machine: Driven & ~Copyable> {
     var maximumDatagramByteCount = 0
     /// What arrives of a datagram: itself once, unless a test wants it otherwise.
     var passage: ([UInt8]) -> [[UInt8]] = { [$0] }
+    /// Hears of the bytes that are written to a station.
+    var onWritten: ((_ station: Int, [UInt8]) -> Void)?
     private var events: [Event] = []
 
     init(_ stations: [Station<Machine>]) {
@@ -162,6 +164,7 @@ final class VirtualWire<Machine: Driven & ~Copyable> {
             events.append(.opened(connection: connectionCount))
         case .write(let link, let bytes):
             guard let (number, isDialer) = connection(of: index, link) else { return }
+            if let ends = connections[number] { onWritten?(isDialer ? ends.dialed : ends.dialer, bytes) }
             events.append(.bytes(bytes, connection: number, toDialer: !isDialer))
         case .sendDatagram(let link, let bytes):
             guard let (number, isDialer) = connection(of: index, link) else { return }

@@ -15,6 +15,7 @@ struct PeerRequest: Sendable {
         case watermark
         case write(WriteCoordinator.Question)
         case flush(FlushCoordinator.Key, node: UInt16)
+        case barrier(DeliveryBarrier.Key, node: UInt16)
         /// A batch for the owner behind an outbox, sent to it or to a member that passes it on.
         case batch(Outbox, isIndirect: Bool)
         /// The batch of another member, passed on for it; the answer goes back on its connection.

@@ -12,6 +12,7 @@ final class RecentWrites: Sendable {
     /// Each place has the millisecond until which its slots count, and in the lowest 16 bits a count of its changes.
     private let places = InlineArray<1_024, Atomic<UInt64>> { _ in Atomic(0) }
     private let unorderedEnd = Atomic<UInt64>(0)
+    private let removals = Atomic<UInt64>(0)
 
     /// Until when the slot counts as changed.
     func end(of slot: KeySlot) -> WallTime { WallTime(milliseconds: revision(of: slot) >> 16) }
@@ -26,6 +27,11 @@ final class RecentWrites: Sendable {
         places[index].wrappingAdd(1, ordering: .sequentiallyConsistent)
         places[index].max((wall + Self.lifetime).milliseconds << 16, ordering: .sequentiallyConsistent)
     }
+
+    /// How many changes of users may have removed a key, at whichever member.
+    var removalCount: UInt64 { removals.load(ordering: .acquiring) }
+
+    func noteRemoval() { removals.wrappingAdd(1, ordering: .releasing) }
 
     /// A write of concern `local` was stamped here, and goes to the primary through an outbox.
     func noteUnordered(at wall: WallTime) {

@@ -47,6 +47,12 @@ enum Decision: Hashable, Sendable {
         }
     }
 
+    /// Whether it may leave a key without a value.
+    var mayRemove: Bool {
+        guard case .update(let update) = self else { return isUpdate }
+        return update.value == .delete || update.value == .keep
+    }
+
     /// Whether it is a single change that depends on nothing.
     var isBlind: Bool {
         if case .update(let update) = self { update.isBlind } else { false }

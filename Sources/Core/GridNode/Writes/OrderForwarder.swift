@@ -24,6 +24,8 @@ struct OrderForwarder: ~Copyable {
         fileprivate var doubt: OrderTerms.Doubt?
         /// That attempt, as long as its answer may come.
         fileprivate var abandoned: Key?
+        /// The deadline of an attempt that was given up, which the clock has to pass before the next one.
+        fileprivate var expiredDeadline: HybridTimestamp?
 
         /// The doubt that a decision has to heed: the earlier one, of the sender or of this node.
         func doubt(inheriting terms: OrderTerms) -> OrderTerms.Doubt? { terms.doubt ?? doubt }
@@ -74,6 +76,10 @@ struct OrderForwarder: ~Copyable {
     ) -> OrderStep? {
         var order = order
         if let answer = takeAnswerOfAbandoned(&order) { return .answer(order, answer) }
+        // It lies within the permitted offset, unless a clock is wrong; a stand-in then stamps as it can.
+        if let deadline = order.history.expiredDeadline.take() {
+            try? replica.clock.observe(deadline, at: now.wall)
+        }
         guard now.instant < order.endsAt else { return timeOut(order) }
         let ownership = replica.ownership
         let isPrimary = ownership.isPrimary(of: order.slot) && order.terms.passedOver.isEmpty
@@ -159,8 +165,13 @@ struct OrderForwarder: ~Copyable {
     mutating func fail(_ key: Key, wasSent: Bool, at now: Moment) -> OrderStep? {
         guard let sent = takeSent(key, abandonedWith: .inDoubt) else { return nil }
         guard wasSent else { return .route(sent.order) }
-        guard let order = doubting(sent) else { return timeOut(sent.order) }
-        return pause(order, at: now)
+        guard var order = doubting(sent) else { return timeOut(sent.order) }
+        guard order.decision.isUpdate, !sent.isLegacy else { return pause(order, at: now) }
+        // Until its deadline the attempt may yet be carried out, and would undo what comes after the next one.
+        order.history.expiredDeadline = sent.deadline
+        timetable.add(
+            attempts.insert(.pausing(order)), at: min(max(sent.deadlineAt, now.instant), order.endsAt))
+        return nil
     }
 
     /// Does one thing that is due; returns `false` when there is none.
@@ -280,8 +291,7 @@ struct OrderForwarder: ~Copyable {
             sent.order.decision.isPlainRead || route.choose(over: rpc, at: now) != nil,
             var order = doubting(sent)
         {
-            // The deadline lies within the permitted offset, unless a clock is wrong; the stand-in then stamps as it can.
-            try? replica.clock.observe(sent.deadline, at: now.wall)
+            order.history.expiredDeadline = sent.deadline
             if order.history.doubt != nil, sent.order.history.doubt == nil {
                 attempts[key] = .abandoned(sent.request, answer: nil)
                 order.history.abandoned = key

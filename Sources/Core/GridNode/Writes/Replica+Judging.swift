@@ -119,6 +119,7 @@ extension Replica {
         if !order.decision.isPlainRead, !isDecidedHere || !owns(order.slot) {
             recentWrites.note(order.slot, at: wall)
         }
+        if order.decision.mayRemove { recentWrites.noteRemoval() }
         switch answer {
         case .decided(let decided, let copies):
             guard !isDecidedHere, !PlantedDefect.unappliedOwnWrite.isPlanted else { return decided }

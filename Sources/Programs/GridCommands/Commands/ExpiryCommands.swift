@@ -77,9 +77,8 @@ extension CommandTable {
     /// Removes the expiry, the configured default included.
     static func persist(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let update = EntryUpdate(
-            key: request.bytes(at: 1), condition: .ifPresent, value: .keep, expiry: .never,
-            reportsPrevious: true)
-        return .perform(client.change(update), then: .removedExpiry)
+            key: request.bytes(at: 1), condition: .ifExpiry(.present), value: .keep, expiry: .never)
+        return .perform(client.change(update), then: .isApplied)
     }
 
     static func timeToLive(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {

@@ -119,8 +119,9 @@ extension CommandTable {
         let options = try StringOptions(request, from: 2, for: .getAndExpire, at: client.now)
         let key = request.bytes(at: 1)
         guard let expiry = options.expiry else { return .perform(client.read(key), then: .value) }
+        let condition: EntryUpdate.Condition = expiry == .never ? .ifExpiry(.present) : .ifPresent
         let update = EntryUpdate(
-            key: key, condition: .ifPresent, value: .keep, expiry: expiry, reportsPrevious: true)
+            key: key, condition: condition, value: .keep, expiry: expiry, reportsPrevious: true)
         return .perform(client.change(update), then: .previousValue)
     }
 }

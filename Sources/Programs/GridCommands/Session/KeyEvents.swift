@@ -87,7 +87,11 @@ package final class KeyEvents: Sendable {
         case .store: add("set", .string, name.span)
         case .delete: add("del", .generic, name.span)
         case .keep:
-            if update.expiry == .never, result.previous?.expiry != nil { add("persist", .generic, name.span) }
+            if update.expiry == .never,
+                update.condition == .ifExpiry(.present) || result.previous?.expiry != nil
+            {
+                add("persist", .generic, name.span)
+            }
         case .edit(let edit): add(edit.eventWord, .string, name.span)
         }
         if case .at = update.expiry { add("expire", .generic, name.span) }

@@ -27,8 +27,6 @@ enum PendingReply: Hashable, Sendable {
     case previousValue
     /// 1 if the change was made, else 0.
     case isApplied
-    /// 1 if there was an expiry that was removed, else 0.
-    case removedExpiry
     /// The new number or length, or why there is none.
     case edited
 
@@ -36,7 +34,7 @@ enum PendingReply: Hashable, Sendable {
     var isOfUpdate: Bool {
         switch self {
         case .value, .valuePart, .valueByteCount, .type, .expiry: false
-        case .okay, .okayOrNull, .previousValue, .isApplied, .removedExpiry, .edited: true
+        case .okay, .okayOrNull, .previousValue, .isApplied, .edited: true
         }
     }
 
@@ -64,9 +62,6 @@ enum PendingReply: Hashable, Sendable {
             writer.writeValue(of: answer.update.previous)
         case .isApplied:
             writer.writeInteger(answer.update.isApplied ? 1 : 0)
-        case .removedExpiry:
-            let update = answer.update
-            writer.writeInteger(update.isApplied && update.previous?.expiry != nil ? 1 : 0)
         case .edited:
             writer.write(answer.update.edit)
         }
@@ -82,7 +77,7 @@ enum PendingReply: Hashable, Sendable {
         case .valueByteCount: writer.writeInteger(Int64(value.count))
         case .type: writer.writeSimpleString("string")
         case .expiry(let form): writer.writeInteger(form.number(forExpiry: expiry))
-        case .okay, .okayOrNull, .previousValue, .isApplied, .removedExpiry, .edited:
+        case .okay, .okayOrNull, .previousValue, .isApplied, .edited:
             preconditionFailure("an update is not answered by a value")
         }
     }

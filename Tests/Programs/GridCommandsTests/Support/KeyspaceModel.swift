@@ -13,9 +13,11 @@ struct KeyspaceModel {
 
     private var slots: [Slot] = []
     private var writeCount: UInt64 = 0
+    /// Whether no member of wire 1.0 takes part.
+    var supportsFences = true
 
     /// What there is among all keys; whoever lists them gets as many as he looks at, and never comes back.
-    func findings(_ survey: ClusterSurvey, at now: WallTime) -> SurveyFindings {
+    mutating func findings(_ survey: ClusterSurvey, at now: WallTime) -> SurveyFindings {
         let keys = slots.filter { $0.entry.isLive(at: now) }.map(\.key)
         switch survey {
         case .list(_, let limit, let pattern):
@@ -25,6 +27,11 @@ struct KeyspaceModel {
         case .draw(let number):
             return SurveyFindings(keys: keys.isEmpty ? [] : [keys[Int(number % UInt64(keys.count))]])
         case .clientAddresses, .custody: return SurveyFindings()
+        case .flush(let space):
+            var findings = SurveyFindings()
+            findings.isUnsupported = !supportsFences
+            if supportsFences { slots.removeAll { space == nil || KeySpace(of: $0.key.span) == space } }
+            return findings
         }
     }
 
@@ -34,7 +41,7 @@ struct KeyspaceModel {
 
     mutating func answer(_ request: CacheRequest, at now: WallTime) -> CacheAnswer {
         switch request {
-        case .read(let key, _, _), .boundedRead(let key, _):
+        case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key):
             guard let entry = entry(of: key, at: now) else { return .missing }
             return .found(entry)
         case .update(let update, _):
@@ -101,7 +108,7 @@ struct KeyspaceModel {
     private func allows(
         _ condition: EntryUpdate.ExpiryCondition, _ current: WallTime?, _ change: EntryUpdate.ExpiryChange
     ) -> Bool {
-        guard case .at(let new) = change else { return false }
+        guard case .at(let new) = change else { return condition == .present && current != nil }
         return switch condition {
         case .absent: current == nil
         case .present: current != nil

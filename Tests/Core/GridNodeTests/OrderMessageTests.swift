@@ -1,0 +1,94 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+import Testing
+
+@testable import GridNode
+
+@Suite("Messages of orders, inquiries and flushes")
+struct OrderMessageTests {
+    private static let version = Version(
+        timestamp: HybridTimestamp(packed: 77), origin: OriginTag(rawValue: 5))
+    private static let form = StoredForm(metadata: EntryMetadata(version: version), bytes: [1, 2, 3])
+
+    /// Requires that `value` is read as it was written, that no shortened form passes for it, and that no flipped bit traps.
+    private func check<Value: Equatable>(
+        _ value: Value, _ write: (inout WireWriter) -> Void, _ read: (inout WireReader) throws -> Value
+    ) {
+        var writer = WireWriter()
+        write(&writer)
+        func decoded(_ bytes: [UInt8]) -> Value? {
+            var reader = WireReader(bytes.span)
+            return try? read(&reader)
+        }
+        #expect(decoded(writer.bytes) == value)
+        for count in writer.bytes.indices { #expect(decoded(Array(writer.bytes.prefix(count))) != value) }
+        var changedCount = 0
+        for bit in 0..<writer.bytes.count * 8 {
+            var flipped = writer.bytes
+            flipped[bit / 8] ^= 1 << (bit % 8)
+            if decoded(flipped) != value { changedCount += 1 }
+        }
+        #expect(changedCount > writer.bytes.count * 4)
+    }
+
+    @Test(
+        "An order arrives with its terms",
+        arguments: [
+            Decision.update(EntryUpdate(key: [1], value: .edit(.add(-3)))),
+            .read(key: [1, 2], isThorough: true),
+            .read(key: [1], isThorough: false), .transaction(SlotTransaction(steps: [.read(key: [9])])),
+        ])
+    func order(decision: Decision) {
+        let terms = OrderTerms(
+            deadline: HybridTimestamp(packed: 99), hopCount: 1, passedOver: [OriginTag(rawValue: 4)],
+            doubt: .init(suspect: OriginTag(rawValue: 4), since: HybridTimestamp(packed: 3)), insists: true,
+            wantsCopies: true, wantsNews: true)
+        let message = OrderMessage(
+            decision: decision, concern: .quorum, terms: terms, timeout: .milliseconds(300))
+
+        check(message, { $0.write(message) }, { try $0.readOrderMessage() })
+    }
+
+    @Test(
+        "The answer to an order arrives",
+        arguments: [
+            OrderAnswer.again, .notPrimary, .inDoubt, .read(nil, marks: []), .read(form, marks: [7]),
+            .decided(
+                .updated(UpdateResult(version: version)),
+                copies: [
+                    OrderedCopy(step: 0, metadata: form.metadata, bytes: nil),
+                    OrderedCopy(step: 3, metadata: form.metadata, bytes: [4]),
+                ]),
+        ])
+    func answer(answer: OrderAnswer) {
+        check(answer, { $0.write(answer) }, { try $0.readOrderAnswer() })
+    }
+
+    @Test(
+        "An inquiry and its testimony arrive",
+        arguments: [Testimony.Primary.undisputed, .witness(isConfirmed: true), .other(identity(1).node)])
+    func inquiry(primary: Testimony.Primary) {
+        let inquiry = Inquiry(
+            key: [1], wantsEntry: true, known: Self.version, wantsWatermark: true, isOfStandIn: true)
+        let testimony = Testimony(
+            primary: primary, holdsKey: true, entry: Self.form, marks: [3], isSettled: true,
+            leftovers: .elsewhere, watermark: Watermark.none)
+
+        check(inquiry, { $0.write(inquiry) }, { try $0.readInquiry() })
+        check(testimony, { $0.write(testimony) }, { try $0.readTestimony() })
+    }
+
+    @Test("Fences and the answer to a flush arrive")
+    func flush() {
+        let fences = FlushFences(flushing: KeySpace(number: 2), upTo: HybridTimestamp(packed: 12))
+        let answer = FlushAnswer(isClockAcceptable: true, view: 8)
+
+        check(fences, { $0.write(fences) }, { try $0.readFlushFences() })
+        check(answer, { $0.write(answer) }, { try $0.readFlushAnswer() })
+    }
+}

@@ -1,0 +1,106 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import Testing
+
+@testable import GridNode
+
+@Suite("Data planes: a primary that is silent")
+struct StandInTests {
+    private let cluster = PlaneCluster()
+    private let key: [UInt8]
+
+    init() {
+        key = cluster.key(ownedBy: [0, 1])
+        cluster.warmUp()
+        _ = cluster.write("1", key, .all, at: 0)
+    }
+
+    @Test(
+        "The next owner stands in within the write timeout, and at once for what follows", arguments: [1, 2])
+    func standsIn(number: Int) throws {
+        cluster.wire.stations[0].isDeaf = true
+
+        let first = try #require(cluster.wait(for: incrementing(key), at: number))
+        let second = try #require(cluster.wait(for: incrementing(key), at: number))
+
+        #expect(first.answer == applied)
+        #expect((350..<800).contains(first.milliseconds))
+        #expect(second.milliseconds == 0)
+        #expect(cluster.held(key, at: 1) == "3")
+    }
+
+    @Test(
+        "What waited at the primary does not overwrite what came after it",
+        arguments: [Duration.zero, .milliseconds(450)])
+    func lateOrder(lag: Duration) {
+        cluster.wire.stations[0].clockLag = lag
+        cluster.wire.stations[0].isDeaf = true
+        cluster.wait(for: setting(key, to: "waited"), at: 2)
+        cluster.wait(for: setting(key, to: "last"), at: 2)
+
+        cluster.wire.undeafen(0)
+        cluster.wire.advance(by: .seconds(2))
+
+        #expect([0, 1].map { cluster.held(key, at: $0) } == ["last", "last"])
+        #expect(cluster.leftovers == [0, 0, 0])
+    }
+
+    @Test(
+        "Increments count once each when the primary is back before the stand-in gives it up",
+        arguments: [100, 400, 600])
+    func shortPause(milliseconds: Int) {
+        cluster.wire.stations[0].isDeaf = true
+        let operations = (0..<10).map { _ in cluster.begin(incrementing(key), at: 2) }
+        cluster.wire.advance(by: .milliseconds(milliseconds))
+
+        cluster.wire.undeafen(0)
+        cluster.wire.advance(by: .milliseconds(300))
+
+        #expect(operations.allSatisfy { cluster.answer(to: $0, at: 2) == applied })
+        #expect([0, 1].map { cluster.held(key, at: $0) } == ["11", "11"])
+        #expect(cluster.leftovers == [0, 0, 0])
+    }
+
+    @Test("An increment whose answer is late counts once, and gets that answer")
+    func lateAnswer() {
+        cluster.wire.stations[2].isDeaf = true
+        let operation = cluster.begin(incrementing(key), at: 2)
+        cluster.wire.advance(by: .milliseconds(300))
+        cluster.wire.stations[0].isDeaf = true
+        cluster.wire.advance(by: .milliseconds(200))
+
+        for number in [2, 0] { cluster.wire.undeafen(number) }
+        cluster.wire.advance(by: .milliseconds(100))
+
+        #expect(cluster.answer(to: operation, at: 2) == applied)
+        #expect(cluster.held(key, at: 0) == "2")
+    }
+
+    @Test("A primary that is back asks for what the stand-in has decided")
+    func returns() {
+        cluster.wire.stations[0].isDeaf = true
+        cluster.wait(for: incrementing(key), at: 2)
+        cluster.wire.undeafen(0)
+        #expect(!cluster.replicas[0].primacy.confirmed.contains(KeySlot(of: key.span)))
+
+        cluster.wait(for: incrementing(key), at: 0)
+
+        #expect(cluster.held(key, at: 0) == "3")
+    }
+
+    @Test("With a single copy the write waits for the primary until its time is over")
+    func singleCopy() {
+        let cluster = PlaneCluster(replicaCount: 1)
+        cluster.wire.stations[0].isDeaf = true
+
+        let result = cluster.wait(for: setting(cluster.key(ownedBy: [0]), to: "v"), at: 2)
+
+        #expect(result?.answer == .failed(.timedOut(answered: 0, required: 1, silent: [identity(0).node])))
+        #expect(result?.milliseconds == 1_000)
+    }
+}

@@ -1,0 +1,88 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import Testing
+
+@testable import GridNode
+
+/// Node 3 joins three others, and becomes the primary of a key in place of node 0; they hear of it one after the other.
+@Suite("Data planes: a slot gets another primary")
+struct TakeoverTests {
+    private let cluster = PlaneCluster(4) { $0.batchWindow = .milliseconds(100) }
+    private let key: [UInt8] = {
+        let tables = [3, 4].map { makeOwnership(local: 0, count: $0).table }
+        for number in 0..<10_000 {
+            let key = bytes("key-\(number)")
+            if tables.map({ Array($0.owners(of: KeySlot(of: key.span))) }) == [[0, 1], [3, 0]] {
+                return key
+            }
+        }
+        fatalError("no key goes from node 0 to node 3")
+    }()
+
+    init() {
+        for number in 0..<3 {
+            cluster.place(number, on: 3)
+            cluster.settle(number)
+        }
+        cluster.replicas[3].unsettleEverything()
+        cluster.replicas[3].primacy.doubt(nil, at: .zero)
+        for value in ["0", "1"] { _ = cluster.write(value, key, at: 0) }
+    }
+
+    @Test(
+        "No increment is lost, in whichever order the members hear of it",
+        arguments: [[0, 1, 2], [2, 1, 0], [1, 0, 2]])
+    func increments(order: [Int]) {
+        for number in order {
+            for entry in 0..<4 { #expect(cluster.wait(for: incrementing(key), at: entry)?.answer == applied) }
+            cluster.place(number, on: 4)
+        }
+
+        cluster.wait(for: incrementing(key), at: 1)
+
+        #expect(cluster.held(key, at: 3) == "14")
+    }
+
+    @Test("The new primary asks until the others have delivered everything, and then no more")
+    func confirmation() {
+        for number in 0..<3 { cluster.place(number, on: 4) }
+        let slot = KeySlot(of: key.span)
+        _ = cluster.replicas[0].ownership.outboxes[3]?.enqueue(key, in: slot)
+
+        cluster.wait(for: incrementing(key), at: 3)
+        #expect(!cluster.replicas[3].primacy.confirmed.contains(slot))
+
+        cluster.check(from: 0, to: 3)
+        cluster.wait(for: incrementing(key), at: 3)
+        #expect(cluster.replicas[3].primacy.confirmed.contains(slot))
+        #expect(cluster.held(key, at: 3) == "3")
+    }
+
+    @Test("A former owner is sent the changes of the keys that it still holds")
+    func formerOwner() {
+        for number in 0..<3 { cluster.place(number, on: 4) }
+        cluster.replicas[1].leftovers.insert(KeySlot(of: key.span))
+
+        for value in ["new", "newer"] {
+            cluster.wait(for: setting(key, to: value), at: 2)
+            cluster.wire.advance(by: .seconds(1))
+            #expect(cluster.held(key, at: 1) == value)
+        }
+    }
+
+    @Test("When two members go on claiming the slot, a write is made after half of its time")
+    func lastingDispute() throws {
+        cluster.replicas[0].primacy.doubt(nil, at: HybridTimestamp(packed: .max))
+
+        let result = try #require(cluster.wait(for: incrementing(key), at: 3))
+
+        #expect(result.answer == applied)
+        #expect((500..<600).contains(result.milliseconds))
+        #expect(cluster.held(key, at: 3) == "2")
+    }
+}
