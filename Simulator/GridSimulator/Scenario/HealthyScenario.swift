@@ -101,8 +101,11 @@ struct HealthyScenario {
         scenario.configuration.replication.handOverMebibytesPerSecond = 1
         scenario.configuration.storage.compresses = false
         scenario.workload.valueSizes = Self.largeValues
-        let keyCount = max(400, scenario.workload.sequences?.keyCount ?? 0)
-        scenario.workload.sequences?.keyCount = keyCount
+        // Clients at every node read all over a filled cache.
+        scenario.workload.clientCount = scenario.nodeCount
+        scenario.workload.keyCount = 600
+        scenario.workload.keyChoice.distribution = .uniform
+        scenario.workload.fillTime = .seconds(2)
     }
 
     /// One member falls silent, so that others stand in for it; clients go on until that has healed.
