@@ -108,8 +108,8 @@ struct ReadJudge {
                 continue
             }
             let state = timeline.states[floor.index]
-            let isFlushed = state.contents.contains {
-                $0.value != nil && timeline.isFlushed($0, before: event)
+            let isFlushed = timeline.states[range].flatMap(\.contents).contains { content in
+                content.value != nil && timeline.isFlushed(content, before: event)
             }
             return verdicts.append(
                 Verdict(isFlushed ? .flush : floor.rule, .violated("\(event) does not follow from \(state)")))

@@ -15,8 +15,7 @@ extension SimulationReport {
         lines += ["", OperationTable(answers, unavailableCount: unavailableCount).text, ""]
         lines += outcomeLines
         lines += [
-            "rules      \(coverage.summary), --verbose shows them",
-            "events     \(eventCount) in \(endedAt.inSeconds.trimmingSpaces) s of virtual time",
+            "events     \(eventCount) in \(endedAt.inSeconds.trimmingSpaces) s of virtual time; \(coverage.summary)",
             "converged  \(convergenceTime.map { "\($0) after the last fault" } ?? "never for good")",
             "digest     \(digestText)",
             "replay     \(replayCommand(path: path))",
