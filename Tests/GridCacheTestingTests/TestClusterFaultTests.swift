@@ -177,7 +177,7 @@ struct TestClusterFaultTests {
     @Test("A call to a member that stands still returns when the member goes on")
     func pause() async throws {
         let cluster = try TestCluster(memberCount: 3, seed: 6)
-        try await cluster[2].cache.set("key", to: "value", expiring: .after(.seconds(2)))
+        try await cluster[0].cache.set("key", to: "value", expiring: .after(.seconds(2)), concern: .all)
         let start = cluster.elapsed
 
         cluster[2].pause(for: .seconds(3))

@@ -17,12 +17,16 @@ struct TestClusterTests {
         try cluster.checkInvariants()
     }
 
-    @Test("What a member owns is read and written without virtual time passing, and the rest takes some")
+    @Test(
+        "What a member is the primary of is read and written without virtual time passing, and the rest takes some"
+    )
     func timeOfOperations() async throws {
         let cluster = try TestCluster(memberCount: 5, seed: 2)
         let owners = cluster.owners(of: "key")
         let stranger = try #require((0..<5).first { !owners.contains($0) })
         #expect(owners.count == 3)
+        // A new primary polls the others first.
+        try await cluster[owners[0]].cache.set("key", to: "first")
 
         let start = cluster.elapsed
         try await cluster[owners[0]].cache.set("key", to: "value")

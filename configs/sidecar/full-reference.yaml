@@ -121,6 +121,11 @@ write_concern: one
 # Permitted: one of 'one', 'quorum' or 'all'.
 read_level: one
 
+# Whether the primary of a key answers reads of level one, so that they never lag behind a write
+# through another node; any owner answers while it is unreachable, and the hot cache is off.
+# Permitted: true or false.
+read_from_primary: false
+
 # How long a read may take before the client is told that it failed.
 # Permitted: a duration from 1ms to 1m.
 read_timeout: 500ms

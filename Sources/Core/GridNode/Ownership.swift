@@ -3,6 +3,7 @@ package import GridIdentity
 package import GridPlacement
 package import GridReplication
 package import GridVersioning
+import Synchronization
 
 /// Who owns what, as this node sees it, together with the way to each member: published as a whole, never changed.
 package final class Ownership: Sendable {
@@ -24,6 +25,8 @@ package final class Ownership: Sendable {
     package let localSlots: SlotSet
     /// When the slots were placed so, on the hybrid clock of this node.
     package let placedAt: HybridTimestamp
+    /// Whether the next one is about to be published, so that nothing may be decided by this one any more.
+    let isReplaced = Atomic(false)
     /// Who owned the slots before; by their index in ``table``, as far as they still take part.
     private let former: (table: PlacementTable, indexes: [UInt16?])
     /// For each member the slots that this node owns, too; made when somebody asks.

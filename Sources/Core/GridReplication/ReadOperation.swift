@@ -5,7 +5,7 @@ package import GridVersioning
 ///
 /// It asks as many owners as the level requires, and one more for each that fails. When the owners that answered hold
 /// nothing and are not settled in the slot, it goes on to those who may hold the key from before the ownership changed:
-/// this node itself, then the others one by one. Nodes are named by their index in the placement.
+/// this node itself, then the first two of the others one by one, then the rest together. Nodes are named by their index in the placement.
 package struct ReadOperation: Sendable {
     /// What to do after an event.
     package enum Step: Hashable, Sendable {
@@ -35,6 +35,7 @@ package struct ReadOperation: Sendable {
     private let floor: Version?
     /// Who may be asked besides, in order.
     private var others: [UInt16]
+    private var askedOtherCount = 0
     /// What this node holds although it is no owner.
     private let leftover: StoredForm?
     private var unasked: [UInt16]
@@ -169,7 +170,7 @@ package struct ReadOperation: Sendable {
         return .finished(.unreachable(answered: answered.count, required: required, nodes: unreachable))
     }
 
-    /// The required answers are in and know of nothing: asks those who may still know, one at a time.
+    /// The required answers are in and know of nothing: asks those who may still know.
     private mutating func askNextHolder() -> Step {
         guard waitingFor.isEmpty else { return .wait }
         let next: UInt16
@@ -177,8 +178,13 @@ package struct ReadOperation: Sendable {
             next = unasked.removeFirst()
         } else if let leftover, isNewEnough(leftover) {
             return .finished(.newest(leftover, stale: staleNodes(below: leftover.metadata.version)))
-        } else if !others.isEmpty {
+        } else if !others.isEmpty, askedOtherCount < 2 {
             next = others.removeFirst()
+            askedOtherCount += 1
+        } else if !others.isEmpty {
+            // In a large cluster so many round trips in a row would outlast the read.
+            waitingFor = exchange(&others, with: [])
+            return .ask(waitingFor)
         } else if unreachable.isEmpty {
             return .finished(outcomeWithoutEntry)
         } else {

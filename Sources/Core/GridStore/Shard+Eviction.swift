@@ -135,6 +135,12 @@ extension Shard {
     /// Looks at a few thousand entries, or at pages worth twice the need if that is more, except when tombstones
     /// are in the way.
     mutating func makeRoom(for need: MemoryNeed, at now: WallTime) -> Bool {
+        var swept = SweepResult()
+        while swept.visitedCount < Self.gentleEntryCount,
+            !sweepFlushed(budget: swept.visitedCount + 1, result: &swept)
+        {
+            if isMet(need) { return true }
+        }
         dropTombstones(for: need, at: now)
         var gentlePageCount = 2
         if case .bytes(let byteCount) = need { gentlePageCount += 2 * (byteCount / arena.pageByteCount) }

@@ -60,8 +60,8 @@ extension ShardedStore {
                         ) { decide(index, $0, $1) }
                         _ = try shard.make(
                             change, ofKey: update.key.span, fingerprint, stored.span, encoding, at: now)
-                        // What is written together does not make room for itself.
-                        if keySpaces.isLimited(spaceOf: update.key.span) {
+                        // What is read or written together does not make room for itself.
+                        if updates.count > 1 || keySpaces.isLimited(spaceOf: update.key.span) {
                             shard.entry(update.key.span, fingerprint)?.noteUse()
                         }
                     }

@@ -141,7 +141,7 @@ extension Setting {
         Setting(
             "read_from_primary", \.replication.readsFromPrimary, .boolean,
             "Whether the primary of a key answers reads of level one, so that they never lag behind a write through another "
-                + "node; any owner answers while it is unreachable. Switches the hot cache off."),
+                + "node; any owner answers while it is unreachable, and the hot cache is off."),
         Setting(
             "read_timeout", \.replication.readTimeout, .duration(in: .milliseconds(1)...(.seconds(60))),
             "How long a read may take before the client is told that it failed."),

@@ -16,9 +16,9 @@ struct InboundHandshakeTests {
         let said: [UInt8] =
             switch refusal {
             case .malformedHello: []
-            case .unsupportedVersion, .sameNode, .otherCertificate: [0, 1, 0, 0]
-            case .otherCluster: [0, 1, 0, 0, 4] + Array("grid".utf8)
-            case .otherSettings: [0, 1, 0, 0, 3, 1, 2, 3, 4, 5, 6]
+            case .unsupportedVersion, .sameNode, .otherCertificate: [0, 1, 0, 1]
+            case .otherCluster: [0, 1, 0, 1, 4] + Array("grid".utf8)
+            case .otherSettings: [0, 1, 0, 1, 3, 1, 2, 3, 4, 5, 6]
             }
         let frame = Frame(kind: HandshakeKind.refusal, payload: [refusal.rawValue] + said)
         #expect(reply == frame.bytes)
@@ -33,6 +33,15 @@ struct InboundHandshakeTests {
         }
         #expect(peer.hello == Hello(identity: identity(2), lane: .data))
         #expect(peer.remainder.isEmpty)
+    }
+
+    @Test("A member of wire 1.0 is accepted, and has no capabilities")
+    func firstVersion() {
+        guard case .accepted(let peer) = outcome(of: helloBytes(minor: 0)) else {
+            Issue.record("the hello was not accepted")
+            return
+        }
+        #expect(peer.hello.identity.capabilities == [])
     }
 
     @Test("What follows the hello is kept")

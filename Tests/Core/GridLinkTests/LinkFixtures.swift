@@ -62,7 +62,7 @@ struct Frame: Hashable {
 
 /// The payload of a hello, field by field, so that tests can write what the code never would.
 func helloPayload(
-    major: UInt16 = 1, minor: UInt16 = 0, cluster: String = "grid", lane: UInt8 = 2,
+    major: UInt16 = 1, minor: UInt16 = 1, cluster: String = "grid", lane: UInt8 = 2,
     node: NodeID = NodeID(name: "node-2", epoch: 1), port: UInt16 = 2,
     settings: SharedSettings = commonSettings, appended: [UInt8] = []
 ) -> [UInt8] {
@@ -76,12 +76,13 @@ func helloPayload(
     writer.write(settings.replicaCount)
     writer.write(settings.virtualNodeCount)
     writer.write(settings.maximumValueByteCount)
+    if minor > 0 { writer.writeVariableInteger(Capabilities.current.rawValue) }
     writer.writeBytes(appended.span)
     return writer.takeBytes()
 }
 
 func helloBytes(
-    major: UInt16 = 1, minor: UInt16 = 0, cluster: String = "grid", lane: UInt8 = 2,
+    major: UInt16 = 1, minor: UInt16 = 1, cluster: String = "grid", lane: UInt8 = 2,
     node: NodeID = NodeID(name: "node-2", epoch: 1), port: UInt16 = 2,
     settings: SharedSettings = commonSettings, appended: [UInt8] = []
 ) -> [UInt8] {

@@ -117,10 +117,32 @@ struct MembershipMessageTests {
 
     @Test("Fields that a newer version appends are skipped, in every area")
     func newerVersion() throws {
-        let message = Self.samples[0]
+        var message = Self.samples[0]
+        message.sender.capabilities = .current
+        for index in message.claims.indices { message.claims[index].member.capabilities = .current }
         let extended = try appendingByteToEveryArea(of: message)
 
         #expect(try MembershipMessage.decode(extended.span) == message)
+    }
+
+    @Test(
+        "The capabilities of a member are learned although a member of wire 1.0 told of it first, and then kept"
+    )
+    func capabilities() {
+        let node = TestNode(member("a", 1))
+        var capable = member("b", 2)
+        capable.capabilities = .current
+        let relayed = MembershipMessage(
+            sender: member("c", 3), content: .gossip, claims: [MemberClaim(member("b", 2))])
+        func known() -> Capabilities? { node.membership.members.first { $0.id == capable.id }?.capabilities }
+
+        _ = node.receive(relayed.encoded(), from: address(3), at: .zero)
+        #expect(known() == [])
+        _ = node.receive(
+            MembershipMessage(sender: capable, content: .gossip).encoded(), from: address(2), at: .zero)
+        _ = node.receive(relayed.encoded(), from: address(3), at: .zero)
+
+        #expect(known() == .current)
     }
 
     @Test("A kind that only a newer version knows is counted and ignored")

@@ -214,6 +214,16 @@ struct DataPlaneReadTests {
         #expect(cluster.leftovers == [0, 0, 0])
     }
 
+    @Test("A primary that has yet to receive a slot does not make a miss of a read that was sent to it alone")
+    func unsettledPrimary() {
+        let cluster = PlaneCluster(readsFromPrimary: true)
+        let key = cluster.key(ownedBy: [0, 1])
+        cluster.plant("value", key, at: 1)
+        cluster.replicas[0].unsettleEverything()
+
+        #expect(cluster.read(key, at: 2) == "value")
+    }
+
     @Test("A peer that answers a read like an update has not answered: the next owner is asked")
     func wrongAnswer() {
         let cluster = PlaneCluster()

@@ -32,16 +32,16 @@ struct DataPlaneWriteTests {
     func fromNonOwner(concern: WriteConcern, copyCount: Int) {
         let cluster = PlaneCluster()
         let key = cluster.key(ownedBy: [0, 1])
-        cluster.wire.stations[0].isDeaf = true
+        cluster.wire.stations[1].isDeaf = true
 
         let operation = cluster.begin(
             .update(EntryUpdate(key: key, value: .store(bytes("v"))), concern: concern), at: 2)
 
-        #expect(cluster.held(key, at: 1) == "v")
-        #expect((cluster.answer(to: operation, at: 2) == applied) == (copyCount == 1))
-        cluster.wire.undeafen(0)
-        #expect(cluster.answer(to: operation, at: 2) == applied)
         #expect(cluster.held(key, at: 0) == "v")
+        #expect((cluster.answer(to: operation, at: 2) == applied) == (copyCount == 1))
+        cluster.wire.undeafen(1)
+        #expect(cluster.answer(to: operation, at: 2) == applied)
+        #expect(cluster.held(key, at: 1) == "v")
         #expect(cluster.held(key, at: 2) == nil)
         #expect(cluster.leftovers == [0, 0, 0])
     }
@@ -81,7 +81,7 @@ struct DataPlaneWriteTests {
         let answer = cluster.write("v", key, .all, at: 2)
 
         let expected = OperationFailure.ownersUnreachable(
-            answered: 0, required: 2, unreachable: [identity(1).node])
+            answered: 1, required: 2, unreachable: [identity(1).node])
         #expect(answer == .failed(expected))
         cluster.wire.stations[1].isDown = false
         cluster.wire.advance(by: .seconds(10))
@@ -382,6 +382,8 @@ struct DataPlaneWriteTests {
         let operation = cluster.begin(.update(ifAbsent("v", key), concern: .one), at: 2)
         #expect(cluster.held(key, at: 0) == "v")
         cluster.wire.cut(0)
+        cluster.wire.undeafen(2)
+        cluster.wire.advance(by: .milliseconds(400))
 
         let expected = OperationFailure.timedOut(answered: 0, required: 1, silent: [identity(0).node])
         #expect(cluster.answer(to: operation, at: 2) == .failed(expected))

@@ -57,7 +57,8 @@ struct OrderMessageTests {
     @Test(
         "The answer to an order arrives",
         arguments: [
-            OrderAnswer.again, .notPrimary, .inDoubt, .read(nil, marks: []), .read(form, marks: [7]),
+            OrderAnswer.again, .notPrimary, .inDoubt, .unsettled, .read(nil, marks: []),
+            .read(form, marks: [7]),
             .decided(
                 .updated(UpdateResult(version: version)),
                 copies: [

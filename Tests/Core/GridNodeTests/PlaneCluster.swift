@@ -38,7 +38,7 @@ func makeReplica(_ number: Int, epoch: UInt64 = 1, hotCacheCapacity: Int = 0, re
 /// The ownership that `local` sees in a cluster of `count` members with two copies of each key.
 func makeOwnership(
     local: Int, count: Int, replicaCount: Int = 2, limits: Outbox.Limits = Outbox.Limits(),
-    legacy: Set<Int> = [], replacing former: Ownership = .none
+    legacy: Set<Int> = [], replacing former: Ownership = .none, at stamp: HybridTimestamp = .zero
 ) -> Ownership {
     let members = (0..<count).map { RingMember(id: identity($0).node) }
     let table = PlacementTable(
@@ -54,7 +54,7 @@ func makeOwnership(
     }
     return Ownership(
         table: table, localIndex: UInt16(local), addresses: (0..<count).map { identity($0).address },
-        outboxes: outboxes, former: former.table,
+        outboxes: outboxes, former: former.table, placedAt: stamp,
         capabilities: (0..<count).map { legacy.contains($0) ? [] : .current })
 }
 
@@ -107,7 +107,8 @@ final class PlaneCluster {
     /// Lets one member place the slots on the first `count` members.
     func place(_ number: Int, on count: Int, replicaCount: Int = 2) {
         let ownership = makeOwnership(
-            local: number, count: count, replicaCount: replicaCount, replacing: replicas[number].ownership)
+            local: number, count: count, replicaCount: replicaCount, replacing: replicas[number].ownership,
+            at: replicas[number].clock.stamp(at: wire.moment(of: number).wall))
         replicas[number].publish(ownership)
         wire.run(number) { $0.ownershipChanged(to: ownership, at: $1, into: &$2) }
     }

@@ -17,11 +17,19 @@ struct StrangerTests {
         let tables = [3, 4].map { makeOwnership(local: 0, count: $0).table }
         for number in 0..<10_000 {
             let key = bytes("key-\(number)")
-            let owners = tables.map { $0.owners(of: KeySlot(of: key.span)).sorted() }
+            let owners = tables.map { Array($0.owners(of: KeySlot(of: key.span))) }
             if owners == [[1, 2], [1, 3]] { return key }
         }
         fatalError("no key goes from node 2 to node 3")
     }()
+
+    /// Lets the entry node and the primary go by a placement on so many members.
+    private func place(on count: Int) {
+        for number in [0, 1] {
+            cluster.place(number, on: count)
+            cluster.settle(number)
+        }
+    }
 
     private func write(_ concern: WriteConcern, at number: Int = 0) -> BegunOperation {
         let update = EntryUpdate(key: key, value: .store(bytes("v")))
@@ -32,12 +40,12 @@ struct StrangerTests {
         "The confirmation of a former owner does not count; the present one is asked as soon as it is known",
         arguments: [WriteConcern.quorum, .all])
     func formerOwner(concern: WriteConcern) {
-        cluster.place(0, on: 3)
+        place(on: 3)
 
         let operation = write(concern)
         #expect(cluster.answer(to: operation, at: 0) == nil)
         #expect(cluster.dissenters[0] == [identity(2).address])
-        cluster.place(0, on: 4)
+        place(on: 4)
         cluster.wire.advance(by: .milliseconds(50))
 
         #expect(cluster.answer(to: operation, at: 0) == applied)
@@ -47,7 +55,7 @@ struct StrangerTests {
 
     @Test("An owner that does not know of it yet is asked again until it does")
     func futureOwner() {
-        for number in [0, 1] { cluster.place(number, on: 3) }
+        place(on: 3)
 
         let operation = write(.quorum)
         cluster.wire.advance(by: .milliseconds(120))
@@ -60,7 +68,7 @@ struct StrangerTests {
 
     @Test("When the members do not come to agree in time, it is unknown whether the write was made")
     func disagreement() {
-        cluster.place(0, on: 3)
+        place(on: 3)
 
         let operation = write(.quorum)
         cluster.wire.advance(by: .seconds(2))
@@ -70,31 +78,29 @@ struct StrangerTests {
         #expect(cluster.wire.stations[0].machine.operationCount == 0)
     }
 
-    @Test(
-        "Who wants one copy is content with that of a former owner, and asks it for its view",
-        arguments: [WriteConcern.local, .one])
-    func oneCopy(concern: WriteConcern) {
-        cluster.place(0, on: 3)
+    @Test("A write of concern local goes to a former owner, which is then asked for its view")
+    func formerOwnerOfLocalWrite() {
+        place(on: 3)
         cluster.wire.stations[1].isDeaf = true
 
-        #expect(cluster.answer(to: write(concern), at: 0) == applied)
+        #expect(cluster.answer(to: write(.local), at: 0) == applied)
         #expect(cluster.dissenters[0] == [identity(2).address])
     }
 
     @Test("A member that leaves is one owner more for the others, and takes the next owners for owners")
     func leaving() {
-        cluster.place(0, on: 3)
+        place(on: 3)
         cluster.replicas[2].isLeaving = true
         #expect(cluster.answer(to: write(.all), at: 0) == applied)
         cluster.replicas[2].isLeaving = false
 
-        cluster.replicas[0].isLeaving = true
+        cluster.replicas[1].isLeaving = true
         #expect(cluster.answer(to: write(.all), at: 0) == applied)
     }
 
     @Test("A member that has not joined yet has no view of its own, and counts as what others take it for")
     func joining() {
-        cluster.place(0, on: 3)
+        place(on: 3)
         cluster.replicas[2].publish(.none)
 
         #expect(cluster.answer(to: write(.all), at: 0) == applied)

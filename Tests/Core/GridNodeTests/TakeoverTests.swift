@@ -49,18 +49,20 @@ struct TakeoverTests {
     }
 
     @Test("The new primary asks until the others have delivered everything, and then no more")
-    func confirmation() {
+    func confirmation() throws {
         for number in 0..<3 { cluster.place(number, on: 4) }
         let slot = KeySlot(of: key.span)
-        _ = cluster.replicas[0].ownership.outboxes[3]?.enqueue(key, in: slot)
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[3])
+        _ = outbox.enqueue(key, in: slot)
 
         cluster.wait(for: incrementing(key), at: 3)
         #expect(!cluster.replicas[3].primacy.confirmed.contains(slot))
 
-        cluster.check(from: 0, to: 3)
-        cluster.wait(for: incrementing(key), at: 3)
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        cluster.wire.advance(by: .seconds(1))
+        for _ in 0..<2 { cluster.wait(for: incrementing(key), at: 3) }
         #expect(cluster.replicas[3].primacy.confirmed.contains(slot))
-        #expect(cluster.held(key, at: 3) == "3")
+        #expect(cluster.held(key, at: 3) == "4")
     }
 
     @Test("A former owner is sent the changes of the keys that it still holds")

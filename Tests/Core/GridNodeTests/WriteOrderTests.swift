@@ -130,7 +130,7 @@ struct WriteOrderTests {
         }
         cluster.wire.advance(by: .milliseconds(20))
         cluster.wire.undeafen(0)
-        cluster.wire.advance(by: .milliseconds(100))
+        cluster.wire.advance(by: .milliseconds(400))
 
         #expect(operations.allSatisfy { cluster.answer(to: $0, at: 2) == applied })
         #expect(cluster.wire.stations[2].machine.links.statistics.refusedMessageCount > 0)

@@ -160,6 +160,9 @@ struct OwnedKeyTests {
         harness.replica?.publish(
             Ownership(table: table, localIndex: UInt16(local), addresses: addresses, outboxes: outboxes))
 
+        let replica = try #require(harness.replica)
+        replica.primacy.confirm(.all, by: replica.ownership, delivered: .zero)
+
         harness.sendRaw("SET key new\r\nSET other 2\r\n")
 
         #expect(harness.requests.isEmpty)

@@ -13,7 +13,7 @@ struct TableTests {
         "batch_window": "2ms", "maximum_clock_offset": "1s",
         "hand_over_mb_per_sec": "8", "read_repair_rate_limit_per_sec": "50", "hot_cache_size": "500",
         "hot_read_cache_ttl": "2s", "ttl": "1h30m", "write_concern": "quorum",
-        "read_level": "all", "read_timeout": "400ms", "write_timeout": "2s",
+        "read_level": "all", "read_from_primary": "true", "read_timeout": "400ms", "write_timeout": "2s",
         "membership.profile": "wan", "membership.min_probe_timeout": "50ms",
         "membership.indirect_probes": "2", "membership.unconfirmed_factor": "4",
         "membership.refusal_timeout": "300ms", "membership.gossip_fanout": "5",

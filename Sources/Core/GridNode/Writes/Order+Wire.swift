@@ -37,6 +37,7 @@ private enum OrderTag {
     static let again: UInt8 = 3
     static let notPrimary: UInt8 = 4
     static let inDoubt: UInt8 = 5
+    static let unsettled: UInt8 = 6
 }
 
 extension WireWriter {
@@ -104,6 +105,7 @@ extension WireWriter {
         case .again: write(OrderTag.again)
         case .notPrimary: write(OrderTag.notPrimary)
         case .inDoubt: write(OrderTag.inDoubt)
+        case .unsettled: write(OrderTag.unsettled)
         }
     }
 }
@@ -166,6 +168,7 @@ extension WireReader {
         case OrderTag.again: return .again
         case OrderTag.notPrimary: return .notPrimary
         case OrderTag.inDoubt: return .inDoubt
+        case OrderTag.unsettled: return .unsettled
         default: throw .invalidValue(field: "order answer", value: UInt64(tag))
         }
     }

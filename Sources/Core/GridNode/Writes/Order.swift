@@ -93,6 +93,8 @@ enum OrderAnswer: Hashable, Sendable {
     case decided(CacheAnswer, copies: [OrderedCopy] = [])
     /// What the primary holds of a key that is read; an old entry comes with the marks of its lineage.
     case read(StoredForm?, marks: [Lineage.Mark])
+    /// The primary holds nothing of a key that is read, and has yet to receive the slot: others have to be asked.
+    case unsettled
     /// Nothing was done, and the same member may be asked again: the deadline had passed, or the slot was busy.
     case again
     /// Nothing was done, because the members disagree about who is the primary.

@@ -115,7 +115,7 @@ struct OrderForwarder: ~Copyable {
         let age = now.instant.elapsed(since: order.beganAt)
         let mayGoOn: Bool
         switch answer {
-        case .decided, .read:
+        case .decided, .read, .unsettled:
             preconditionFailure("an order that has its answer is not tried again")
         case .again:
             mayGoOn = replica.clock.stamp(at: now.wall) <= order.terms.deadline
@@ -153,6 +153,8 @@ struct OrderForwarder: ~Copyable {
         case .read(_, let marks):
             guard case .read = order.decision else { return timeOut(order) }
             return .answer(order, marks.isEmpty || replica.kinship.trusts(marks) ? answer : .notPrimary)
+        case .unsettled:
+            return order.decision.isPlainRead ? .answer(order, answer) : timeOut(order)
         case .notPrimary:
             effects.dissenter = sent.ownership.addresses[Int(sent.node)]
             return .retry(order, after: answer)
@@ -333,7 +335,7 @@ struct OrderForwarder: ~Copyable {
         switch answer {
         case .decided(let decided, _) where order.decision.isAnswered(by: decided): return answer
         case .again, .notPrimary: order.history.doubt = nil
-        case .decided, .read, .inDoubt: break
+        case .decided, .read, .unsettled, .inDoubt: break
         }
         return nil
     }

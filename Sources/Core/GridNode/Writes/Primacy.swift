@@ -3,7 +3,7 @@ import GridDeterminism
 import GridIdentity
 import GridPlacement
 import GridVersioning
-private import Synchronization
+import Synchronization
 
 /// In which slots this node may decide changes from its own copy alone; all threads share it.
 ///
@@ -23,14 +23,13 @@ final class Primacy: Sendable {
     let confirmed = AtomicSlotSet()
 
     private let state = Locked(State())
-    /// The identity of the ownership by which this node decides; zero when it decides nothing any more.
-    private let mandate = Atomic<UInt>(0)
+
     private let resigned = Atomic(false)
     private let holdEnd = Atomic<UInt64>(0)
 
     /// Whether this node may decide by `ownership`.
     func goes(by ownership: Ownership) -> Bool {
-        mandate.load(ordering: .acquiring) == UInt(bitPattern: ObjectIdentifier(ownership))
+        !hasResigned && !ownership.isReplaced.load(ordering: .acquiring)
     }
 
     var hasResigned: Bool { resigned.load(ordering: .acquiring) }
@@ -39,7 +38,7 @@ final class Primacy: Sendable {
     func replace(_ old: Ownership, by new: Ownership) {
         state.withLock { _ in
             guard !hasResigned else { return }
-            mandate.store(UInt(bitPattern: ObjectIdentifier(new)), ordering: .releasing)
+            if old !== Ownership.none { old.isReplaced.store(true, ordering: .releasing) }
             guard new.table.members.count > 1 else { return confirmed.formUnion(SlotSet(new.primarySlots)) }
             guard confirmed.count > 0 else { return }
             let formerIndexes = new.table.indexes(in: old.table)
@@ -70,9 +69,8 @@ final class Primacy: Sendable {
     /// Decides nothing any more.
     func resign() {
         state.withLock { _ in
-            mandate.store(0, ordering: .releasing)
-            confirmed.removeAll()
             resigned.store(true, ordering: .releasing)
+            confirmed.removeAll()
         }
     }
 

@@ -9,7 +9,7 @@ extension Replica {
     /// What came of trying to decide an order here.
     enum Verdict: Sendable {
         case made(Ruling)
-        case read(StoredForm?, marks: [Lineage.Mark])
+        case read(OrderAnswer)
         /// Other members have to be asked first.
         case needs(WitnessPoll.Reason)
         /// Nothing was done.
@@ -46,16 +46,12 @@ extension Replica {
                 ? SlotTransaction.maximumAnswerByteCount : store.configuration.maximumValueByteCount
             ruling = decide(transaction, at: now.wall, maximumAnswerByteCount: limit, if: isPermitted)
         case .read(let key, let isThorough):
-            let (marks, form) = (
-                kinship.marks, answer(forKey: key.span, in: order.slot, readAt: now.wall).form
-            )
-            guard !isPermitted(lacksEntry: isThorough && form == nil && store.hasEvicted(near: order.slot))
-            else {
-                return .read(
-                    form,
-                    marks: form.map { kinship.isOld($0.metadata.version, at: now.wall) } == true ? marks : [])
-            }
-            ruling = nil
+            let (marks, held) = (kinship.marks, answer(forKey: key.span, in: order.slot, readAt: now.wall))
+            let lacksEntry = isThorough && held.form == nil && store.hasEvicted(near: order.slot)
+            guard isPermitted(lacksEntry: lacksEntry) else { return obstacle ?? .refused(.again) }
+            guard isThorough || held != .nothing(isSettled: false) else { return .read(.unsettled) }
+            let isOld = held.form.map { kinship.isOld($0.metadata.version, at: now.wall) } ?? false
+            return .read(.read(held.form, marks: isOld ? marks : []))
         }
         return ruling.map(Verdict.made) ?? obstacle ?? .refused(.again)
     }
@@ -143,7 +139,7 @@ extension Replica {
                 keepCopy(of: found, forKey: key, readAsOf: revision, at: wall)
             }
             return found
-        case .again, .notPrimary, .inDoubt:
+        case .unsettled, .again, .notPrimary, .inDoubt:
             return nil
         }
     }

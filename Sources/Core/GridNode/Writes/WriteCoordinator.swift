@@ -204,8 +204,8 @@ struct WriteCoordinator: ~Copyable {
             switch try replica.judge(order, after: findings, at: now) {
             case .made(let ruling):
                 return try spread(ruling, of: order, after: findings, over: &rpc, at: now, into: &effects)
-            case .read(let form, let marks):
-                return .pace(order, .read(form, marks: marks))
+            case .read(let answer):
+                return .pace(order, answer)
             case .needs(let reason):
                 let isPrimary = replica.ownership.isPrimary(of: order.slot)
                 // The slots may have been placed anew since the order was routed.
