@@ -38,6 +38,7 @@ runs:
   - { scenario: reused-address, seed: 42 }
   - { scenario: rolling-deploy, seed: 42 }
   - { scenario: simultaneous-start, seed: 42 }
+  - { scenario: slow-join, seed: 42 }
   - { scenario: slow-node, seed: 42 }
   - { scenario: small-outbox, seed: 42 }
   - { scenario: split-brain, seed: 42 }

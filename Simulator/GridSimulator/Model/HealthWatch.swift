@@ -66,8 +66,9 @@ struct HealthWatch {
     }
 
     private static func isHealthy(_ network: NetworkConditions) -> Bool {
-        // One exponential delay in 3,000 is eight times the mean.
-        let factor = network.reorderingPartsPerMillion > 0 ? NetworkConditions.longestDetour : 8
+        // One exponential delay in 3,000 is eight times the mean. Detours are frequent enough to add up within one
+        // request, so they get half the time.
+        let factor = network.reorderingPartsPerMillion > 0 ? 2 * NetworkConditions.longestDetour : 8
         return network.lossPartsPerMillion == 0 && network.corruptionPartsPerMillion == 0
             && network.bytesPerSecond == nil && network.meanDelay * factor <= longestDelay
     }

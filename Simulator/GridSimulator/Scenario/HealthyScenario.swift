@@ -36,7 +36,7 @@ struct HealthyScenario {
         scenario.network.minimumDelay = chance.duration(in: .microseconds(20) ... .milliseconds(1))
         scenario.network.meanDelay =
             scenario.network.minimumDelay + chance.duration(in: .zero ... .milliseconds(3))
-        if chance.next(below: 4) == 0 {
+        if chance.next(below: 3) == 0, scenario.network.meanDelay < .milliseconds(2) {
             scenario.network.reorderingPartsPerMillion = chance.next(below: 50_000)
         }
         if chance.next(below: 5) == 0 { scenario.configuration.replication.hotCacheCapacity = 64 }
@@ -103,7 +103,9 @@ struct HealthyScenario {
         scenario.workload.valueSizes = Self.largeValues
         // Clients at every node read all over a filled cache.
         scenario.workload.clientCount = scenario.nodeCount
-        scenario.workload.keyCount = 600
+        scenario.workload.operationsPerSecond = 400
+        scenario.workload.writePercentage = 10
+        scenario.workload.keyCount = 1_000
         scenario.workload.keyChoice.distribution = .uniform
         scenario.workload.fillTime = .seconds(2)
     }

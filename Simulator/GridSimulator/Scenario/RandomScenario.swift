@@ -66,6 +66,7 @@ extension Scenario {
         randomFaults?.end = .seconds(20)
         network.lossPartsPerMillion = 0
         network.corruptionPartsPerMillion = 0
+        network.reorderingPartsPerMillion = 0
         network.meanDelay = min(network.meanDelay, .milliseconds(5))
         var sequences = Sequences()
         sequences.pause = .milliseconds(400)
