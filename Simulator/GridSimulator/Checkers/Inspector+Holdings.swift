@@ -44,7 +44,7 @@ extension Inspector {
     /// Notes whether a read that begins now must find its key.
     func notePresence(for operation: OperationRecord, _ context: inout OperationContext, in world: World) {
         noteStores(of: world)
-        let copies = holdings(of: operation.key, in: world, withContents: false)
+        let copies = readableHoldings(of: operation.key, in: world)
         let versions = copies.compactMap(\.version)
         let newest = versions.max()
         context.isPresent = copies.contains { $0.version == newest && $0.isLive }
@@ -69,7 +69,7 @@ extension Inspector {
         guard context.membersWithoutKey != nil else { return excuse(.miss, in: world) }
         guard operation.answer == .missing else { return report(.miss, nil, in: world) }
         noteStores(of: world)
-        let copies = holdings(of: operation.key, in: world, withContents: false)
+        let copies = readableHoldings(of: operation.key, in: world)
         let finding = MissChecker().check(
             key: operation.key, wasSurelyPresent: true,
             isSurelyPresent: context.evictionCount == evictionCount(of: operation.key)
@@ -77,6 +77,14 @@ extension Inspector {
             wasRemoved: world.history.mayBeRemoved(operation.key, from: oldest, at: horizon(world)))
         guard let finding else { return excuse(.miss, in: world) }
         report(.miss, "\(finding): \(copies.filter { $0.isOwner || $0.version != nil })", in: world)
+    }
+
+    /// What the members hold that a read may ask: former owners are asked only when an owner lacks the key, or under a fault.
+    private func readableHoldings(of key: Int, in world: World) -> [Holding] {
+        let all = holdings(of: key, in: world, withContents: false)
+        let owners = all.filter(\.isOwner)
+        let areEnough = !owners.isEmpty && owners.allSatisfy { $0.version != nil }
+        return areEnough && world.model.windows.isHealthy(since: world.now) ? owners : all
     }
 
     /// Whether a member that may be asked for a key lacks it, and may have evicted `version`.

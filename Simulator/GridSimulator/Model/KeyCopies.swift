@@ -55,11 +55,14 @@ struct KeyCopies {
     }
 
     /// The state of the key, if every owner holds the newest version or may have evicted it.
-    func agreedState(in world: World, at point: KeyEvent.Point) -> KeyState? {
+    ///
+    /// `asksFormerOwners`: whether no other member may hold an older version either.
+    func agreedState(in world: World, at point: KeyEvent.Point, asksFormerOwners: Bool) -> KeyState? {
         let lives = world.members.compactMap(\.life)
         guard let newest = lives.compactMap({ metadata(at: $0)?.version }).max() else {
             return .initial(nil, version: nil, at: point)
         }
+        if asksFormerOwners, lives.contains(where: { metadata(at: $0)?.version ?? newest < newest }) { return nil }
         let mayBeEvicted = evictedThrough(in: world).map { newest.timestamp <= $0 } ?? false
         let owners = owners(in: world)
         guard owners.allSatisfy({ metadata(at: $0).map { $0.version == newest } ?? mayBeEvicted }),

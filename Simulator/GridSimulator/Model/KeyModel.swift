@@ -12,6 +12,8 @@ struct KeyModel {
     private var batch: [KeyEvent] = []
     /// When the model was last given the state; requests from before are not judged.
     private(set) var resumedAt: KeyEvent.Point?
+    /// Whether an unordered change has ended since the model last knew the state; former owners are not sent those.
+    private(set) var hasUnorderedChange = false
     private var judgedPendingCount = 0
     private var pendingChangeCount = 0
     /// Until when a change that no owner is known to hold may still arrive.
@@ -32,6 +34,7 @@ struct KeyModel {
         precondition(!isKnown, "the model of a key resumes while it runs")
         timeline = KeyTimeline(state)
         resumedAt = state.end
+        hasUnorderedChange = false
     }
 
     /// Makes the state unknown.
@@ -51,6 +54,7 @@ struct KeyModel {
         pendingChangeCount -= 1
         suspend(at: now)
         unsureUntil = now + lag
+        hasUnorderedChange = true
     }
 
     /// A request has ended; `event` is `nil` when it changed nothing and told nothing.

@@ -101,7 +101,8 @@ struct HealthyScenario {
         scenario.configuration.replication.handOverMebibytesPerSecond = 1
         scenario.configuration.storage.compresses = false
         scenario.workload.valueSizes = Self.largeValues
-        // Clients at every node read all over a filled cache.
+        guard !scenario.workload.isCacheAside else { return }
+        // Where memory is not full already, clients at every node read all over a filled cache.
         scenario.workload.clientCount = scenario.nodeCount
         scenario.workload.operationsPerSecond = 400
         scenario.workload.writePercentage = 10
