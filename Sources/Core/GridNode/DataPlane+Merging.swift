@@ -29,6 +29,10 @@ extension DataPlane {
             }
             let slot = KeySlot(of: key)
             if !replica.countsAsOwner(of: slot) { isOwner = false }
+            if relay.comesFromLeftover(metadata.version, in: slot), replica.primacy.confirmed.contains(slot) {
+                // The next change of the key has to reach that copy, too.
+                replica.primacy.doubt(slot, at: replica.clock.latest)
+            }
             let isRelayed = relay.isNeeded(for: slot)
 
             let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil

@@ -3,6 +3,7 @@ import GridIdentity
 import GridPlacement
 import GridReplication
 import GridStore
+import GridVersioning
 
 /// Passes entries on that came from a node which places the slots otherwise.
 ///
@@ -18,18 +19,26 @@ import GridStore
 struct Relay {
     private let sender: NodeID?
     private let ownership: Ownership
+    private let senderIndex: UInt16?
     private let isAgreed: Bool
 
     /// Makes a relay for what a member sends whose placement has that fingerprint.
     init(from sender: NodeID?, placedBy fingerprint: UInt64, _ ownership: Ownership) {
         self.sender = sender
         self.ownership = ownership
+        senderIndex = sender.flatMap(ownership.table.index)
         isAgreed = fingerprint == ownership.table.fingerprint
     }
 
     /// Whether entries of the slot may have to be passed on.
     func isNeeded(for slot: KeySlot) -> Bool {
         ownership.localIndex != nil && !(isAgreed && ownership.owns(slot))
+    }
+
+    /// Whether the sender is no owner, and holds the entry all the same: it passes on what another member has stamped.
+    func comesFromLeftover(_ version: Version, in slot: KeySlot) -> Bool {
+        guard let sender, let senderIndex, !ownership.table.owns(senderIndex, slot) else { return false }
+        return version.origin != OriginTag(of: sender)
     }
 
     /// Puts an entry that was merged into the outboxes of the owners; returns those to be woken.
@@ -41,7 +50,7 @@ struct Relay {
         let slot = KeySlot(of: key)
         let owners = ownership.table.owners(of: slot)
         let isLocal = ownership.isLocal(owners)
-        guard isNews || (isLocal && !isOwner(sender, owners)) else { return [] }
+        guard isNews || (isLocal && senderIndex.map(owners.contains) != true) else { return [] }
         let copy = [UInt8](copying: key)
         let form = isLocal ? nil : StoredForm(metadata: metadata, copying: stored)
         return owners.compactMap { ownership.outboxes[Int($0)] }.filter { outbox in
@@ -57,7 +66,4 @@ struct Relay {
         }
     }
 
-    private func isOwner(_ node: NodeID?, _ owners: OwnerList) -> Bool {
-        node.flatMap { ownership.table.index(of: $0) }.map(owners.contains) ?? false
-    }
 }

@@ -242,6 +242,7 @@ struct ServerReport {
             ("failed_operations", snapshot.planes.failedOperationCount),
             ("sent_messages", snapshot.planes.sentMessageCount),
             ("received_messages", snapshot.planes.receivedMessageCount),
+            ("skipped_messages", snapshot.planes.skippedMessageCount),
             ("sent_batches", snapshot.planes.sentBatchCount),
             ("retried_batches", snapshot.planes.retriedBatchCount),
             ("slowed_writes", snapshot.replica.slowedWriteCount),

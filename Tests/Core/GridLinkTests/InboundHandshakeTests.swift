@@ -136,7 +136,8 @@ struct InboundHandshakeTests {
 
     @Test("Every truncated payload is malformed, and every truncated frame waits")
     func truncation() {
-        let payload = helloPayload()
+        // Without its capabilities a hello is one of wire 1.0.
+        let payload = helloPayload(minor: 0)
         for length in 0..<payload.count {
             let frame = Frame(kind: HandshakeKind.hello, payload: Array(payload.prefix(length)))
             #expect(refusal(of: frame.bytes) == .malformedHello, "\(length) bytes")

@@ -44,7 +44,7 @@ struct StrangerTests {
 
         let operation = write(concern)
         #expect(cluster.answer(to: operation, at: 0) == nil)
-        #expect(cluster.dissenters[0] == [identity(2).address])
+        #expect(cluster.dissenters[1] == [identity(2).address])
         place(on: 4)
         cluster.wire.advance(by: .milliseconds(50))
 

@@ -5,6 +5,7 @@ import GridPlacement
 import GridReplication
 import GridStore
 import GridVersioning
+import GridWire
 import Testing
 
 @testable import GridNode
@@ -50,8 +51,11 @@ struct TakeoverTests {
 
     @Test("The new primary asks until the others have delivered everything, and then no more")
     func confirmation() throws {
+        cluster.wire.advance(by: .seconds(1))
         for number in 0..<3 { cluster.place(number, on: 4) }
         let slot = KeySlot(of: key.span)
+        cluster.replicas[1].store.remove(slot: slot)
+        cluster.replicas[1].leftovers.removeAll()
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[3])
         _ = outbox.enqueue(key, in: slot)
 
@@ -75,6 +79,29 @@ struct TakeoverTests {
             cluster.wire.advance(by: .seconds(1))
             #expect(cluster.held(key, at: 1) == value)
         }
+    }
+
+    @Test("A member that is sent a key by mistake is sent its changes, too")
+    func stray() {
+        for number in 0..<4 {
+            cluster.place(number, on: 4)
+            cluster.settle(number)
+        }
+        cluster.inject(kind: DataKind.replicate, request: 0, at: 2) { writer in
+            let (version, value) = (
+                Version(timestamp: cluster.replicas[0].clock.latest, origin: OriginTag(rawValue: 9)),
+                bytes("stray")
+            )
+            writer.write(UInt64(0))
+            writer.write(marks: [])
+            writer.writeBatch(ofKey: key.span, metadata: EntryMetadata(version: version), stored: value.span)
+        }
+        cluster.wire.advance(by: .seconds(1))
+
+        cluster.wait(for: deleting(key), at: 3)
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(cluster.held(key, at: 2) == nil)
     }
 
     @Test("When two members go on claiming the slot, a write is made after half of its time")

@@ -39,7 +39,10 @@ struct KeyRouteTests {
 
     @Test("An entry lives as long as its ttl says")
     func expiry() async {
-        #expect(await ask("PUT", "key", "?ttl=2s", body: "value").status == .noContent)
+        // At the primary, and after its first write, no time passes.
+        let primary = cluster.owners(of: "key")[0]
+        #expect(await ask("PUT", body: "first", member: primary).status == .noContent)
+        #expect(await ask("PUT", "key", "?ttl=2s", body: "value", member: primary).status == .noContent)
 
         #expect(await ask("GET")["GridCache-TTL"] == "1s900ms")
         cluster.advance(by: .seconds(3))

@@ -98,7 +98,7 @@ struct LogEventTests {
 
         let text = event?.text(at: time) ?? ""
         #expect(text.contains("reason=unsupported_version address=10.0.0.1:7946 cluster=blue"))
-        #expect(text.contains(" protocol=1.0 peer_protocol=2.7 "))
+        #expect(text.contains(" protocol=1.1 peer_protocol=2.7 "))
     }
 
     @Test("A stranger with other settings is logged with both values of what differs, and what to do")
