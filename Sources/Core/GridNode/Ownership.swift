@@ -82,11 +82,10 @@ package final class Ownership: Sendable {
         table.index(of: member) != nil || former.table.index(of: member) != nil
     }
 
-    /// Whether an owner of the slot was one before the latest change, too.
-    func keepsAnOwner(_ slot: KeySlot) -> Bool {
-        former.table.owners(of: slot).contains {
-            former.indexes[Int($0)].map { table.owns($0, slot) } ?? false
-        }
+    /// Whether this node owned the slot until the latest change, and none of those who did still does.
+    func hasPassedOn(_ slot: KeySlot) -> Bool {
+        let formerOwners = former.table.owners(of: slot).compactMap { former.indexes[Int($0)] }
+        return formerOwners.contains { $0 == localIndex } && !formerOwners.contains { table.owns($0, slot) }
     }
 
     /// The outbox of a member; `nil` for this node and for strangers.

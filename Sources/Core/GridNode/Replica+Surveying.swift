@@ -37,14 +37,14 @@ extension Replica {
         let hasEverything = isSettledEverywhere && (ownership.table.ownerCount == 1 || !store.hasEvicted)
         var page = KeyPage(isComplete: isInPlace && ownership.localIndex != nil && hasEverything)
         let listsEverything = question.isThorough || !page.isComplete
-        // What a former owner holds may be outdated, so it counts only where no owner may have it yet.
+        // What a former owner holds may be outdated, so it counts only where the owners may have been listed before they had it.
         let listsLeftovers = !isInPlace || ownership.outboxes.contains { $0?.missing.slotCount ?? 0 > 0 }
         var byteCount = 0
         page.nextPlace = store.visitKeys(
             in: question.part, from: question.place, bucketLimit: Self.bucketLimit, at: wall
         ) { key, slot in
             guard listsEverything || ownership.table.primary(of: slot) == ownership.localIndex,
-                listsLeftovers || ownership.owns(slot) || !ownership.keepsAnOwner(slot)
+                listsLeftovers || ownership.owns(slot) || ownership.hasPassedOn(slot)
             else {
                 return true
             }
