@@ -54,11 +54,15 @@ struct HealthWatch {
         }
     }
 
-    /// Looks for faults that last: blocked ways, a bad network, and clocks too far apart.
+    /// Looks for faults that last: blocked ways, dead connections, a bad network, and clocks too far apart.
     mutating func look(at world: World) {
         let walls = walls(in: world)
         let spread = walls.upperBound.elapsed(since: walls.lowerBound)
-        if world.network.hasBrokenWays || !Self.isHealthy(world.network.conditions)
+        // An idle connection that the network has forgotten is a fault until an end notices.
+        let hasDeadConnection = world.network.connections.contains { connection in
+            connection.fate == .isForgotten && !(connection[.client].isEnded && connection[.server].isEnded)
+        }
+        if world.network.hasBrokenWays || hasDeadConnection || !Self.isHealthy(world.network.conditions)
             || spread >= world.scenario.configuration.replication.maximumClockOffset
         {
             windows.noteFault(until: world.now)
