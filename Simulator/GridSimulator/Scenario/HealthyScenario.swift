@@ -49,7 +49,7 @@ struct HealthyScenario {
         var workload = Workload()
         workload.beginning = Self.beginning
         workload.clientCount = chance.next(below: 3) * 3
-        workload.operationsPerSecond = 50 + chance.next(below: 100)
+        workload.operationsPerSecond = 300 + chance.next(below: 200)
         workload.keyChoice.distribution = .zipf
         workload.writeConcern = .one
         workload.readLevel = .one
@@ -71,6 +71,7 @@ struct HealthyScenario {
     private mutating func fillMemory() {
         scenario.limitMemory()
         scenario.workload.valueSizes = Self.largeValues
+        scenario.workload.operationsPerSecond = 50 + chance.next(below: 100)
         scenario.workload.keyCount = 600
         scenario.workload.isCacheAside = true
         scenario.workload.fillTime = .seconds(2)
@@ -104,7 +105,6 @@ struct HealthyScenario {
         guard !scenario.workload.isCacheAside else { return }
         // Where memory is not full already, clients at every node read all over a filled cache.
         scenario.workload.clientCount = scenario.nodeCount
-        scenario.workload.operationsPerSecond = 400
         scenario.workload.writePercentage = 10
         scenario.workload.keyCount = 1_000
         scenario.workload.keyChoice.distribution = .uniform
