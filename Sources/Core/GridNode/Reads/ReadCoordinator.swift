@@ -254,12 +254,20 @@ struct ReadCoordinator: ~Copyable {
     private mutating func askStrangers(
         of key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
     ) {
-        guard var read = reads[key], read.operation?.hasStrangers == true else { return }
-        let ownership = replica.ownership
-        guard read.ownership !== ownership else {
-            return advance(key, over: &rpc, at: now, into: &effects) { $0.askStrangers() }
+        guard let read = reads[key], read.operation?.hasStrangers == true else { return }
+        if read.ownership === replica.ownership {
+            advance(key, over: &rpc, at: now, into: &effects) { $0.askStrangers() }
+        } else {
+            beginAgain(key, over: &rpc, at: now, into: &effects)
         }
-        guard ownership.table.ownerCount > 0 else { return }
+    }
+
+    /// Begins a read again under the present ownership. Its deadline stays.
+    private mutating func beginAgain(
+        _ key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        let ownership = replica.ownership
+        guard var read = reads[key], ownership.table.ownerCount > 0 else { return }
         for request in exchange(&read.requests, with: []) { rpc.take(request) }
         read.ownership = ownership
         var operation = operation(for: read, at: now)
@@ -293,6 +301,10 @@ struct ReadCoordinator: ~Copyable {
             answer = .missing
         case .outdated:
             answer = .failed(.outdated)
+        case .unreachable
+        where !query.isInspection && reads.read(key, { $0.ownership }) !== replica.ownership:
+            // Those who were missed may have left.
+            return beginAgain(key, over: &rpc, at: now, into: &effects)
         case .unreachable(let answered, let required, let nodes):
             let unreachable = reads.read(key) { $0.ownership.nodes(nodes) } ?? []
             answer = .failed(
