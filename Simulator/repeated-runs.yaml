@@ -3,6 +3,7 @@
 # writes it, because the scenario that a seed chooses changes with the generator.
 runs:
   - { scenario: back-to-back, seed: 42 }
+  - { scenario: bounded-reads, seed: 42 }
   - { scenario: broken-link, seed: 42 }
   - scenario: changing-sides
     seed: 1
