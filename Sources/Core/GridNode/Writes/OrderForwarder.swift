@@ -146,7 +146,9 @@ struct OrderForwarder: ~Copyable {
         switch answer {
         case .decided(let decided, _):
             guard order.decision.isAnswered(by: decided) else { return timeOut(order) }
-            guard sent.isLegacy, order.terms.wantsCopies, order.decision.isUpdate, order.isForUser else {
+            // A node that became an owner meanwhile did not ask for copies.
+            let lacksCopies = order.terms.wantsCopies ? sent.isLegacy : replica.owns(order.slot)
+            guard lacksCopies, order.decision.isUpdate, order.isForUser else {
                 return .answer(order, answer)
             }
             return .fetchCopies(order, decided, from: sent.ownership.table.members[Int(sent.node)].id)
