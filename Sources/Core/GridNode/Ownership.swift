@@ -82,10 +82,13 @@ package final class Ownership: Sendable {
         table.index(of: member) != nil || former.table.index(of: member) != nil
     }
 
-    /// Whether this node owned the slot until the latest change, and none of those who did still does.
-    func hasPassedOn(_ slot: KeySlot) -> Bool {
+    /// Whether this node owned the slot until the latest change, and may have been the only one to hand some of its keys over.
+    ///
+    /// That is so when none of the former owners has stayed, or when owners evict and so hold different keys.
+    func hasPassedOn(_ slot: KeySlot, whileEvicting isEvicting: Bool) -> Bool {
         let formerOwners = former.table.owners(of: slot).compactMap { former.indexes[Int($0)] }
-        return formerOwners.contains { $0 == localIndex } && !formerOwners.contains { table.owns($0, slot) }
+        guard formerOwners.contains(where: { $0 == localIndex }) else { return false }
+        return isEvicting || !formerOwners.contains { table.owns($0, slot) }
     }
 
     /// The outbox of a member; `nil` for this node and for strangers.

@@ -34,7 +34,8 @@ extension Replica {
         let ownership = ownership
         let isInPlace = ownership.table.fingerprint == question.placement
         // Owners evict independently, so the others may serve keys that the first one lacks.
-        let hasEverything = isSettledEverywhere && (ownership.table.ownerCount == 1 || !store.hasEvicted)
+        let isEvicting = store.hasEvicted
+        let hasEverything = isSettledEverywhere && (ownership.table.ownerCount == 1 || !isEvicting)
         var page = KeyPage(isComplete: isInPlace && ownership.localIndex != nil && hasEverything)
         let listsEverything = question.isThorough || !page.isComplete
         // What a former owner holds may be outdated, so it counts only where the owners may have been listed before they had it.
@@ -44,7 +45,8 @@ extension Replica {
             in: question.part, from: question.place, bucketLimit: Self.bucketLimit, at: wall
         ) { key, slot in
             guard listsEverything || ownership.table.primary(of: slot) == ownership.localIndex,
-                listsLeftovers || ownership.owns(slot) || ownership.hasPassedOn(slot)
+                listsLeftovers || ownership.owns(slot)
+                    || ownership.hasPassedOn(slot, whileEvicting: isEvicting)
             else {
                 return true
             }
