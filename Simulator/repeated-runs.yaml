@@ -174,3 +174,12 @@ runs:
   - scenario: Simulator/regressions/random-808456.json
     seed: 808456
     cause: the checker missed a new placement between two looks, and judged in the middle of the hand-over
+  - scenario: Simulator/regressions/ordering-10186.json
+    seed: 10186
+    cause: a poll failed because a witness had just left in good order
+  - scenario: Simulator/regressions/ordering-10384.json
+    seed: 10384
+    cause: a node that became an owner while its write was under way did not read that write
+  - scenario: Simulator/regressions/ordering-10523.json
+    seed: 10523
+    cause: a read failed because the owner had just left in good order
