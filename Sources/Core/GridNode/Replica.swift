@@ -182,6 +182,12 @@ package final class Replica: Sendable {
         changeWatch.note(.everything)
     }
 
+    /// Whether there are `members`, and the slots were placed without them because all have left gracefully.
+    func haveLeft(_ members: [NodeID]) -> Bool {
+        let (table, dead) = (ownership.table, completeness.absentees)
+        return !members.isEmpty && members.allSatisfy { table.index(of: $0) == nil && !dead.contains($0) }
+    }
+
     /// Whether somebody takes part or is gone whom the published ownership does not reflect.
     var isPlacementDue: Bool {
         get { placementDue.load(ordering: .acquiring) }

@@ -301,12 +301,11 @@ struct ReadCoordinator: ~Copyable {
             answer = .missing
         case .outdated:
             answer = .failed(.outdated)
-        case .unreachable
-        where !query.isInspection && reads.read(key, { $0.ownership }) !== replica.ownership:
-            // Those who were missed may have left.
-            return beginAgain(key, over: &rpc, at: now, into: &effects)
         case .unreachable(let answered, let required, let nodes):
             let unreachable = reads.read(key) { $0.ownership.nodes(nodes) } ?? []
+            if !query.isInspection, replica.haveLeft(unreachable) {
+                return beginAgain(key, over: &rpc, at: now, into: &effects)
+            }
             answer = .failed(
                 .ownersUnreachable(answered: answered, required: required, unreachable: unreachable))
         }

@@ -245,11 +245,10 @@ struct WitnessPoll: ~Copyable {
             $0.wantsEntry && $0.known == nil && $1 == nil
         }
         if lacksEntry, !poll.isSettled, !poll.round.missed.isEmpty, poll.reason != .eviction {
-            // Those who were missed may have left.
-            guard ownership === replica.ownership else { return .retry(order, after: .again) }
+            let missed = ownership.nodes(poll.round.missed)
+            if replica.haveLeft(missed) { return .retry(order, after: .again) }
             // An owner that does not answer is never a missing key.
-            let failure = OperationFailure.ownersUnreachable(
-                answered: 0, required: 1, unreachable: ownership.nodes(poll.round.missed))
+            let failure = OperationFailure.ownersUnreachable(answered: 0, required: 1, unreachable: missed)
             return .answer(order, .decided(.failed(failure)))
         }
         if poll.reason == .takeover, poll.round.missed.isEmpty {
