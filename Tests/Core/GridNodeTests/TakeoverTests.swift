@@ -35,6 +35,27 @@ struct TakeoverTests {
         for value in ["0", "1"] { _ = cluster.write(value, key, at: 0) }
     }
 
+    @Test("A key is listed that only the former owner holds, because the one that stays has evicted it")
+    func listing() throws {
+        cluster.wire.advance(by: .milliseconds(200))
+        cluster.plant("v", bytes("other"), at: 1)
+        cluster.evict(bytes("other"), at: 1)
+        cluster.evict(key, at: 0)
+        for number in 0..<3 { cluster.place(number, on: 4) }
+        #expect((0..<4).map { cluster.held(key, at: $0) } == [nil, "1", nil, nil])
+
+        var listed: [[UInt8]] = []
+        var cursor: KeyCursor?
+        for _ in 0..<100 {
+            let page = try #require(cluster.wait(for: .list(from: cursor, limit: 10, matching: nil), at: 2))
+            listed += page.keys
+            cursor = page.next
+            if cursor == nil { break }
+        }
+
+        #expect(listed == [key])
+    }
+
     @Test(
         "No increment is lost, in whichever order the members hear of it",
         arguments: [[0, 1, 2], [2, 1, 0], [1, 0, 2]])
