@@ -128,10 +128,11 @@ package struct SurveyOperation: Sendable {
             // Whoever does not get ahead would be asked for ever.
             guard place > position.place, place <= KeyCursor.maximumPlace(in: table) else { return fail() }
         }
+        // Its keys are left to the thorough pass, which first waits for deletions that are on their way.
+        guard page.isComplete || position.isThorough else { return beginAnew() }
         findings.keys += page.keys
         examinedCount += page.examinedCount
         byteCount += page.keys.reduce(0) { $0 + $1.count }
-        guard page.isComplete || position.isThorough else { return beginAnew() }
         guard let place = page.nextPlace else { return nextMember() }
         position.place = place
         return step
