@@ -183,3 +183,9 @@ runs:
   - scenario: Simulator/regressions/ordering-10523.json
     seed: 10523
     cause: a read failed because the owner had just left in good order
+  - scenario: Simulator/regressions/ordering-20285.json
+    seed: 20285
+    cause: the checker did not know that the tombstone of an evicted version is collected
+  - scenario: Simulator/regressions/ordering-20612.json
+    seed: 20612
+    cause: a listing took keys of replicas before the deletions on their way had arrived

@@ -150,7 +150,10 @@ extension Inspector {
     func forgetDeletions(of key: Int, in world: World) {
         let gracePeriod = world.scenario.tombstoneGracePeriod
         let age = world.now.elapsed(since: .zero)
-        guard age > gracePeriod, world.history.mayHaveBeenRemoved(key, since: .zero) else { return }
+        // A version that is evicted before it is replicated leaves a tombstone, too.
+        guard age > gracePeriod,
+            world.history.mayHaveBeenRemoved(key, since: .zero) || evictionCount(of: key) > 0
+        else { return }
         survival.forget(key, after: gracePeriod, at: horizon(world))
         carriage.forget(key, after: gracePeriod, at: horizon(world))
     }
