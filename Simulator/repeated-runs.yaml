@@ -189,3 +189,6 @@ runs:
   - scenario: Simulator/regressions/ordering-20612.json
     seed: 20612
     cause: a listing took keys of replicas before the deletions on their way had arrived
+  - scenario: Simulator/regressions/ordering-30048.json
+    seed: 30048
+    cause: a write waited twice for a primary that had crashed

@@ -26,6 +26,8 @@ struct OrderForwarder: ~Copyable {
         fileprivate var abandoned: Key?
         /// The deadline of an attempt that was given up, which the clock has to pass before the next one.
         fileprivate var expiredDeadline: HybridTimestamp?
+        /// The member whose connection broke during the last attempt; there is no time to wait for it twice.
+        fileprivate var cutOff: NodeID?
 
         /// The doubt that a decision has to heed: the earlier one, of the sender or of this node.
         func doubt(inheriting terms: OrderTerms) -> OrderTerms.Doubt? { terms.doubt ?? doubt }
@@ -92,7 +94,7 @@ struct OrderForwarder: ~Copyable {
         var choice = rival.flatMap {
             Int($0) < ownership.addresses.count ? OrderRoute.Choice(node: $0, skipped: []) : nil
         }
-        choice = choice ?? route.choose(over: rpc, at: now)
+        choice = choice ?? route.choose(avoiding: order.history.cutOff.take(), over: rpc, at: now)
         if choice == nil, order.decision.isPlainRead { return .answer(order, .notPrimary) }
         // A primary that has just said good-bye needs no stand-in.
         let isEarly = now.instant < order.beganAt + configuration.probeDelay
@@ -173,6 +175,7 @@ struct OrderForwarder: ~Copyable {
         guard order.decision.isUpdate, !sent.isLegacy else { return pause(order, at: now) }
         // Until its deadline the attempt may yet be carried out, and would undo what comes after the next one.
         order.history.expiredDeadline = sent.deadline
+        if order.isForUser, !order.terms.insists { order.history.cutOff = order.history.target }
         timetable.add(
             attempts.insert(.pausing(order)), at: min(max(sent.deadlineAt, now.instant), order.endsAt))
         return nil

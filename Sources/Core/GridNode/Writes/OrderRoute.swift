@@ -36,13 +36,24 @@ struct OrderRoute {
     }
 
     /// The first member that may answer; `nil` when all are out of reach.
-    func choose(over rpc: borrowing PeerRPC, at now: Moment) -> Choice? {
+    ///
+    /// A member that has cost the order one wait already is `avoided` if another peer can pass the order on to it.
+    func choose(avoiding avoided: NodeID? = nil, over rpc: borrowing PeerRPC, at now: Moment) -> Choice? {
+        if let node = avoided.flatMap(ownership.table.index(of:)),
+            let choice = choose(without: node, over: rpc, at: now), choice.node != ownership.localIndex
+        {
+            return choice
+        }
+        return choose(without: nil, over: rpc, at: now)
+    }
+
+    private func choose(without avoided: UInt16?, over rpc: borrowing PeerRPC, at now: Moment) -> Choice? {
         var skipped: [UInt16] = []
         for node in candidates {
             let address = ownership.addresses[Int(node)]
             let isOutOfReach =
                 node != ownership.localIndex
-                && (rpc.isSilent(address, at: now) || rpc.isUnreachable(address, at: now))
+                && (node == avoided || rpc.isSilent(address, at: now) || rpc.isUnreachable(address, at: now))
             guard isOutOfReach || !passedOver.isEmpty && passedOver.contains(tag(of: node)) else {
                 return Choice(node: node, skipped: skipped)
             }
