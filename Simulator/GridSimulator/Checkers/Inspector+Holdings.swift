@@ -54,7 +54,9 @@ extension Inspector {
         context.isEvicted =
             versions.min().map { hasEvicted($0, of: operation.key, among: copies, in: world) } ?? false
         // A copy that only a former owner has left does not make a key present that its owners have evicted.
-        if context.isEvicted, !copies.contains(where: { $0.isOwner && $0.isLive }) { context.isPresent = false }
+        if context.isEvicted, !copies.contains(where: { $0.isOwner && $0.isLive }) {
+            context.isPresent = false
+        }
         context.membersWithoutKey = membersWithoutPresentKey(operation, among: copies, in: world)
     }
 

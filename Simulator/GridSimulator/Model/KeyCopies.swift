@@ -62,7 +62,9 @@ struct KeyCopies {
         guard let newest = lives.compactMap({ metadata(at: $0)?.version }).max() else {
             return .initial(nil, version: nil, at: point)
         }
-        if asksFormerOwners, lives.contains(where: { metadata(at: $0)?.version ?? newest < newest }) { return nil }
+        if asksFormerOwners, lives.contains(where: { metadata(at: $0)?.version ?? newest < newest }) {
+            return nil
+        }
         let mayBeEvicted = evictedThrough(in: world).map { newest.timestamp <= $0 } ?? false
         let owners = owners(in: world)
         guard owners.allSatisfy({ metadata(at: $0).map { $0.version == newest } ?? mayBeEvicted }),

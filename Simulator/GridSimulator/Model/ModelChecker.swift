@@ -57,7 +57,8 @@ final class ModelChecker {
             if call.isUnordered {
                 models[key].suspend(at: world.now)
             } else if isHealthy, models[key].canResume(at: world.now),
-                let state = copies[key].agreedState(in: world, at: before, asksFormerOwners: models[key].hasUnorderedChange)
+                let state = copies[key].agreedState(
+                    in: world, at: before, asksFormerOwners: models[key].hasUnorderedChange)
             {
                 models[key].resume(from: state)
             }
