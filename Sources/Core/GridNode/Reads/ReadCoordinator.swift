@@ -262,7 +262,7 @@ struct ReadCoordinator: ~Copyable {
         }
     }
 
-    /// Begins a read again under the present ownership. Its deadline stays.
+    /// Begins a read again under the present ownership, with the same deadline.
     private mutating func beginAgain(
         _ key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
     ) {
