@@ -367,6 +367,10 @@ struct OrderForwarder: ~Copyable {
     }
 
     private func timeOut(_ order: Order) -> OrderStep {
-        .answer(order, .timedOut(silent: order.history.target.map { [$0] } ?? []))
+        // Whoever passed the order on has answered; the member in doubt has not.
+        let suspect = order.history.doubt.flatMap { doubt in
+            replica.ownership.table.members.first { OriginTag(of: $0.id) == doubt.suspect }?.id
+        }
+        return .answer(order, .timedOut(silent: (suspect ?? order.history.target).map { [$0] } ?? []))
     }
 }
