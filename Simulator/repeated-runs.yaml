@@ -192,3 +192,6 @@ runs:
   - scenario: Simulator/regressions/ordering-30048.json
     seed: 30048
     cause: a write waited twice for a primary that had crashed
+  - scenario: Simulator/regressions/random-41164.json
+    seed: 41164
+    cause: tombstones were collected by age while a live owner could not be repaired

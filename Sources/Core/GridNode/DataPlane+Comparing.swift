@@ -90,7 +90,10 @@ extension DataPlane {
         let seconds = (now.wall + SharedDigest.margin).milliseconds / 1_000
         let cutoff = WallTime(milliseconds: seconds * 1_000)
         guard let checked = sharedDigest(with: outbox.peer, asOf: cutoff) else { return }
-        guard !checked.slots.isEmpty else { return _ = outbox.takeUrgentSlots() }
+        guard !checked.slots.isEmpty else {
+            outbox.finishCheck(at: now.wall)
+            return _ = outbox.takeUrgentSlots()
+        }
         let digest = checked.digest
         flushes[index].comparison.cutoff = cutoff
         flushes[index].comparison.checked = checked
@@ -151,6 +154,7 @@ extension DataPlane {
                 let uncertain = digest.differences(from: marks, withEvictions: true).map { slots[$0] }
                 _ = outbox.enqueue(
                     repairing: flushes[index].uncertain.next(of: uncertain, urgent: outbox.takeUrgentSlots()))
+                outbox.finishCheck(at: now.wall)
             }
         }
         flush(outbox.number, at: now, into: &effects)

@@ -31,12 +31,19 @@ extension Node {
         horizon.beginRound(among: ownership.table.members.count, at: now.instant)
         if !lineage.hasDeletions { lineage.hasDeletions = replica.store.hasHeldDeletions }
         giveUpOverdueCopies(at: now, into: &effects)
+        if configuration.checkInterval != nil {
+            let due = retention.review(outboxes, of: replica, at: replica.followClock(at: now))
+            effects.wokenOutboxes += due.filter { $0.requestCheck() == .wakesFlusher }
+        }
         let agreed = horizon.takeHeard(placedAs: placement)
         // Whoever is missing may come back with anything.
         guard let local = ownership.localIndex, replica.completeness.absentees.isEmpty,
             missing.latest(at: now.wall).isEmpty, !replica.isPlacementDue
         else { return }
-        if let agreed { replica.store.forgetDeletions(upTo: agreed) }
+        if let agreed {
+            replica.store.forgetDeletions(upTo: agreed)
+            retention.noteAgreement(upTo: agreed)
+        }
         guard settlingEndsAt == nil, !mayHoldStrays, var progress = replica.progress(at: now.wall)
         else { return }
         // Owners compare their copies regularly only when they have them.

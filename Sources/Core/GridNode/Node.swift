@@ -43,6 +43,7 @@ package struct Node: ~Copyable, LinkOwner {
     var lineage = Lineage()
     var missing: MissingMembers
     var horizon: HorizonAgreement
+    var retention = TombstoneRetention()
     var fenceGossip = FenceGossip()
     /// The slots that this node owned at any time since nothing was left to be handed over.
     var ownedRecently = SlotSet()

@@ -10,6 +10,8 @@ struct DeliveryRecord: Sendable {
         let stamp: HybridTimestamp
         /// Writes that were under way then may still come into the outbox.
         let writes: UInt64
+        /// The ``DeliveryRecord/latestCheck`` at that time.
+        let check: WallTime
         /// What they and all others are in front of; `nil` before they have ended.
         var mark: UInt64?
     }
@@ -20,6 +22,10 @@ struct DeliveryRecord: Sendable {
     private var passage: Passage?
     /// When everything that both own was last put into the outbox to be compared.
     var latestComparison = HybridTimestamp.zero
+    /// When the owner last told whether its copy differs, and what differs was put into the outbox.
+    var latestCheck = WallTime(milliseconds: 0)
+    /// The latest such time whose repairs have been delivered, with everything else that waited then.
+    private(set) var checked = WallTime(milliseconds: 0)
 
     /// Looks how far the owner is, at `now`: everything that was put in before `frontier` has been delivered.
     mutating func advance(
@@ -27,13 +33,13 @@ struct DeliveryRecord: Sendable {
     ) {
         // What was begun long ago ends now, and says little: then another one begins.
         for _ in 0..<2 {
-            var current = passage ?? Passage(stamp: now, writes: writes.moment)
+            var current = passage ?? Passage(stamp: now, writes: writes.moment, check: latestCheck)
             if current.mark == nil, writes.haveEnded(since: current.writes) { current.mark = mark }
             passage = current
             guard let mark = current.mark,
                 frontier.map({ mark <= $0 }) ?? false || PlantedDefect.blindWatermark.isPlanted
             else { return }
-            delivered = current.stamp
+            (delivered, checked) = (current.stamp, current.check)
             passage = nil
             if latestComparison <= delivered { compared = latestComparison }
             if delivered == now { return }

@@ -172,6 +172,14 @@ package final class Outbox: Sendable {
         state.withLock { $0.takeCheck() }
     }
 
+    /// The owner has answered a check, and the slots that differ wait to be repaired.
+    package func finishCheck(at wall: WallTime) { state.withLock { $0.record.latestCheck = wall } }
+
+    /// When the owner last answered a check whose repairs have been delivered; see ``watermark(at:_:)``.
+    package func checkedAt(asOf now: HybridTimestamp, _ writes: DirectWrites) -> WallTime {
+        state.withLock { $0.record(at: now, writes).checked }
+    }
+
     /// Has these slots compared if the next check finds that they differ, even if entries were evicted from them.
     package func markUrgent(_ slots: SlotSet) { state.withLock { $0.slots.urgent.formUnion(slots) } }
 

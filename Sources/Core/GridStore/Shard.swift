@@ -159,7 +159,7 @@ struct Shard: ~Copyable {
         if PlantedDefect.earlyTombstoneCollection.isPlanted { return .max }
         guard now.milliseconds >= settings.gracePeriodInMilliseconds else { return horizon.stamp }
         let wall = now.milliseconds - settings.gracePeriodInMilliseconds
-        return max(horizon.stamp, wall << 16 | 0xFFFF)
+        return max(horizon.stamp, min(horizon.agingLimit, wall << 16 | 0xFFFF))
     }
 
     /// Whether a tombstone of this version cannot meet an older one any more.

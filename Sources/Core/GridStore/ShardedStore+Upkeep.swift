@@ -49,6 +49,11 @@ extension ShardedStore {
     /// - Complexity: O(1).
     package func forgetDeletions(upTo stamp: HybridTimestamp) { horizon.advance(to: stamp) }
 
+    /// Keeps tombstones later than `stamp` beyond their grace period, until ``forgetDeletions(upTo:)`` names them.
+    ///
+    /// Each call replaces the one before; `nil` lets every tombstone go at the end of its grace period.
+    package func keepDeletions(after stamp: HybridTimestamp?) { horizon.agingLimit = stamp?.packed ?? .max }
+
     /// Forgets every entry, tombstones included, and gives the memory back.
     package func removeAll() {
         for shard in shards {
