@@ -40,7 +40,7 @@ final class ClientHost {
 /// Answers like a cache that holds an entry under every key whose first byte is odd, and makes every change.
 private func answer(_ request: CacheRequest) -> CacheAnswer {
     switch request {
-    case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key): find(key)
+    case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key, _): find(key)
     case .update(let update, _): apply(update)
     case .transaction(let transaction, _):
         .decided(

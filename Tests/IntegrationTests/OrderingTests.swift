@@ -34,6 +34,26 @@ struct OrderingTests {
             #expect(try await lastingDifferences(from: "new", of: keys, at: clients) == 0)
         }
 
+        @Test(
+            "EXEC fails when a watched key was absent, and others have set and deleted it",
+            arguments: [
+                ["SET", "{w}a", "1"], ["GETDEL", "{w}a"], ["EVAL", "return 1", "1", "{w}a"],
+                ["SET", "elsewhere", "1"], ["PING"],
+            ])
+        func watchedAbsence(command: [String]) async throws {
+            let clients = try await SharedCluster.clients()
+            let key = "{w}" + command.joined()
+
+            for (turn, client) in clients.enumerated() {
+                for changes in [[], [["DEL", key]], [["SET", key, "x"], ["DEL", key], ["DEL", key]]] {
+                    try #require(try client.call("WATCH", key) == .status("OK"))
+                    for change in changes { _ = try clients[(turn + 1) % 5].pipeline([change]) }
+                    let reply = try client.pipeline([["MULTI"], command, ["EXEC"]])[2]
+                    #expect((reply == .bulk(nil)) == (changes.count == 3), "\(changes) at \(turn): \(reply)")
+                }
+            }
+        }
+
         @Test("Of three writes in turn through three nodes the last one stays")
         func lastWrite() async throws {
             let (clients, keys) = (try await SharedCluster.clients(), numbered("rewritten", count: 300))

@@ -83,7 +83,7 @@ extension CacheRequest {
     fileprivate var sentence: String {
         switch self {
         case .read(let key, let level, _): "get \(Self.text(of: key)) (\(level))"
-        case .orderedRead(let key): "get \(Self.text(of: key)) at the primary"
+        case .orderedRead(let key, _): "get \(Self.text(of: key)) at the primary"
         case .boundedRead(let key, let staleness): "get \(Self.text(of: key)) of the last \(staleness)"
         case .update(let update, let concern):
             switch update.value {

@@ -24,6 +24,7 @@ extension DataPlane {
     ) -> BegunOperation {
         begin(at: now, into: &effects) { (plane, id, effects) throws(OperationFailure) in
             let (decision, concern): (Decision, WriteConcern)
+            var terms = OrderTerms()
             switch request {
             case .read(let key, let level, let floor):
                 let query = ReadCoordinator.Query(id: id, key: key, level: level, floor: floor, trace: trace)
@@ -33,14 +34,17 @@ extension DataPlane {
                 return try plane.boundedReads.begin(
                     id, key: key, maximumStaleness: staleness, tracedBy: trace, over: &plane.rpc, at: now,
                     into: &effects)
-            case .orderedRead(let key): (decision, concern) = (.read(key: key, isThorough: true), .one)
+            case .orderedRead(let key, let watches):
+                (decision, concern) = (.read(key: key, isThorough: true), .one)
+                terms.watches = watches
             case .update(let update, let asked): (decision, concern) = (.update(update), asked)
             case .transaction(let transaction, let asked):
                 (decision, concern) = (.transaction(transaction), asked)
             }
             try plane.checkCapacity()
             var order = Order(
-                decision, concern, for: .user(id), tracedBy: trace, timeout: plane.configuration.writeTimeout,
+                decision, concern, for: .user(id), terms: terms, tracedBy: trace,
+                timeout: plane.configuration.writeTimeout,
                 at: now.instant)
             order.terms.wantsNews =
                 plane.replica.changeWatch.isWatching && !order.decision.isBlind

@@ -49,7 +49,7 @@ extension Replica {
     ) -> AcceptedWrite {
         let latest = ownership
         hotCache.hearNews(ofKey: key, version)
-        if isVisible { changeWatch.noteChange(ofKey: key) }
+        if isVisible { noteChange(ofKey: key, in: slot) }
         if carried == nil, !latest.owns(slot) { noteStray(in: slot) }
         // Only who owns a key knows of copies.
         let news = carried == nil ? tellCopyHolders(ofKey: key, version: version) : []
@@ -58,11 +58,11 @@ extension Replica {
             isHeldLocally: carried == nil, carried: carried, wokenByNews: news)
     }
 
-    /// Tells those at this node who keep copies.
+    /// Tells those at this node who watch the key.
     @inline(__always)
-    func noteChange(ofKey key: Span<UInt8>, to version: Version) {
-        hotCache.hearNews(ofKey: key, version)
+    func noteChange(ofKey key: Span<UInt8>, in slot: KeySlot) {
         changeWatch.noteChange(ofKey: key)
+        watchedAbsences.noteChange(ofKey: key, in: slot)
     }
 
     /// Requires that a key can have so long a value.

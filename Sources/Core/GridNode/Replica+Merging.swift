@@ -42,12 +42,13 @@ extension Replica {
     ) -> ReplicationReceipt {
         guard key.count > 0 else { return .refusedEntries }
         guard observe(metadata.version.timestamp, at: wall) else { return .clockTooFarAhead }
+        let slot = KeySlot(of: key)
         do throws(StoreError) {
             let outcome = try store.merge(
-                stored, forKey: key, in: KeySlot(of: key), metadata: metadata, refillsEvicted: refillsEvicted,
+                stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,
                 at: wall)
             counters.count(outcome == .applied ? .applied : .superseded)
-            if outcome == .applied { changeWatch.noteChange(ofKey: key) }
+            if outcome == .applied { noteChange(ofKey: key, in: slot) }
             return .merged
         } catch {
             counters.count(.entryRefused)

@@ -97,7 +97,8 @@ extension Replica {
         counters.count(.accepted)
         // Asked after the entry was stored: whoever joins later finds it there.
         guard isAlone else { return try sendToOthers(version, ofKey: key, in: slot, concern, waking: &woken) }
-        noteChange(ofKey: key, to: version)
+        hotCache.hearNews(ofKey: key, version)
+        noteChange(ofKey: key, in: slot)
         return true
     }
 

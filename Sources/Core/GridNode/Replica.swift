@@ -34,6 +34,7 @@ package final class Replica: Sendable {
     let leftovers = AtomicSlotSet()
     let primacy = Primacy()
     let recentWrites = RecentWrites()
+    let watchedAbsences = WatchedAbsences()
     /// Whether a read of level `one` is answered by the primary while that can be reached.
     let readsFromPrimary: Bool
     private let settledOnce = Atomic(false)
@@ -133,6 +134,7 @@ package final class Replica: Sendable {
             budget: budget, at: wall, extendingGraceBy: awaitsOffers ? kinship.oldAge : .zero)
         if result.didCompleteRound {
             hotCache.removeOldCopies(at: now.wall)
+            watchedAbsences.expire(at: wall)
             let outboxes = ownership.outboxes.compactMap { $0 }
             for outbox in outboxes { outbox.expireCarried(at: wall) }
             store.setAside(byteCount: outboxes.reduce(hotCache.byteCount) { $0 + $1.byteCount }, at: wall)
@@ -170,6 +172,7 @@ package final class Replica: Sendable {
             recentWrites.note(slot, at: clock.latest.wall)
         }
         primacy.replace(old, by: ownership)
+        watchedAbsences.keep(where: ownership.isPrimary)
         owned.formIntersection(ownership.localSlots)
         settled.formIntersection(ownership.localSlots)
         alone.store(ownership.table.members.count == 1, ordering: .releasing)

@@ -8,7 +8,10 @@ package enum CacheRequest: Hashable, Sendable {
     /// Read the value of `key`; an answer must be proven not to miss any write that is older than `maximumStaleness`.
     case boundedRead(key: [UInt8], maximumStaleness: Duration)
     /// Read the value of `key` as a conditional change would see it, because one is going to depend on it.
-    case orderedRead(key: [UInt8])
+    ///
+    /// One that `watches` an absent key finds a removed entry, whose stamp is for ``SlotTransaction/Requirement/absentSince``,
+    /// unless the primary is of wire 1.0.
+    case orderedRead(key: [UInt8], watches: Bool = false)
     /// Change the entry of a key.
     case update(EntryUpdate, concern: WriteConcern)
     /// Read and change keys of one slot together.
@@ -17,7 +20,7 @@ package enum CacheRequest: Hashable, Sendable {
     /// The key that the request is about; of a transaction the one of its first step.
     package var key: [UInt8] {
         switch self {
-        case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key): key
+        case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key, _): key
         case .update(let update, _): update.key
         case .transaction(let transaction, _): transaction.steps[0].key
         }
@@ -152,7 +155,7 @@ package struct FoundEntry: Hashable, Sendable {
     package var version: Version
     /// When the entry expires, or `nil` if it does not.
     package var expiry: WallTime?
-    /// Whether it was deleted or has expired, and only its version is remembered; who reads a key is never told of such an entry.
+    /// Whether it was deleted or has expired, and only its version is remembered; a plain read is never told of such an entry.
     package var isRemoved: Bool
 
     package init(value: [UInt8], version: Version, expiry: WallTime?, isRemoved: Bool = false) {

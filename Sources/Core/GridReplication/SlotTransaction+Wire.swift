@@ -1,14 +1,23 @@
 private import GridCollections
 private import GridStore
+private import GridVersioning
 package import GridWire
 
 extension WireWriter {
-    package mutating func write(_ transaction: SlotTransaction) {
+    /// Writes a transaction; a member of wire 1.0, which `isLegacy`, is told only that a watched key must be absent.
+    package mutating func write(_ transaction: SlotTransaction, isLegacy: Bool = false) {
         writeCount(transaction.requirements.count)
         for requirement in transaction.requirements {
             writeCountedBytes(requirement.key.span)
-            write(UInt8(requirement.version == nil ? 0 : 1))
-            if let version = requirement.version { write(version) }
+            if let version = requirement.version {
+                write(UInt8(1))
+                write(version)
+            } else if let stamp = requirement.absentSince, !isLegacy {
+                write(UInt8(2))
+                write(stamp.packed)
+            } else {
+                write(UInt8(0))
+            }
         }
         writeCount(transaction.steps.count)
         for step in transaction.steps {
@@ -31,9 +40,15 @@ extension WireReader {
         let maximum = SlotTransaction.maximumStepCount
         var requirements: [SlotTransaction.Requirement] = []
         for _ in 0..<(try readCount(of: "requirement", maximum: maximum)) {
-            let key = try readKey()
-            let version = try readUInt8() == 0 ? nil : try readVersion()
-            requirements.append(SlotTransaction.Requirement(key: key, version: version))
+            var requirement = SlotTransaction.Requirement(key: try readKey(), version: nil)
+            let tag = try readUInt8()
+            switch tag {
+            case 0: break
+            case 1: requirement.version = try readVersion()
+            case 2: requirement.absentSince = HybridTimestamp(packed: try readUInt64())
+            default: throw .invalidValue(field: "requirement", value: UInt64(tag))
+            }
+            requirements.append(requirement)
         }
         let stepCount = try readCount(of: "step", maximum: maximum)
         guard stepCount > 0 else { throw .invalidValue(field: "steps", value: 0) }

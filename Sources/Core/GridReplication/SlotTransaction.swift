@@ -18,10 +18,13 @@ package struct SlotTransaction: Hashable, Sendable {
         package var key: [UInt8]
         /// The version of the live entry; `nil` when there must not be one.
         package var version: Version?
+        /// Without a version: the stamp that the primary gave the absence of the key, which must have lasted.
+        package var absentSince: HybridTimestamp?
 
-        package init(key: [UInt8], version: Version?) {
+        package init(key: [UInt8], version: Version?, absentSince: HybridTimestamp? = nil) {
             self.key = key
             self.version = version
+            self.absentSince = absentSince
         }
     }
 

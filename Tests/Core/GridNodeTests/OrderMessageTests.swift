@@ -41,13 +41,17 @@ struct OrderMessageTests {
         arguments: [
             Decision.update(EntryUpdate(key: [1], value: .edit(.add(-3)))),
             .read(key: [1, 2], isThorough: true),
-            .read(key: [1], isThorough: false), .transaction(SlotTransaction(steps: [.read(key: [9])])),
+            .read(key: [1], isThorough: false),
+            .transaction(
+                SlotTransaction(
+                    requiring: [.init(key: [9], version: nil, absentSince: version.timestamp)],
+                    steps: [.read(key: [9])])),
         ])
     func order(decision: Decision) {
         let terms = OrderTerms(
             deadline: HybridTimestamp(packed: 99), hopCount: 1, passedOver: [OriginTag(rawValue: 4)],
             doubt: .init(suspect: OriginTag(rawValue: 4), since: HybridTimestamp(packed: 3)), insists: true,
-            wantsCopies: true, wantsNews: true)
+            wantsCopies: true, wantsNews: true, watches: true)
         let message = OrderMessage(
             decision: decision, concern: .quorum, terms: terms, timeout: .milliseconds(300))
 
@@ -58,7 +62,8 @@ struct OrderMessageTests {
         "The answer to an order arrives",
         arguments: [
             OrderAnswer.again, .notPrimary, .inDoubt, .unsettled, .read(nil, marks: []),
-            .read(form, marks: [7]),
+            .read(form, marks: [7]), .read(form, marks: [7], absentSince: version.timestamp),
+            .read(nil, marks: [], absentSince: version.timestamp),
             .decided(
                 .updated(UpdateResult(version: version)),
                 copies: [

@@ -112,7 +112,8 @@ final class RESPClient {
             guard count >= 0 else { return .bulk(nil) }
             return .bulk(try receiveBulk(byteCount: count))
         case "*":
-            return .array(try (0..<(try #require(Int(content)))).map { _ in try receive() })
+            let count = try #require(Int(content))
+            return count < 0 ? .bulk(nil) : .array(try (0..<count).map { _ in try receive() })
         default:
             throw Disconnected("reading the line '\(line)'", code: 0)
         }

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridIdentity
+import GridReplication
 import GridVersioning
 import Testing
 
@@ -7,9 +8,9 @@ import Testing
 
 @Suite("Watched keys")
 struct WatchedKeyTests {
-    private func watched(_ key: UInt8, at milliseconds: UInt64) -> Transaction.WatchedKey {
+    private func watched(_ key: UInt8, at milliseconds: UInt64) -> SlotTransaction.Requirement {
         let stamp = HybridTimestamp(wall: WallTime(milliseconds: milliseconds), counter: 0)
-        return Transaction.WatchedKey(
+        return SlotTransaction.Requirement(
             key: [key], version: Version(timestamp: stamp, origin: OriginTag(rawValue: 1)))
     }
 

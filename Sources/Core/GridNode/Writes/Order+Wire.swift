@@ -25,6 +25,7 @@ private enum OrderTag {
     static let wantsCopies: UInt8 = 2
     static let wantsNews: UInt8 = 4
     static let hasDoubt: UInt8 = 8
+    static let watches: UInt8 = 16
 
     static let update: UInt8 = 0
     static let transaction: UInt8 = 1
@@ -38,6 +39,7 @@ private enum OrderTag {
     static let notPrimary: UInt8 = 4
     static let inDoubt: UInt8 = 5
     static let unsettled: UInt8 = 6
+    static let watched: UInt8 = 7
 }
 
 extension WireWriter {
@@ -47,6 +49,7 @@ extension WireWriter {
         if terms.insists { flags |= OrderTag.insists }
         if terms.wantsCopies { flags |= OrderTag.wantsCopies }
         if terms.wantsNews { flags |= OrderTag.wantsNews }
+        if terms.watches { flags |= OrderTag.watches }
         write(message.concern.rawValue)
         write(flags)
         write(terms.hopCount)
@@ -78,7 +81,7 @@ extension WireWriter {
         write(message.concern.rawValue)
         switch message.decision {
         case .update(let update): write(update)
-        case .transaction(let transaction): write(transaction)
+        case .transaction(let transaction): write(transaction, isLegacy: true)
         case .read: preconditionFailure("wire 1.0 has no ordered reads")
         }
         write(UInt8(message.terms.hopCount > 0 || message.terms.insists ? 1 : 0))
@@ -97,11 +100,15 @@ extension WireWriter {
                 write(UInt8(copy.bytes == nil ? 0 : 1))
                 writeStoredForm(metadata: copy.metadata, stored: stored.span)
             }
-        case .read(let form?, let marks):
+        case .read(let form, let marks, let absentSince?):
+            write(OrderTag.watched)
+            write(absentSince.packed)
+            write(OrderAnswer.read(form, marks: marks))
+        case .read(let form?, let marks, nil):
             write(OrderTag.found)
             writeStoredForm(metadata: form.metadata, stored: form.bytes.span)
             write(marks: marks)
-        case .read(nil, _): write(OrderTag.missing)
+        case .read(nil, _, nil): write(OrderTag.missing)
         case .again: write(OrderTag.again)
         case .notPrimary: write(OrderTag.notPrimary)
         case .inDoubt: write(OrderTag.inDoubt)
@@ -122,6 +129,7 @@ extension WireReader {
         terms.insists = flags & OrderTag.insists != 0
         terms.wantsCopies = flags & OrderTag.wantsCopies != 0
         terms.wantsNews = flags & OrderTag.wantsNews != 0
+        terms.watches = flags & OrderTag.watches != 0
         terms.hopCount = try readUInt8()
         terms.deadline = HybridTimestamp(packed: try readUInt64())
         let timeout = Duration.milliseconds(try readCount(of: "timeout", maximum: Int(UInt32.max)))
@@ -163,12 +171,25 @@ extension WireReader {
                     OrderedCopy(step: step, metadata: form.metadata, bytes: hasBytes ? form.bytes : nil))
             }
             return .decided(answer, copies: copies)
-        case OrderTag.found: return .read(try readStoredForm(), marks: try readMarks())
-        case OrderTag.missing: return .read(nil, marks: [])
+        case OrderTag.found, OrderTag.missing: return try readEntry(tag: tag, absentSince: nil)
+        case OrderTag.watched:
+            let stamp = HybridTimestamp(packed: try readUInt64())
+            return try readEntry(tag: try readUInt8(), absentSince: stamp)
         case OrderTag.again: return .again
         case OrderTag.notPrimary: return .notPrimary
         case OrderTag.inDoubt: return .inDoubt
         case OrderTag.unsettled: return .unsettled
+        default: throw .invalidValue(field: "order answer", value: UInt64(tag))
+        }
+    }
+
+    @_lifetime(self: copy self)
+    private mutating func readEntry(tag: UInt8, absentSince: HybridTimestamp?) throws(WireError)
+        -> OrderAnswer
+    {
+        switch tag {
+        case OrderTag.found: .read(try readStoredForm(), marks: try readMarks(), absentSince: absentSince)
+        case OrderTag.missing: .read(nil, marks: [], absentSince: absentSince)
         default: throw .invalidValue(field: "order answer", value: UInt64(tag))
         }
     }

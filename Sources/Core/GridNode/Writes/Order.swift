@@ -77,6 +77,8 @@ struct OrderTerms: Hashable, Sendable {
     var wantsCopies = false
     /// Whether the entry node keeps a copy without owning the key, and wants to hear when it changes.
     var wantsNews = false
+    /// Whether a read of an absent key is to be answered with the stamp of its absence; see ``WatchedAbsences``.
+    var watches = false
 }
 
 /// An entry that a decision made, for an entry node that is an owner.
@@ -92,7 +94,7 @@ struct OrderedCopy: Hashable, Sendable {
 enum OrderAnswer: Hashable, Sendable {
     case decided(CacheAnswer, copies: [OrderedCopy] = [])
     /// What the primary holds of a key that is read; an old entry comes with the marks of its lineage.
-    case read(StoredForm?, marks: [Lineage.Mark])
+    case read(StoredForm?, marks: [Lineage.Mark], absentSince: HybridTimestamp? = nil)
     /// The primary holds nothing of a key that is read, and has yet to receive the slot: others have to be asked.
     case unsettled
     /// Nothing was done, and the same member may be asked again: the deadline had passed, or the slot was busy.

@@ -154,7 +154,7 @@ struct OrderForwarder: ~Copyable {
                 return .answer(order, answer)
             }
             return .fetchCopies(order, decided, from: sent.ownership.table.members[Int(sent.node)].id)
-        case .read(_, let marks):
+        case .read(_, let marks, _):
             guard case .read = order.decision else { return timeOut(order) }
             return .answer(order, marks.isEmpty || replica.kinship.trusts(marks) ? answer : .notPrimary)
         case .unsettled:

@@ -66,7 +66,8 @@ extension Replica {
         if isPermitted: Permission = { _ in true }
     ) -> Ruling? {
         var course = TransactionCourse(
-            transaction, at: wall, maximumValueByteCount: store.configuration.maximumValueByteCount,
+            transaction, watching: watchedAbsences, at: wall,
+            maximumValueByteCount: store.configuration.maximumValueByteCount,
             maximumAnswerByteCount: maximumAnswerByteCount)
         // Once a step has been taken it is too late to find that a later one lacks its entry.
         let mayLack = transaction.slots.contains(where: store.hasEvicted)

@@ -46,14 +46,21 @@ extension Replica {
                 ? SlotTransaction.maximumAnswerByteCount : store.configuration.maximumValueByteCount
             ruling = decide(transaction, at: now.wall, maximumAnswerByteCount: limit, if: isPermitted)
         case .read(let key, let isThorough):
+            let absentSince = order.terms.watches ? watchAbsence(of: key, in: order.slot, at: now.wall) : nil
             let (marks, held) = (kinship.marks, answer(forKey: key.span, in: order.slot, readAt: now.wall))
             let lacksEntry = isThorough && held.form == nil && store.hasEvicted(near: order.slot)
             guard isPermitted(lacksEntry: lacksEntry) else { return obstacle ?? .refused(.again) }
             guard isThorough || held != .nothing(isSettled: false) else { return .read(.unsettled) }
             let isOld = held.form.map { kinship.isOld($0.metadata.version, at: now.wall) } ?? false
-            return .read(.read(held.form, marks: isOld ? marks : []))
+            return .read(.read(held.form, marks: isOld ? marks : [], absentSince: absentSince))
         }
         return ruling.map(Verdict.made) ?? obstacle ?? .refused(.again)
+    }
+
+    /// The stamp of the key's absence; `nil` when it has a live entry, whose version serves instead.
+    private func watchAbsence(of key: [UInt8], in slot: KeySlot, at wall: WallTime) -> HybridTimestamp? {
+        guard store.metadata(forKey: key.span, in: slot)?.isLive(at: wall) != true else { return nil }
+        return watchedAbsences.watch(key, in: slot, now: clock.stamp(at: wall))
     }
 
     private func obstacle(
@@ -127,8 +134,14 @@ extension Replica {
             }
             hearNews(of: order.decision, decided, isWatchTold: !copies.isEmpty)
             return decided
-        case .read(let form, _):
-            guard let form else { return .missing }
+        case .read(let form, _, let absentSince):
+            let absence = absentSince.map { stamp in
+                CacheAnswer.found(
+                    FoundEntry(
+                        value: [], version: Version(timestamp: stamp, origin: origin), expiry: nil,
+                        isRemoved: true))
+            }
+            guard let form else { return absence ?? .missing }
             let key = order.decision.key
             // What follows such a read must not see less.
             if !isDecidedHere, !order.decision.isPlainRead, owns(order.slot) {
@@ -138,7 +151,7 @@ extension Replica {
             if let revision = order.copyRevision {
                 keepCopy(of: found, forKey: key, readAsOf: revision, at: wall)
             }
-            return found
+            return found == .missing ? absence ?? found : found
         case .unsettled, .again, .notPrimary, .inDoubt:
             return nil
         }

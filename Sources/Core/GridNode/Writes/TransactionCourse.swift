@@ -7,6 +7,7 @@ import GridVersioning
 /// Decides the requirements of a ``SlotTransaction`` and then its steps, against the entries that a replica holds.
 struct TransactionCourse {
     private let transaction: SlotTransaction
+    private let absences: WatchedAbsences
     private let wall: WallTime
     private let maximumValueByteCount: Int
     private let maximumAnswerByteCount: Int
@@ -19,10 +20,12 @@ struct TransactionCourse {
     private(set) var written: [(step: Int, version: Version)] = []
 
     init(
-        _ transaction: SlotTransaction, at wall: WallTime, maximumValueByteCount: Int,
+        _ transaction: SlotTransaction, watching absences: WatchedAbsences, at wall: WallTime,
+        maximumValueByteCount: Int,
         maximumAnswerByteCount: Int
     ) {
         self.transaction = transaction
+        self.absences = absences
         self.wall = wall
         self.maximumValueByteCount = maximumValueByteCount
         self.maximumAnswerByteCount = maximumAnswerByteCount
@@ -43,8 +46,9 @@ struct TransactionCourse {
         _ index: Int, held: EntryMetadata?, value: Span<UInt8>?, stamp: () -> Version
     ) -> EntryChange {
         guard index >= transaction.requirements.count else {
-            let version = value == nil ? nil : held?.version
-            if version != transaction.requirements[index].version { isDeclined = true }
+            if !holds(transaction.requirements[index], held: held?.version, isLive: value != nil) {
+                isDeclined = true
+            }
             return .none
         }
         guard !isDeclined else { return .none }
@@ -59,6 +63,13 @@ struct TransactionCourse {
         answers[number] = answer
         toldByteCount += answer.valueByteCount
         return change
+    }
+
+    private func holds(_ requirement: SlotTransaction.Requirement, held: Version?, isLive: Bool) -> Bool {
+        guard (isLive ? held : nil) == requirement.version else { return false }
+        return requirement.absentSince.map {
+            absences.hasStayedAbsent(requirement.key, since: $0, held: held)
+        } ?? true
     }
 
     /// The answers have hardly more bytes of values than they may, at most one value more: what would be told beyond that is

@@ -1,4 +1,5 @@
 private import GridReplication
+private import GridVersioning
 
 // MULTI and what belongs to it; see ``Transaction``.
 extension CommandTable {
@@ -40,10 +41,11 @@ extension CommandTable {
             client.execute(transaction)
             return .replied
         }
-        return .proceed(transaction.watchedKeys.map { .orderedRead(key: $0.key) }) { answers, client in
-            let isUnchanged = zip(transaction.watchedKeys, answers).allSatisfy {
-                $0.version == $1.entry?.version
-            }
+        let checks = transaction.watchedKeys.map {
+            client.decide(SlotTransaction(requiring: [$0], steps: [.read(key: $0.key)]))
+        }
+        return .proceed(checks) { answers, client in
+            let isUnchanged = answers.allSatisfy { $0.steps != nil }
             if isUnchanged { client.execute(transaction) } else { client.reply.writeNullArray() }
             return .replied
         }
@@ -56,9 +58,15 @@ extension CommandTable {
             throw CommandError("ERR WATCH inside MULTI is not allowed")
         }
         let keys = request.bytes(from: 1)
-        return .proceed(keys.map { .orderedRead(key: $0) }) { answers, client in
+        return .proceed(keys.map { .orderedRead(key: $0, watches: true) }) { answers, client in
             client.transaction.watch(
-                zip(keys, answers).map { Transaction.WatchedKey(key: $0, version: $1.entry?.version) })
+                zip(keys, answers).map { key, answer in
+                    guard let absence = answer.entry, absence.isRemoved else {
+                        return SlotTransaction.Requirement(key: key, version: answer.entry?.version)
+                    }
+                    return SlotTransaction.Requirement(
+                        key: key, version: nil, absentSince: absence.version.timestamp)
+                })
             client.reply.writeOkay()
             return .replied
         }

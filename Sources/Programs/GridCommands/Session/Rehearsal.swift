@@ -14,15 +14,18 @@ struct Rehearsal: Sendable {
 
     /// The keys of which copies are needed, as far as they are known.
     var keys: [[UInt8]]
+    /// What `WATCH` has found; when any of it has changed, the reply is a null array.
+    private let watched: [SlotTransaction.Requirement]
     /// Carries out the commands and writes their replies; called again when everything begins again.
     let perform: @Sendable (inout Workspace, inout ClientState) throws(CommandError) -> Void
     private var conflictCount = 0
 
     init(
-        of keys: [[UInt8]],
+        of keys: [[UInt8]], watching watched: [SlotTransaction.Requirement] = [],
         _ perform: @escaping @Sendable (inout Workspace, inout ClientState) throws(CommandError) -> Void
     ) {
         self.keys = keys
+        self.watched = watched
         self.perform = perform
     }
 
@@ -45,9 +48,12 @@ struct Rehearsal: Sendable {
             throw CommandError("ERR at most \(Self.maximumKeyCount) keys are changed together")
         }
         guard client.canDecideTogether(keys) else { throw .severalSlots }
-        let reading = SlotTransaction(steps: keys.map { .read(key: $0) })
+        let reading = SlotTransaction(requiring: watched, steps: keys.map { .read(key: $0) })
         return .proceed([client.decide(reading)]) { answers, client throws(CommandError) in
-            let entries = answers[0].steps ?? []
+            guard let entries = answers[0].steps else {
+                client.reply.writeNullArray()
+                return .replied
+            }
             if let error = CommandError(failuresOf: entries, isUpdate: false) { throw error }
             return try carryOut(on: Workspace(keys, entries, client), &client)
         }
@@ -68,7 +74,7 @@ struct Rehearsal: Sendable {
             return try next.begin(&client)
         }
         let replies = trial.reply
-        guard let changes = workspace.changes else {
+        guard let changes = workspace.changes(watching: watched) else {
             client.reply.append(replies)
             return .replied
         }

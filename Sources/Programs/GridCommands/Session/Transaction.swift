@@ -8,13 +8,6 @@ import GridVersioning
 /// they begin. The first change is also made on the condition that its key, if it is watched, still has that version: an owner
 /// decides that, so of several clients that read, compute and write one key, one succeeds.
 struct Transaction: Sendable {
-    /// A key as it was when the client asked to watch it.
-    struct WatchedKey: Hashable, Sendable {
-        let key: [UInt8]
-        /// The version of the live entry; `nil` when there was none.
-        let version: Version?
-    }
-
     private enum Phase {
         case watching
         case queueing
@@ -23,7 +16,7 @@ struct Transaction: Sendable {
         case executing
     }
 
-    private(set) var watchedKeys: [WatchedKey] = []
+    private(set) var watchedKeys: [SlotTransaction.Requirement] = []
     /// The index in ``watchedKeys`` at which each key first appears.
     private var watchedIndices: [[UInt8]: Int] = [:]
     private var phase = Phase.watching
@@ -47,11 +40,11 @@ struct Transaction: Sendable {
     /// Adds keys; watching a key again takes no more memory.
     ///
     /// One key with two versions is enough to make `EXEC` fail, so only the first such pair is kept.
-    mutating func watch(_ keys: [WatchedKey]) {
+    mutating func watch(_ keys: [SlotTransaction.Requirement]) {
         for watched in keys {
             if let index = watchedIndices[watched.key] {
                 let hasConflict = watchedKeys.count > watchedIndices.count
-                if hasConflict || watchedKeys[index].version == watched.version { continue }
+                if hasConflict || watchedKeys[index] == watched { continue }
             } else {
                 watchedIndices[watched.key] = watchedKeys.count
             }

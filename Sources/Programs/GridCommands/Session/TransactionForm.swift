@@ -99,7 +99,7 @@ struct TransactionPlan: Sendable {
         }
         for request in requests {
             switch request {
-            case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key):
+            case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key, _):
                 steps.append(.read(key: key))
             case .update(let update, _): steps.append(.update(update))
             case .transaction: return .dependsOnEntries
@@ -113,10 +113,7 @@ struct TransactionPlan: Sendable {
     ///
     /// - Precondition: there are steps.
     func begin(_ queued: Transaction, _ client: ClientState) -> CommandOutcome {
-        let requirements = queued.watchedKeys.map {
-            SlotTransaction.Requirement(key: $0.key, version: $0.version)
-        }
-        let transaction = SlotTransaction(requiring: requirements, steps: steps)
+        let transaction = SlotTransaction(requiring: queued.watchedKeys, steps: steps)
         return .proceed([client.decide(transaction)]) { answers, client in
             if let answers = answers[0].steps {
                 write(answers, to: queued.queue, &client)
@@ -144,13 +141,9 @@ struct TransactionPlan: Sendable {
 }
 
 extension Transaction {
-    /// The commands on copies of `keys`, for which the watched keys are looked at first.
+    /// The commands on copies of `keys`, unless a watched key has changed.
     func rehearsal(of keys: [[UInt8]]) -> Rehearsal {
-        Rehearsal(of: Array(Set(keys + watchedKeys.map(\.key)))) { workspace, client in
-            for watched in watchedKeys {
-                guard let answer = workspace.answer(client.read(watched.key)) else { return }
-                guard answer.entry?.version == watched.version else { return client.reply.writeNullArray() }
-            }
+        Rehearsal(of: Array(Set(keys + watchedKeys.map(\.key))), watching: watchedKeys) { workspace, client in
             client.reply.beginArray(count: queue.count)
             for request in queue {
                 defer { client.reply.attributeErrors(to: request) }

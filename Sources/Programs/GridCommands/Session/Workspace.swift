@@ -38,7 +38,7 @@ struct Workspace: Sendable {
     /// Answers as the cache would; `nil` when a copy is missing.
     mutating func answer(_ request: CacheRequest) -> CacheAnswer? {
         switch request {
-        case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key):
+        case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key, _):
             return read(key)
         case .update(let update, _):
             return apply(update)
@@ -86,16 +86,18 @@ struct Workspace: Sendable {
     }
 
     /// What an owner has to do so that everything is as it is here; `nil` when nothing has changed.
-    var changes: SlotTransaction? {
+    func changes(watching watched: [SlotTransaction.Requirement]) -> SlotTransaction? {
         let sorted = copies.sorted { $0.key.lexicographicallyPrecedes($1.key) }
         let steps = sorted.compactMap { key, copy in
             copy.change(ofKey: key).map { SlotTransaction.Step.update($0) }
         }
         guard !steps.isEmpty else { return nil }
-        let requirements = sorted.filter(\.value.isRead).map { key, copy in
+        let watchedKeys = Set(watched.map(\.key))
+        let requirements = sorted.filter { $0.value.isRead && !watchedKeys.contains($0.key) }.map {
+            key, copy in
             SlotTransaction.Requirement(key: key, version: copy.original?.version)
         }
-        return SlotTransaction(requiring: requirements, steps: steps)
+        return SlotTransaction(requiring: watched + requirements, steps: steps)
     }
 }
 

@@ -41,7 +41,7 @@ struct KeyspaceModel {
 
     mutating func answer(_ request: CacheRequest, at now: WallTime) -> CacheAnswer {
         switch request {
-        case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key):
+        case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key, _):
             guard let entry = entry(of: key, at: now) else { return .missing }
             return .found(entry)
         case .update(let update, _):

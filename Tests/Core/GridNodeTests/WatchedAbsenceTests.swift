@@ -1,0 +1,99 @@
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+import Testing
+
+@testable import GridNode
+
+@Suite("Data planes: absent keys that are watched")
+struct WatchedAbsenceTests {
+    private func watch(_ key: [UInt8], in cluster: PlaneCluster, at number: Int)
+        -> SlotTransaction.Requirement
+    {
+        guard
+            case .found(let entry) = cluster.wait(for: .orderedRead(key: key, watches: true), at: number)?
+                .answer
+        else { return .init(key: key, version: nil) }
+        #expect(entry.isRemoved)
+        return .init(key: key, version: nil, absentSince: entry.version.timestamp)
+    }
+
+    private func holds(_ watched: SlotTransaction.Requirement, in cluster: PlaneCluster, at number: Int)
+        -> Bool
+    {
+        let transaction = SlotTransaction(requiring: [watched], steps: [.read(key: watched.key)])
+        return cluster.wait(for: .transaction(transaction, concern: .one), at: number)?.answer
+            == .decided([.missing])
+    }
+
+    @Test("A write and a delete end the absence, although nothing is left of them", arguments: 0..<3)
+    func writtenAndDeleted(entry: Int) {
+        let cluster = PlaneCluster()
+        let key = cluster.key(ownedBy: [0, 1])
+        let watched = watch(key, in: cluster, at: entry)
+        #expect(holds(watched, in: cluster, at: entry))
+
+        cluster.wait(for: setting(key, to: "1"), at: 1)
+        cluster.wait(for: deleting(key), at: 2)
+        for replica in cluster.replicas { replica.store.removeAll() }
+
+        let later = watch(key, in: cluster, at: entry)
+        #expect(!holds(watched, in: cluster, at: entry))
+        #expect(holds(later, in: cluster, at: entry))
+    }
+
+    @Test("Another watcher, a delete that finds nothing and a write to the same slot change nothing")
+    func untouched() {
+        let cluster = PlaneCluster()
+        let key = cluster.key(ownedBy: [0, 1])
+        let watched = watch(key, in: cluster, at: 2)
+
+        _ = watch(key, in: cluster, at: 1)
+        cluster.wait(for: deleting(key), at: 1)
+        cluster.wait(for: setting(bytes("{") + key + bytes("}"), to: "1"), at: 1)
+
+        #expect(holds(watched, in: cluster, at: 2))
+    }
+
+    @Test("A primary that has forgotten the watch goes by the tombstone", arguments: [false, true])
+    func forgotten(isChanged: Bool) {
+        let cluster = PlaneCluster()
+        let key = cluster.key(ownedBy: [0, 1])
+        let watched = watch(key, in: cluster, at: 2)
+        cluster.replicas[0].watchedAbsences.keep { _ in false }
+
+        if isChanged {
+            cluster.wait(for: setting(key, to: "1"), at: 1)
+            cluster.wait(for: deleting(key), at: 1)
+        }
+
+        #expect(holds(watched, in: cluster, at: 2) == !isChanged)
+    }
+
+    @Test("A primary of wire 1.0 is asked only whether the key is absent")
+    func legacyPrimary() {
+        let cluster = PlaneCluster(legacy: [0])
+        let key = cluster.key(ownedBy: [0, 1])
+
+        #expect(holds(.init(key: key, version: nil, absentSince: .zero), in: cluster, at: 2))
+    }
+
+    @Test("The table forgets the oldest keys beyond its capacity, and all after their lifetime")
+    func bounds() {
+        let (absences, slot) = (WatchedAbsences(), KeySlot(index: 7))
+        let start = WallTime(milliseconds: 1_000)
+        let (first, second) = (
+            HybridTimestamp(wall: start, counter: 0), HybridTimestamp(wall: start, counter: 1)
+        )
+        for number in 0...WatchedAbsences.maximumKeyCount {
+            _ = absences.watch(bytes("\(number)"), in: slot, now: first)
+        }
+
+        #expect(absences.watch(bytes("1"), in: slot, now: second) == first)
+        #expect(absences.watch(bytes("0"), in: slot, now: second) == second)
+        absences.expire(at: start + WatchedAbsences.lifetime)
+        #expect(absences.watch(bytes("1"), in: slot, now: second) == second)
+    }
+}
