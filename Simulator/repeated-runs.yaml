@@ -195,3 +195,6 @@ runs:
   - scenario: Simulator/regressions/random-41164.json
     seed: 41164
     cause: tombstones were collected by age while a live owner could not be repaired
+  - scenario: Simulator/regressions/one-way-then-dead-8.json
+    seed: 8
+    cause: a member that could not be repaired was then declared dead, and returned before its lineage was estranged
