@@ -93,7 +93,9 @@ extension Inspector {
 
     /// A member ends or yields: if no part with most members is left, nobody stands for the deletions that they have forgotten.
     func excuseForgottenDeletions(without member: Int, in world: World) {
-        guard lives.contains(where: \.hasBeenApart),
+        guard
+            lives.contains(where: \.hasBeenApart)
+                || world.members.contains(where: { $0.isPaused(at: world.now) }),
             !world.members.contains(where: { $0.index != member && $0.life?.isAmongMost(of: world) ?? false })
         else { return }
         for key in 0..<keyCount {
