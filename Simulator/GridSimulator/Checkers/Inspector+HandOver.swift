@@ -99,7 +99,7 @@ extension Inspector {
             !world.members.contains(where: { $0.index != member && $0.life?.isAmongMost(of: world) ?? false })
         else { return }
         for key in 0..<keyCount {
-            returns.lose(key, returns[key], leaving: holdings(of: key, in: world, withContents: false))
+            returns.loseForgotten(key, leaving: holdings(of: key, in: world, withContents: false))
         }
     }
 

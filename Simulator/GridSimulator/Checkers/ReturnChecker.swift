@@ -42,6 +42,11 @@ package struct ReturnChecker {
         reached[key] = nil
     }
 
+    /// Nobody is left to stand for what was deleted and has been forgotten, whether all owners were seen to know of it or not.
+    package mutating func loseForgotten(_ key: Int, leaving others: [Holding]) {
+        for version in [deletions[key], reached[key]] { lose(key, version, leaving: others) }
+    }
+
     /// Looks at what an owner holds while everybody has had the time to compare copies.
     package func check(_ holding: Holding, of key: Int) -> String? {
         guard let version = reached[key], holding.isLive, let held = holding.version, held < version
