@@ -201,3 +201,6 @@ runs:
   - scenario: Simulator/regressions/random-50686.json
     seed: 50686
     cause: the checker expected a deletion to outlive all processes that knew of it, while the only other member was paused
+  - scenario: Simulator/regressions/random-51740.json
+    seed: 51740
+    cause: a bounded read was proven while a member that is no owner still held the entry

@@ -6,8 +6,8 @@ import GridVersioning
 /// What the other members have told this node about the writes that they have for it, under one ownership.
 ///
 /// A member counts when it places the slots as this node does, and when nothing is on its way any more that was sent before
-/// the latest of them did. If it owns some of the same slots, it has also compared them since: a member that is gone may have
-/// told only some of the owners.
+/// the latest of them did. It has also compared since what it holds of this node's slots: a member that is gone may have told
+/// only some of the owners, or one that is none.
 struct GatheredWatermarks: Sendable {
     let ownership: Ownership
     private var watermarks: [Watermark]
@@ -32,7 +32,7 @@ struct GatheredWatermarks: Sendable {
             let watermark = watermarks[Int(member)]
             return watermark.placement != ownership.table.fingerprint
                 || watermark.delivered < max(stamp, placedAt)
-                || (watermark.compared < placedAt && !ownership.slots(sharedWith: member).isEmpty)
+                || watermark.compared < placedAt
         }
     }
 

@@ -17,12 +17,19 @@ extension Replica {
         return min(clock.stamp(at: wall), HybridTimestamp(wall: bound, counter: .max))
     }
 
-    /// Has everything compared that this node and another owner share, unless that was begun after `stamp` already.
+    /// Has everything compared that this node holds of another member's slots, unless that was begun after `stamp` already.
+    ///
+    /// That includes leftovers: a member that has left may have handed its entries to this node, under another placement.
     func compare(with outbox: Outbox, since stamp: HybridTimestamp, at wall: WallTime) -> Outbox.Admission {
         let ownership = ownership
         guard let peer = ownership.table.index(of: outbox.peer) else { return .queued }
-        return outbox.enqueue(
-            comparing: SlotSet(ownership.slots(sharedWith: peer)), since: stamp, at: clock.stamp(at: wall))
+        func slots() -> SlotSet {
+            let others = leftovers.intersection(.all).sorted.filter {
+                ownership.table.owners(of: $0).contains(peer)
+            }
+            return SlotSet(ownership.slots(sharedWith: peer) + others)
+        }
+        return outbox.enqueue(comparing: slots(), since: stamp, at: clock.stamp(at: wall))
     }
 
     /// What this node says to the owner behind `outbox`.

@@ -73,6 +73,18 @@ struct BoundedReadTests {
         #expect(value(cluster.answer(to: operation, at: 2)) == bytes("new"))
     }
 
+    @Test("An entry that only a former owner holds reaches the owner before the proof", arguments: [1, 2])
+    func leftover(replicaCount: Int) {
+        let cluster = PlaneCluster(replicaCount: replicaCount)
+        let key = cluster.key(ownedBy: replicaCount == 1 ? [0] : [0, 1])
+        cluster.plant("handed over", key, at: 2)
+        cluster.replicas[2].noteStray(in: KeySlot(of: key.span))
+        for number in 0..<3 { cluster.place(number, on: 3, replicaCount: replicaCount) }
+        cluster.wire.advance(by: .seconds(2))
+
+        #expect(value(cluster.wait(for: request(key), at: 0)?.answer) == bytes("handed over"))
+    }
+
     @Test("A member that was given up holds every proof back, at once")
     func givenUp() {
         let cluster = PlaneCluster()
