@@ -1,9 +1,9 @@
 package import GridReplication
 
-/// How many copies of a write must be in memory before it is acknowledged.
+/// How many replicas must hold a write in memory before it is acknowledged.
 ///
-/// It speaks of copies, never of durability. Whatever the concern, every owner of the key receives the write in the
-/// end.
+/// It counts replicas and implies no durability. With any concern, every owner of the key eventually
+/// receives the write.
 public enum WriteConcern: Hashable, Sendable, CaseIterable {
     /// The write was accepted by this member; replication follows.
     case local
@@ -63,16 +63,17 @@ public enum ReadLevel: Hashable, Sendable, CaseIterable {
 
 /// When an entry stops being served.
 public enum Expiry: Hashable, Sendable {
-    /// After the time to live that the options name; never, if they name none.
+    /// After the default time to live of the options; never, if there is none.
     case standard
     /// Never. The entry can still be evicted when memory is short.
     case never
     /// When the given time has passed.
     case after(Duration)
-    /// At this time, in milliseconds since 1970-01-01 00:00 UTC; what is over already is not served at all.
+    /// At this Unix time in milliseconds; an entry whose time is already past is never served.
     ///
-    /// Each member goes by its own clock. The last time is in the year 10889; later ones stand for never.
+    /// Each member uses its own clock. Times after the year 10889 mean never.
     case at(millisecondsSince1970: Int)
-    /// When one of these times has passed, each key another one: what is written together does not expire together.
+    /// After a time from this range that differs per key, so that keys written together do not expire
+    /// together.
     case within(ClosedRange<Duration>)
 }

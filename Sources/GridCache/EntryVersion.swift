@@ -1,7 +1,7 @@
 internal import GridDeterminism
 package import GridVersioning
 
-/// Names one write: what a read has to be at least as new as, at whichever member it happens.
+/// Identifies one write; a read on any member can require at least this version.
 ///
 ///     let version = try await cache.set("profile:7", to: profile)
 ///     // In another process, which was sent `version.description`:

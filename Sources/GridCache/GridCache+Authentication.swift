@@ -3,28 +3,30 @@ internal import GridLink
 internal import GridTLS
 
 extension GridCache {
-    /// What members prove to one another before they talk.
+    /// How members authenticate one another.
     ///
-    /// With either proof everything that they say is encrypted with TLS 1.3, and whoever has none gets no further than
-    /// that. The files are read when the member starts, and by ``GridCache/reloadCredentials()``.
+    /// With either method, all traffic is encrypted with TLS 1.3, and a peer without credentials fails
+    /// the handshake. The files are read when the member starts, and by
+    /// ``GridCache/reloadCredentials()``.
     public enum Authentication: Hashable, Sendable {
-        /// Nothing, and nothing is encrypted: whoever can connect can read and change everything.
+        /// No authentication and no encryption: anyone who can connect can read and change everything.
         case none
-        /// Who they are, by certificates; all files are in PEM.
+        /// Mutual TLS with certificates; all files are in PEM format.
         ///
-        /// The certificate must be good for clients and for servers, and have the URI `gridcache://CLUSTER/MEMBER` among
-        /// the alternative names of its subject. A peer's certificate must be signed by one of the authorities.
+        /// The certificate must be valid for client and server authentication, and have the URI
+        /// `gridcache://CLUSTER/MEMBER` as a subject alternative name. A peer's certificate must be signed
+        /// by one of the authorities.
         case certificate(file: String, keyFile: String, authoritiesFile: String)
-        /// That they know a secret of 32 characters or more.
+        /// A shared secret of at least 32 characters.
         ///
-        /// The file may have several, one in each line: a peer may know any of them, and the first is the one that this
-        /// member shows.
+        /// The file may hold several, one per line: this member presents the first and accepts any of them.
         case sharedSecret(file: String)
     }
 
-    /// Reads the files again that ``Options/authentication`` names; connections that stand go on as they are.
+    /// Reloads the files of ``Options/authentication``; established connections are unaffected.
     ///
-    /// - Throws: ``GridCacheError/invalidOptions(_:)`` when they cannot be used; the member keeps what it has.
+    /// - Throws: ``GridCacheError/invalidOptions(_:)`` when the files are unusable; the member keeps its
+    ///   current credentials.
     public func reloadCredentials() throws(GridCacheError) {
         do throws(CredentialProblem) {
             try host.reloadCredentials()

@@ -18,14 +18,15 @@ extension GridCache {
         return try await decide(update, concern).version.map(EntryVersion.init)
     }
 
-    /// The value of `key`, which then lives on for at least `time`: what is read again and again stays.
+    /// Returns the value of `key` and extends its life to at least `time` (sliding expiry).
     ///
     ///     let session = try await cache.get("session:\(id)", extendingBy: .seconds(1_800))
     ///
-    /// Putting the expiry off is a write, so it is done only when an eighth of `time` or more has passed since the last time. An
-    /// entry that lives longer than that, or for ever, is left alone.
+    /// Extending the expiry is a write, so it happens only when at least an eighth of `time` has passed
+    /// since the last extension. An entry that lives longer than that, or never expires, is left alone.
     ///
-    /// - Returns: a copy of the value, or `nil` when there is none. The value counts also when its expiry could not be changed.
+    /// - Returns: a copy of the value, or `nil` when there is none. The value is returned even if its
+    ///   expiry could not be changed.
     /// - Throws: ``GridCacheError`` when the owners cannot be asked; that is never reported as `nil`.
     public func get(
         _ key: some CacheBytes, extendingBy time: Duration, level: ReadLevel? = nil

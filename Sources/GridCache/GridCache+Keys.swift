@@ -9,17 +9,18 @@ extension GridCache {
     ///         try await cache.delete(key)
     ///     }
     ///
-    /// In a pattern `?` stands for one byte, `*` for any number, `[abc]` and `[a-z]` for one of some, `[^a]` for one of all others, and a
-    /// backslash makes the next character literal.
+    /// In a pattern, `?` matches one byte, `*` any number of bytes, `[abc]` and `[a-z]` one byte of a
+    /// set, and `[^a]` one byte outside it; a backslash escapes the next character.
     ///
-    /// Every key is there that exists from the first step to the last, also while others are written and members come and go;
-    /// some may be there twice. A key that is written or deleted meanwhile may be there or not. The keys are fetched
-    /// as they are needed; a step throws ``GridCacheError`` when too few members answer, and the next one tries again.
+    /// Every key that exists throughout the iteration is returned, even during writes and membership
+    /// changes; some may be returned twice. A key that is written or deleted meanwhile may or may not
+    /// appear. Keys are fetched on demand; a step throws ``GridCacheError`` when too few members answer,
+    /// and the next step retries.
     public func keys(matching pattern: String? = nil) -> Keys {
         Keys(cache: self, pattern: pattern.map { GlobPattern(Array($0.utf8)) })
     }
 
-    /// How many keys the whole cluster has, about.
+    /// The approximate number of keys in the whole cluster.
     ///
     /// Keys that changed within the last moments may be counted more or less than once, and expired ones until their memory is
     /// reclaimed.
@@ -69,7 +70,7 @@ extension GridCache {
 
             /// The next key, or `nil` after the last one.
             ///
-            /// - Throws: ``GridCacheError``; a further call goes on at the same place.
+            /// - Throws: ``GridCacheError``; the next call resumes at the same position.
             public mutating func next() async throws(GridCacheError) -> [UInt8]? {
                 while page.isEmpty, !isAtEnd {
                     let findings = try await cache.find(

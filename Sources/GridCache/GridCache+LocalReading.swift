@@ -94,11 +94,11 @@ public enum LocalRead<Result> {
     case elsewhere
 }
 
-/// What became of a value that was to be copied into a buffer.
+/// The result of copying a value into a buffer.
 public enum LocalCopy: Hashable, Sendable {
-    /// The value is in the first so many bytes of the buffer.
+    /// The value was copied to the start of the buffer; the payload is its length in bytes.
     case copied(byteCount: Int)
-    /// The value has so many bytes, which is more than the buffer; nothing was copied.
+    /// The value, of this length in bytes, does not fit into the buffer; nothing was copied.
     case tooLong(byteCount: Int)
     /// This member owns the key, and there is no value.
     case missing

@@ -5,16 +5,16 @@ internal import GridMembership
 extension GridCache {
     /// A member of the cluster, as this member sees it.
     public struct Member: Hashable, Sendable {
-        /// What a member is believed to be.
+        /// A member's state in this member's view.
         @nonexhaustive
         public enum State: String, Hashable, Sendable, CaseIterable {
             /// It answers.
             case alive
-            /// It did not answer, and has some time left to do so; it still counts as a member.
+            /// It missed a probe and has some time left to refute the suspicion; it still counts as a member.
             case suspected
-            /// It was given up; it takes part again when it answers.
+            /// It was declared dead; it rejoins when it answers again.
             case dead
-            /// It went away on purpose.
+            /// It left gracefully.
             case left
         }
 
@@ -26,13 +26,13 @@ extension GridCache {
         public let zone: String
         /// How large a share of the keys it takes, relative to the others.
         public let weight: Int
-        /// What it is believed to be.
+        /// The member's state in this member's view.
         public let state: State
-        /// Whether it owns nothing until it has been well for a while, because its processes kept ending.
+        /// Whether it is in crash-loop quarantine and owns no slots until it has been stable for a while.
         public let isOnTrial: Bool
     }
 
-    /// Everybody who is known, this member included, in the order of their names; those who failed or left are forgotten
+    /// All known members including this one, sorted by name; dead and departed members are forgotten
     /// after a day.
     public var members: [Member] { host.overview.members.map(Member.init) }
 }

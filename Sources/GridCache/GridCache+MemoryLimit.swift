@@ -19,7 +19,8 @@ extension GridCache {
         guard !replica.store.setMemoryLimit(byteCount, at: wall) else { return }
         let limits = replica.store.possibleMemoryLimits
         throw .invalidOptions([
-            "memoryLimitInBytes can change to \(limits.lowerBound) and more, up to \(limits.upperBound), not to \(byteCount)"
+            "memoryLimitInBytes can only be changed to between \(limits.lowerBound) and "
+                + "\(limits.upperBound), not \(byteCount)"
         ])
     }
 }

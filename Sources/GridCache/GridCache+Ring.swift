@@ -12,7 +12,7 @@ extension GridCache {
         public struct Section: Hashable, Sendable {
             /// The numbers of the slots.
             public let slots: ClosedRange<Int>
-            /// The owners, as positions in ``Ring/memberNames``; the first is asked first.
+            /// The owners, as positions in ``Ring/memberNames``; the first is the primary.
             public let owners: [Int]
         }
 
@@ -23,7 +23,7 @@ extension GridCache {
         public let memberNames: [String]
         /// All slots, ascending; empty before the member has joined.
         public let sections: [Section]
-        /// The same at members that place all keys alike.
+        /// A fingerprint of the placement: equal on members that agree on it.
         public let fingerprint: UInt64
     }
 
@@ -31,7 +31,7 @@ extension GridCache {
     public struct Placement: Hashable, Sendable {
         /// The slot of the key: 0 to 16,383.
         public let slot: Int
-        /// The names of its owners; the first is asked first.
+        /// The names of its owners; the first is the primary.
         public let ownerNames: [String]
     }
 

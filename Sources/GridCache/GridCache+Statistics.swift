@@ -8,56 +8,56 @@ internal import GridStore
 extension GridCache {
     /// What a member holds and has done since it started.
     public struct Statistics: Hashable, Sendable {
-        /// How many members take part, this one included.
+        /// The number of live members, including this one.
         public var liveMemberCount = 0
         /// Whether this member serves requests.
         public var isReady = false
         /// A fingerprint of the live members: equal at members that agree.
         public var viewFingerprint: UInt64 = 0
-        /// How unwell this member takes itself to be, from 0 to 8, by the answers that it misses.
+        /// The local health score, from 0 (healthy) to 8; it rises when this member misses replies.
         ///
-        /// Above 0 it is slow, or its network is; it then gives the others more time.
+        /// Above 0, this member or its network is slow, and it lengthens its timeouts for the others.
         public var healthScore = 0
-        /// Whether this member owns nothing until it has been well for a while, because it or its former processes kept
-        /// failing.
+        /// Whether this member is held down after repeated failures of this or earlier processes, and owns
+        /// no slots until it has been stable for a while.
         public var isHeldDown = false
         /// How many members are suspected at the moment.
         public var suspectedMemberCount = 0
-        /// About how many members there is news that waits to be passed on.
+        /// The number of members with a gossip update queued for dissemination.
         public var waitingMemberNewsCount = 0
-        /// How often this member asked another one whether it is there.
+        /// Failure-detection probes sent by this member.
         public var probeCount: UInt64 = 0
-        /// How many of these probes nobody answered.
+        /// Probes that got no reply.
         public var failedProbeCount: UInt64 = 0
-        /// How often this member had to contradict others that took it for failed.
+        /// Times this member refuted a claim that it had failed.
         public var refutationCount: UInt64 = 0
         /// Entries with a value that this member holds; those that expired and were not swept yet count.
         public var entryCount = 0
-        /// Deletions that this member remembers.
+        /// Tombstones on this member.
         public var tombstoneCount = 0
         /// Memory for entries and indexes, in bytes.
         public var memoryByteCount = 0
-        /// How many bytes of it there may be; see ``Options/memoryLimitInBytes``.
+        /// The memory limit in bytes; see ``Options/memoryLimitInBytes``.
         public var memoryLimitInBytes = 0
         /// Local reads that found a value.
         public var hitCount: UInt64 = 0
         /// Local reads that did not.
         public var missCount: UInt64 = 0
-        /// How many of these found that the key had been deleted, or had expired and been removed.
+        /// Misses that found a tombstone: the key was deleted, or had expired and been removed.
         public var deletedMissCount: UInt64 = 0
-        /// How many of these found a value whose time was over.
+        /// Misses that found an expired value.
         ///
         /// For the rest of ``missCount`` nothing was known of the key: it was never written, was evicted, or is forgotten.
         public var expiredMissCount: UInt64 = 0
-        /// Entries removed because memory was short.
+        /// Entries evicted for lack of memory.
         public var evictionCount: UInt64 = 0
-        /// Entries that were written again soon after they had been removed for lack of memory.
+        /// Ghost hits: entries written again soon after their eviction.
         ///
         /// With more memory they would still have been there.
         public var returnCount: UInt64 = 0
-        /// Entries removed because their time had come.
+        /// Entries removed because they expired.
         public var expirationCount: UInt64 = 0
-        /// How many bytes the values that are held now would take in addition if they were not compressed.
+        /// The bytes that compression saves on the values currently held.
         public var compressionSavedByteCount = 0
         /// Writes that this member accepted.
         public var acceptedWriteCount: UInt64 = 0
@@ -65,51 +65,52 @@ extension GridCache {
         public var replicatedEntryCount: UInt64 = 0
         /// Entries of other members that were refused: too large, no memory, or a clock too far ahead.
         public var refusedEntryCount: UInt64 = 0
-        /// Writes whose answers were held back, because an owner was far behind.
+        /// Throttled writes: replies delayed because an owner was far behind.
         public var slowedWriteCount: UInt64 = 0
-        /// Copies that an owner did not get from here, because too much waited for it.
+        /// Dropped replications: copies not sent to an owner because its outbox was full.
         public var abandonedCopyCount: UInt64 = 0
-        /// Entries in which this member found its copy to differ from that of another owner.
+        /// Entries whose local replica was found to differ from another owner's.
         public var repairedEntryCount: UInt64 = 0
         /// Of 16,384 slots, how many this member owns.
         public var ownedSlotCount = 0
-        /// How many of these it has received completely; fewer while others hand slots over to it.
+        /// Owned slots that are fully synced; fewer than the owned slots during a handoff.
         public var settledSlotCount = 0
-        /// Changes that wait to be sent to other owners.
+        /// Changes queued for other owners.
         public var waitingReplicationCount = 0
-        /// How replication to each of the other members goes, in the order of their names.
+        /// The replication statistics for each peer, sorted by name.
         public var peers: [PeerReplication] = []
     }
 
-    /// How replication to another member goes.
+    /// The statistics of replication to one peer.
     public struct PeerReplication: Hashable, Sendable {
         /// The name of the member.
         public var memberName = ""
-        /// Changes and slots that wait for it.
+        /// Changes and slots queued for it.
         public var waitingCount = 0
-        /// How many of them are slots, to be handed over or compared.
+        /// How many of those are slots to hand off or compare.
         public var waitingSlotCount = 0
-        /// How often so many changes waited that the slot of another one had to be compared instead.
+        /// How often the outbox was full, so that a change's slot had to be compared instead.
         public var overflowCount: UInt64 = 0
-        /// How long half of the changes took from being accepted here to its confirmation; rounded up, zero without any.
+        /// The median replication lag, from acceptance here to the peer's acknowledgement; rounded up, and
+        /// zero without samples.
         public var medianLag = Duration.zero
-        /// The same for 99 of 100 changes.
+        /// The p99 replication lag.
         public var highLag = Duration.zero
-        /// The longest that it ever took.
+        /// The maximum replication lag.
         public var greatestLag = Duration.zero
-        /// How many changes the member has confirmed.
+        /// Changes that the peer has acknowledged.
         public var confirmedCount: UInt64 = 0
-        /// How long all of them took together.
+        /// The sum of their lags.
         public var totalLag = Duration.zero
-        /// How many of them took less than each of some times, which double from one to the next.
+        /// A cumulative histogram of the lags, with bounds that double.
         public var lagCounts: [LagCount] = []
     }
 
-    /// How many changes reached another member within a time.
+    /// One bucket of the replication lag histogram.
     public struct LagCount: Hashable, Sendable {
-        /// The changes that are counted took less than this.
+        /// The exclusive upper bound of the bucket.
         public let bound: Duration
-        /// How many there were, those of smaller bounds included.
+        /// The number of changes, including those in lower buckets.
         public let count: UInt64
     }
 
@@ -165,7 +166,7 @@ extension GridCache {
     public struct HotKey: Hashable, Sendable {
         /// The bytes of the key.
         public let key: [UInt8]
-        /// How many of a thousand reads of this member's own memory are of this key.
+        /// This key's share of the local reads, in thousandths.
         public let sharePerThousand: Int
     }
 

@@ -71,8 +71,8 @@ public final class GridCache: Sendable {
 
     /// Waits until the member has found its cluster, or is the first of it, and serves requests.
     ///
-    /// A member that none of its ``Options/seeds`` answers founds a cluster of its own after three seconds, and goes on
-    /// looking for them; the two clusters become one when they meet.
+    /// If none of its ``Options/seeds`` answers within three seconds, a member bootstraps its own
+    /// cluster and keeps retrying them; the two clusters merge when they meet.
     ///
     /// - Throws: ``GridCacheError/notReady`` when `timeout` is over or the task is cancelled,
     ///   ``GridCacheError/shutDown`` when the member was shut down, ``GridCacheError/cannotListen(_:)`` when its port
@@ -96,10 +96,11 @@ public final class GridCache: Sendable {
 
     /// Tells the others that this member leaves, then ends its threads and closes its port.
     ///
-    /// What it owns is handed over to those who own it next, for as long as half of `timeout` allows. Requests are answered
+    /// Its slots are handed off to their next owners for up to half of `timeout`. Requests are served
     /// meanwhile; afterwards they fail with ``GridCacheError/shutDown``. Repeated calls do nothing.
     ///
-    /// - Parameter timeout: how long handing over and telling the others may take; ``Options/leaveTimeout`` if it is not given.
+    /// - Parameter timeout: the time allowed for the handoff and for notifying the others (default:
+    ///   ``Options/leaveTimeout``).
     public func shutdown(timeout: Duration? = nil) async {
         await host.leave(timeout: min(max(timeout ?? options.leaveTimeout, .zero), .seconds(86_400)))
         host.stop()
@@ -148,7 +149,7 @@ public final class GridCache: Sendable {
     /// cannot prove it is not asked for its value; when none can, the read fails, and the caller may go elsewhere. Zero asks
     /// for everything that was acknowledged before the call.
     ///
-    /// A member that was given up holds every proof back, because it may go on where nobody hears of it; see
+    /// A dead member blocks every proof, because it may still accept writes behind a partition; see
     /// <doc:ConsistencyModel>.
     ///
     /// - Returns: a copy of the value.

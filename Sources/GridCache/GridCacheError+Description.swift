@@ -3,41 +3,43 @@ extension GridCacheError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .invalidOptions(let problems):
-            "the options cannot be used: \(problems.joined(separator: "; "))"
+            "invalid options: \(problems.joined(separator: "; "))"
         case .cannotListen(let reason):
             reason
         case .invalidKey(let byteCount, let maximum):
-            "a key has 1 to \(maximum) bytes, not \(byteCount)"
+            "a key must have 1 to \(maximum) bytes, not \(byteCount)"
         case .valueTooLarge(let byteCount, let maximum):
-            "the value needs \(byteCount) bytes, and \(maximum) are allowed"
+            "the value of \(byteCount) bytes exceeds the limit of \(maximum)"
         case .timedOut(let answered, let required, let silent):
-            "\(answered) of \(required) required owners answered in time\(Self.list(silent)); if this was a write, it "
-                + "may have been applied"
+            "\(answered) of \(required) required owners answered in time"
+                + Self.list(silent, as: "no reply from") + "; if this was a write, it may have been applied"
         case .ownersUnreachable(let answered, let required, let unreachable):
-            "\(answered) of \(required) required owners can be reached\(Self.list(unreachable))"
+            "\(answered) of \(required) required owners are reachable"
+                + Self.list(unreachable, as: "cannot reach")
         case .stalenessUnproven(let members):
-            "no owner can prove that it has every write up to the bound"
-                + (members.isEmpty ? "" : ", because of \(members.joined(separator: ", "))")
+            "no owner can prove that it has every write up to the staleness bound"
+                + (members.isEmpty ? "" : "; waiting for \(members.joined(separator: ", "))")
         case .outdated:
-            "the owners hold only what is older than the version that was asked for; try again, or write the key anew"
+            "the owners hold only versions older than the requested one; try again, or rewrite the key"
         case .clockTooFarAhead:
-            "an owner refused the write, because the clock of this member is too far ahead"
+            "an owner rejected the write because this member's clock is too far ahead; check time "
+                + "synchronization"
         case .overloaded(let pending, let maximum):
-            "\(pending) requests are waiting and \(maximum) are allowed; try again later"
+            "overloaded: \(pending) requests are pending and the limit is \(maximum); try again later"
         case .notReady:
-            "the member has not found its cluster yet"
+            "the member has not joined its cluster yet"
         case .shutDown:
-            "the member does not run any more: it was shut down, or another process took its name"
+            "the member is no longer running: it was shut down, or another process took its name"
         case .notText(let byteCount):
             "the \(byteCount) bytes of the value are not UTF-8 text"
         case .notAnInteger:
-            "the value is not an integer in decimal digits, so nothing can be added"
+            "the value is not a decimal integer, so it cannot be incremented"
         case .integerOverflow:
-            "the sum exceeds 64 bits"
+            "the result overflows a 64-bit integer"
         }
     }
 
-    private static func list(_ members: [String]) -> String {
-        members.isEmpty ? "" : ", not \(members.joined(separator: ", "))"
+    private static func list(_ members: [String], as label: String) -> String {
+        members.isEmpty ? "" : "; \(label) \(members.joined(separator: ", "))"
     }
 }

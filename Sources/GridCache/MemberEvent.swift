@@ -2,45 +2,45 @@ internal import GridIdentity
 internal import GridMembership
 
 extension GridCache {
-    /// Something that changed among the members, as this member sees it.
+    /// A membership change, as this member sees it.
     public struct MemberEvent: Hashable, Sendable {
         /// What happened to a member.
         @nonexhaustive
         public enum Kind: Hashable, Sendable {
-            /// A member that was not known before takes part.
+            /// A new member joined.
             case joined
             /// A member does not answer; it still counts as a member.
             case suspected(Reason)
-            /// A suspected member answered in time.
+            /// A suspected member refuted the suspicion in time.
             case recovered
             /// A member failed, and others take over what it owned.
             case died(Reason)
-            /// A member that had failed or left takes part again.
+            /// A member that had failed or left rejoined.
             case returned
-            /// A member went away on purpose.
+            /// A member left gracefully.
             case left
             /// A new process has the name of the member, and takes its place.
             case replaced
-            /// A member has another address, zone or weight, or owns nothing for a while because its process keeps ending.
+            /// A member changed its address, zone or weight, or entered crash-loop quarantine.
             case updated
-            /// Another process, `claimant`, goes on claiming the name of the member or its address, and is not listened to.
+            /// A name conflict: another process, `claimant`, keeps claiming the member's name or address.
             ///
-            /// Give it a name and an address of its own.
+            /// It is ignored. Give it a name and an address of its own.
             case contested(claimant: String, address: String)
         }
 
-        /// Why a member is suspected or given up.
+        /// Why a member is suspected or declared dead.
         @nonexhaustive
         public enum Reason: Hashable, Sendable {
-            /// It answers neither this member nor those that this member asked.
+            /// It answers neither direct nor indirect probes.
             case silent
             /// Its machine refuses connections: the process has ended.
             case refusesConnections
-            /// It speaks, but does not hear the others: its network works in one direction only.
+            /// An asymmetric partition: it sends, but does not receive.
             case doesNotHear
-            /// This member hears nobody, so it is probably cut off itself.
+            /// This member hears from no other, so it is probably partitioned itself.
             case cutOff
-            /// Other members say so.
+            /// Other members reported it.
             case reported
         }
 
@@ -80,8 +80,8 @@ extension GridCache {
     ///         print(event.memberName, event.kind)
     ///     }
     ///
-    /// Each use gives a stream of its own. It ends with the member. Who reads too slowly misses the oldest events: 1,024 are
-    /// kept.
+    /// Each access returns a new stream, which ends when the member shuts down. It buffers 1,024 events;
+    /// a slow reader loses the oldest.
     public var memberEvents: AsyncStream<MemberEvent> { eventFeed.stream() }
 }
 

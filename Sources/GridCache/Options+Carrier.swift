@@ -25,7 +25,7 @@ extension GridCache.Options {
                 }
             #else
                 throw .invalidOptions([
-                    "this program was built without the trait QUIC; build it anew, or use TCP"
+                    "this program was built without the QUIC trait; rebuild it with the trait, or use TCP"
                 ])
             #endif
         }

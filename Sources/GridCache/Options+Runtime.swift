@@ -20,25 +20,28 @@ extension GridCache.Options {
         let seedAddresses = seeds.compactMap { problems.address($0, of: "seeds", allowsZero: false) }
         let cluster = ClusterName(clusterName)
         problems.require(
-            cluster != nil, "clusterName has 1 to 255 bytes without control characters, not '\(clusterName)'")
+            cluster != nil,
+            "clusterName must have 1 to 255 bytes without control characters, not '\(clusterName)'")
         problems.require(
             memberName.isEmpty || NodeID.isValidName(memberName),
-            "memberName has at most 255 bytes without control characters, not '\(memberName)'")
-        problems.require(zone.utf8.count <= Member.maximumZoneByteCount, "zone has at most 255 bytes")
+            "memberName must have at most 255 bytes without control characters, not '\(memberName)'")
+        problems.require(zone.utf8.count <= Member.maximumZoneByteCount, "zone must have at most 255 bytes")
         problems.require(
             seeds.count <= Membership.maximumSeedCount,
-            "seeds has at most \(Membership.maximumSeedCount) addresses, not \(seeds.count)")
+            "seeds must have at most \(Membership.maximumSeedCount) addresses, not \(seeds.count)")
         if let address, address.isWildcard {
             problems.add(
-                "listenAddress is where peers reach this member, and nobody can be reached at \(address.host): "
-                    + "name an address of this machine, and use \(address.host) as bindAddress")
+                "listenAddress is advertised to peers, which cannot connect to \(address.host): set it to "
+                    + "an address of this machine, and use \(address.host) as bindAddress"
+            )
         }
         checkCounts(&problems)
         checkTimes(&problems)
         if let bind, authentication == .none, !isInsecureListeningAllowed, !bind.isLoopback {
             problems.add(
-                "\(bind) can be reached from other machines, and members prove nothing to one another: set "
-                    + "authentication, listen on 127.0.0.1, or allow it with isInsecureListeningAllowed")
+                "\(bind) is reachable from other machines, but members are not authenticated: set "
+                    + "authentication, listen on 127.0.0.1, or set isInsecureListeningAllowed"
+            )
         }
         guard problems.isEmpty, let address, let bind, let cluster else {
             throw .invalidOptions(problems.sentences)
@@ -83,12 +86,12 @@ extension GridCache.Options {
         if let shardCount {
             problems.require(
                 (1...KeySlot.count).contains(shardCount) && shardCount.nonzeroBitCount == 1,
-                "shardCount is a power of two up to \(KeySlot.count), not \(shardCount)")
+                "shardCount must be a power of two up to \(KeySlot.count), not \(shardCount)")
         }
         let shardTotal = memberSettings.effectiveShardCount
         problems.require(
             memoryLimitInBytes / max(1, shardTotal) <= StoreConfiguration.maximumShardByteCount,
-            "shardCount must be larger: one of \(shardTotal) shards holds at most "
+            "shardCount must be larger: each of \(shardTotal) shards holds at most "
                 + "\(StoreConfiguration.maximumShardByteCount) bytes of memoryLimitInBytes")
         if let compressionThresholdInBytes {
             problems.require(
@@ -108,15 +111,17 @@ extension GridCache.Options {
         problems.require(.milliseconds(1)...day, contains: gossipInterval, "gossipInterval")
         problems.require(
             failureTimeout <= probeInterval,
-            "failureTimeout is part of probeInterval: \(failureTimeout) must not exceed \(probeInterval)")
+            "failureTimeout (\(failureTimeout)) must not exceed probeInterval (\(probeInterval)), of "
+                + "which it is a part"
+        )
         problems.require(
             probeInterval <= suspectTimeout,
-            "suspectTimeout leaves a member no time to answer: \(suspectTimeout) is shorter than probeInterval, "
-                + "\(probeInterval)")
+            "suspectTimeout leaves a member no time to refute: \(suspectTimeout) is shorter than "
+                + "probeInterval, \(probeInterval)")
         problems.require(
             gossipInterval <= suspectTimeout,
-            "gossipInterval must not exceed suspectTimeout, or nobody hears that it is suspected: \(gossipInterval) "
-                + "is longer than \(suspectTimeout)")
+            "gossipInterval must not exceed suspectTimeout, or a member cannot learn that it is suspected: "
+                + "\(gossipInterval) is longer than \(suspectTimeout)")
         problems.require(.zero...(.seconds(10)), contains: batchWindow, "batchWindow")
         problems.require(.milliseconds(1)...(.seconds(10)), contains: hotCacheLifetime, "hotCacheLifetime")
         problems.require(.zero...day, contains: maximumClockOffset, "maximumClockOffset")
@@ -145,7 +150,7 @@ private struct Problems {
     mutating func require<Value>(_ range: ClosedRange<Value>, contains value: Value, _ name: String) {
         require(
             range.contains(value),
-            "\(name) is between \(range.lowerBound) and \(range.upperBound), not \(value)")
+            "\(name) must be between \(range.lowerBound) and \(range.upperBound), not \(value)")
     }
 
     mutating func address(_ text: String, of name: String, allowsZero: Bool = true) -> NodeAddress? {

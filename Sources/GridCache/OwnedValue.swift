@@ -1,7 +1,7 @@
-/// A copy of a value that has one owner, and frees its memory when that is done with it.
+/// A uniquely owned copy of a value, which frees its memory when it is destroyed.
 ///
-/// It is made faster than an array, because no references to it are counted. An array is the better choice for a value that is to be
-/// shared or kept in a collection.
+/// It is cheaper to create than an array, because it is not reference counted. Prefer an array for a
+/// value that is shared or kept in a collection.
 @safe public struct OwnedValue: ~Copyable, Sendable {
     // Memory safety: the address of `count` bytes that nobody else knows of, and that do not change.
     private let address: UInt

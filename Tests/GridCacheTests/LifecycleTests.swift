@@ -100,11 +100,14 @@ struct LifecycleTests {
     }
 
     private static let impossibleOptions: [(String, @Sendable (inout GridCache.Options) -> Void)] = [
-        ("seeds has at most 256 addresses, not 300", { $0.seeds = (1...300).map { "127.0.0.1:\($0)" } }),
-        ("nobody can be reached at 0.0.0.0", { $0.listenAddress = "0.0.0.0:7946" }),
-        ("probeInterval is between", { $0.probeInterval = .seconds(Int64.max) }),
-        ("failureTimeout is part of probeInterval", { $0.failureTimeout = .seconds(11) }),
-        ("failureTimeout is between", { $0.failureTimeout = .milliseconds(99) }),
+        (
+            "seeds must have at most 256 addresses, not 300",
+            { $0.seeds = (1...300).map { "127.0.0.1:\($0)" } }
+        ),
+        ("cannot connect to 0.0.0.0", { $0.listenAddress = "0.0.0.0:7946" }),
+        ("probeInterval must be between", { $0.probeInterval = .seconds(Int64.max) }),
+        ("failureTimeout (11.0 seconds) must not exceed probeInterval", { $0.failureTimeout = .seconds(11) }),
+        ("failureTimeout must be between", { $0.failureTimeout = .milliseconds(99) }),
     ]
 
     @Test("Options that no member could run with are refused with a sentence", arguments: impossibleOptions)

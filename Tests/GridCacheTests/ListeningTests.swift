@@ -39,7 +39,10 @@ struct ListeningTests {
             ("192.0.2.1:7946", "is not an address of this machine; choose one of its own"),
             // It belongs to a link, and does not say to which.
             ("[fe80::1234]:7946", "[fe80::1234]:7946"),
-            ("no-such-host.invalid:7946", "cannot be resolved; check how it is written"),
+            (
+                "no-such-host.invalid:7946",
+                "cannot resolve the host name 'no-such-host.invalid'; check the spelling"
+            ),
         ]
         for (address, text) in cases {
             do throws(GridCacheError) {

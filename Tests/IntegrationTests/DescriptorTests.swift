@@ -33,7 +33,7 @@ extension GridcachedTests {
             #expect(try await node.waitForExit() == 1)
             let lines = node.log.split(separator: "\n")
             #expect(lines.count == 1, "\(node.log)")
-            #expect(lines.first?.contains("may open 100 files and sockets") == true, "\(node.log)")
+            #expect(lines.first?.contains("the open file limit is 100,") == true, "\(node.log)")
         }
 
         @Test(

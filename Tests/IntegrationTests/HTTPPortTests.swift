@@ -101,7 +101,7 @@ extension GridcachedTests {
                 Built.program("gridctl"), ["status", "--address", "127.0.0.1:1"], environment: [:])
             await eventually(within: .seconds(20)) { lonely.exitStatus != nil }
             #expect(lonely.exitStatus == 1)
-            #expect(lonely.output.contains("no answer from http://127.0.0.1:1"))
+            #expect(lonely.output.contains("no reply from http://127.0.0.1:1"))
         }
 
         @Test("With a token only probes are answered to everybody, and a bad token starts nothing")

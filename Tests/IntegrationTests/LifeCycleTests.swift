@@ -167,7 +167,7 @@ extension GridcachedTests {
             try await second.waitFor("node.ready", "members=2")
 
             let isSafe = try await eventuallySafe(second)
-            #expect(isSafe == "safe to stop 'beta': 1 other members keep 1 copies of each key\n")
+            #expect(isSafe == "safe to stop 'beta': 1 other members keep 1 replicas of each key\n")
             #expect(try await gridctl("drain", "--wait", "1", at: second).contains("0 Redis clients"))
             #expect(try await gridctl("status", at: second).contains("Ready     no: the node is drained"))
             _ = try await gridctl("resume", at: second)
@@ -175,7 +175,7 @@ extension GridcachedTests {
             _ = try await gridctl("log-level", "debug", at: second)
             #expect(try await gridctl("log-level", at: second) == "debug\n")
 
-            #expect(try await gridctl("leave", at: second) == "the node has left the cluster and ended\n")
+            #expect(try await gridctl("leave", at: second) == "the node has left the cluster and exited\n")
             #expect(try await second.waitForExit() == 0)
             try await first.waitFor("member.left", "member=beta")
         }

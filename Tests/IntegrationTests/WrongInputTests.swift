@@ -44,7 +44,7 @@ extension GridcachedTests {
 
             for (node, text) in [
                 (foreign, "cannot use 192.0.2.1:7946"),
-                (unknown, "'no-such-host.invalid' cannot be resolved"),
+                (unknown, "cannot resolve the host name 'no-such-host.invalid'"),
             ] {
                 #expect(try await node.waitForExit() == 1)
                 #expect(node.log.split(separator: "\n").count == 1, "\(node.log)")

@@ -23,8 +23,10 @@ package struct AccessPolicy: Sendable {
         guard let token else { return refusalOfForeignName(request) }
         let shown = request.fields[.authorization].map { Array($0.utf8) } ?? []
         guard Self.areEqual(shown, Array("Bearer ".utf8) + token) else {
-            return .text(.unauthorized, "show the token of http.token_file as 'Authorization: Bearer TOKEN'")
-                .with("WWW-Authenticate", "Bearer")
+            return .text(
+                .unauthorized, "send the token from http.token_file as 'Authorization: Bearer TOKEN'"
+            )
+            .with("WWW-Authenticate", "Bearer")
         }
         return nil
     }
@@ -43,8 +45,9 @@ package struct AccessPolicy: Sendable {
         guard !isAddress, !isLocal, !isPermitted else { return nil }
         return .text(
             .forbidden,
-            "ask by the address of this node, not as '\(name)', or add that name to http.host_names; with http.token_file any "
-                + "name will do")
+            "host name '\(name)' is not allowed; use the node's IP address, add the name to "
+                + "http.host_names, or set http.token_file, which allows any name"
+        )
     }
 
     /// Compares in a time that does not tell how many bytes are right.

@@ -22,9 +22,10 @@ struct ControlRoute {
             controls.end()
             return HTTPResponse(.noContent)
         case ("/v1/drain", _):
-            return .notAllowed("a node is drained by PUT, and no more by DELETE", "GET, PUT, DELETE")
-        case ("/v1/log-level", _): return .notAllowed("a level is read, and set by PUT", "GET, PUT")
-        default: return .notAllowed("a node leaves by PUT", "PUT")
+            return .notAllowed("use PUT to drain the node and DELETE to resume", "GET, PUT, DELETE")
+        case ("/v1/log-level", _):
+            return .notAllowed("use GET to read the log level and PUT to set it", "GET, PUT")
+        default: return .notAllowed("use PUT to make the node leave", "PUT")
         }
         return .json(
             .map([
@@ -35,7 +36,7 @@ struct ControlRoute {
     private func setLogLevel(to body: [UInt8]) -> HTTPResponse {
         let name = String(decoding: body, as: UTF8.self)
         guard controls.setLogLevel(name.last == "\n" ? String(name.dropLast()) : name) else {
-            return .text(.badRequest, "a level is debug, info, warn or error")
+            return .text(.badRequest, "the log level must be debug, info, warn or error")
         }
         return HTTPResponse(.noContent)
     }

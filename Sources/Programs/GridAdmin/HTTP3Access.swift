@@ -26,7 +26,7 @@ package struct HTTP3Credentials: Sendable {
 /// This build was made without the trait QUIC.
 struct MissingHTTP3: Error, CustomStringConvertible {
     var description: String {
-        "this program was built without the trait QUIC; build it anew, or leave HTTP/3 out"
+        "this program was built without the QUIC trait; rebuild it with the trait, or disable HTTP/3"
     }
 }
 

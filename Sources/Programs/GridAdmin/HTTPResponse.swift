@@ -45,7 +45,7 @@ package struct HTTPResponse: Hashable, Sendable {
     }
 
     static func tooLarge(maximumByteCount: Int) -> HTTPResponse {
-        .text(.contentTooLarge, "a value has at most \(maximumByteCount) bytes")
+        .text(.contentTooLarge, "the value exceeds the limit of \(maximumByteCount) bytes")
     }
 
     package static func json(_ document: DocumentValue) -> HTTPResponse {

@@ -179,7 +179,7 @@ private final class Service: Sendable {
         if reception.request.body.count > limits.maximumBodyByteCount {
             refuse(reception, .tooLarge(maximumByteCount: limits.maximumBodyByteCount))
         } else if held > limits.maximumHeldByteCount {
-            refuse(reception, .text(.serviceUnavailable, "too many values are being sent; try again"))
+            refuse(reception, .text(.serviceUnavailable, "too many uploads in progress; try again"))
         }
     }
 

@@ -16,14 +16,14 @@ struct KeyRoute {
         if let name = request.parameters.keys.first(where: { $0 != "ttl" || request.method != "PUT" }) {
             return .text(
                 .badRequest,
-                "\(request.method) does not know the parameter '\(name)'; PUT takes ttl, such as ttl=60s")
+                "unknown parameter '\(name)' for \(request.method); PUT takes ttl, such as ttl=60s")
         }
         do throws(GridCacheError) {
             return switch request.method {
             case "GET", "HEAD": try await read(key, request)
             case "PUT": try await store(key, request)
             case "DELETE": try await delete(key, request)
-            default: .notAllowed("an entry is read, stored and deleted", "GET, HEAD, PUT, DELETE")
+            default: .notAllowed("use GET, HEAD, PUT or DELETE on a key", "GET, HEAD, PUT, DELETE")
             }
         } catch {
             return .text(error.status, "\(error)")
@@ -31,7 +31,7 @@ struct KeyRoute {
     }
 
     private func read(_ key: [UInt8], _ request: HTTPRequest) async throws(GridCacheError) -> HTTPResponse {
-        guard let entry = try await cache.entry(key) else { return .text(.notFound, "there is no such key") }
+        guard let entry = try await cache.entry(key) else { return .text(.notFound, "key not found") }
         let tag = Self.tag(of: entry.version)
         let isKnown = request.fields[.ifNoneMatch].map { $0 == "*" || $0.contains(tag) } ?? false
         let response =
@@ -51,7 +51,7 @@ struct KeyRoute {
             let range = Duration.milliseconds(1)...(.seconds(10 * 365 * 86_400))
             guard case .success(let duration) = ScalarParser.duration(text, in: range) else {
                 return .text(
-                    .badRequest, "ttl takes a time with its unit, such as 200ms, 60s or 1h, or 'none'")
+                    .badRequest, "ttl takes a duration with a unit, such as 200ms, 60s or 1h, or 'none'")
             }
             expiry = .after(duration)
         }
@@ -105,7 +105,7 @@ extension HTTPResponse {
     /// An entry was changed, unless the precondition did not hold and there is no version.
     fileprivate static func stored(_ version: EntryVersion?) -> HTTPResponse {
         guard let version else {
-            return .text(.preconditionFailed, "the entry is not what the precondition says; nothing changed")
+            return .text(.preconditionFailed, "precondition failed; nothing was changed")
         }
         return HTTPResponse(.noContent).with("ETag", KeyRoute.tag(of: version))
     }
@@ -113,7 +113,8 @@ extension HTTPResponse {
     fileprivate static var unknownPrecondition: HTTPResponse {
         .text(
             .badRequest,
-            "a precondition is If-Match with * or one ETag that this cluster gave, or, to store, If-None-Match with *"
+            "unsupported precondition; use If-Match with * or one ETag from this cluster, or "
+                + "If-None-Match: * with PUT"
         )
     }
 }

@@ -11,12 +11,13 @@ extension Metric {
     private static let referenceIntroduction = """
         # Metrics
 
-        What `/metrics` of `gridcached` tells Prometheus.
+        The metrics that `gridcached` exposes to Prometheus at `/metrics`.
 
         ## Overview
 
-        Names and units stay the same from version to version. Counters begin at 0 when the process starts. No label is a key of
-        the cache, so there are never more series than a few for each member. The table of metrics writes this page.
+        Names and units are stable across versions. Counters start at 0 with the process. No label holds a
+        cache key, so a metric has at most a few series per member. This page is generated from the table
+        of metrics in the code.
 
         | Name | Type | Labels | Meaning |
         | --- | --- | --- | --- |

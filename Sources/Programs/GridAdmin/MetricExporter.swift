@@ -68,13 +68,14 @@ package final class MetricExporter: Sendable {
                     let outcome = ExportPacing.Outcome(status: answer.status, pause: answer.pause)
                     continuation.resume(
                         returning: (
-                            outcome, outcome == .taken ? nil : "the collector answers \(answer.status)"
+                            outcome,
+                            outcome == .taken ? nil : "the collector replied with HTTP \(answer.status)"
                         ))
                 } catch {
                     continuation.resume(returning: (.postponed(nil), error.details))
                 }
             }
-            if !isTaken { continuation.resume(returning: (.postponed(nil), "the node ends")) }
+            if !isTaken { continuation.resume(returning: (.postponed(nil), "the node is shutting down")) }
         }
     }
 }

@@ -46,12 +46,12 @@ final class ReadinessProbe: Sendable {
     func obstacle(_ statistics: GridCache.Statistics) -> String? {
         if isEnding.load(ordering: .relaxed) { return "the node is shutting down" }
         if isDrained { return "the node is drained" }
-        guard statistics.isReady else { return "the node looks for its cluster" }
+        guard statistics.isReady else { return "the node has not joined its cluster yet" }
         if statistics.settledSlotCount == statistics.ownedSlotCount {
             wasSynchronised.store(true, ordering: .relaxed)
         }
         guard !wasSynchronised.load(ordering: .relaxed) else { return nil }
         return
-            "the node has received \(statistics.settledSlotCount) of its \(statistics.ownedSlotCount) slots"
+            "the node has synced \(statistics.settledSlotCount) of its \(statistics.ownedSlotCount) slots"
     }
 }

@@ -33,7 +33,7 @@ struct Routes: Sendable {
                 .response(to: request)
         }
         guard request.method == "GET" || request.method == "HEAD" else {
-            return .notAllowed("\(path) can only be read", "GET, HEAD")
+            return .notAllowed("\(path) is read-only", "GET, HEAD")
         }
         if let key = path.suffix(behind: "/v1/owners/") {
             return await OwnersReport.response(to: request, encodedKey: key, at: node)
@@ -49,7 +49,7 @@ struct Routes: Sendable {
         case "/v1/stats": return .json(statisticsReport.document)
         default:
             return .text(
-                .notFound, "there is no \(path); the page at / links to what there is"
+                .notFound, "\(path) not found; the page at / links to the available routes"
             )
         }
     }
@@ -58,7 +58,8 @@ struct Routes: Sendable {
         get async {
             await node.driver.isAlive(within: Self.pulseLimit)
                 ? .text(.ok, "alive")
-                : .text(.serviceUnavailable, "a thread of the node has not answered for \(Self.pulseLimit)")
+                : .text(
+                    .serviceUnavailable, "a thread of the node has been unresponsive for \(Self.pulseLimit)")
         }
     }
 

@@ -47,23 +47,23 @@ struct SafetyReport {
         guard others.count < min(replicaCount, others.count + absent.count) else { return [] }
         let reasons = absent.map { "'\($0.name)' has \($0.state == .dead ? "failed" : "left")" }
         return [
-            "each key would have \(others.count) of \(replicaCount) copies, because "
+            "each key would have \(others.count) of \(replicaCount) replicas, because "
                 + reasons.joined(separator: ", ")
         ]
     }
 
     /// Why the node should not be stopped now, a sentence for each reason.
     var obstacles: [String] {
-        guard !others.isEmpty else { return ["this is the only member: its entries would be gone"] }
+        guard !others.isEmpty else { return ["this is the only member: its entries would be lost"] }
         let suspected = others.filter { $0.state == .suspected }
             .map { "'\($0.name)' is suspected of having failed" }
         guard let custodies else {
-            return suspected.isEmpty ? ["not every member answers; ask again in a moment"] : suspected
+            return suspected.isEmpty ? ["not all members replied; try again shortly"] : suspected
         }
         let placements = Set(custodies.map(\.custody.placement))
         let disagreement =
             placements.count > 1 || custodies.contains(where: \.custody.expectsChange)
-            ? ["the members do not agree on the ring yet; ask again in a moment"] : []
+            ? ["the members do not agree on the placement yet; try again shortly"] : []
         return shortage + suspected + custodies.compactMap(obstacle) + disagreement
     }
 
@@ -75,7 +75,8 @@ struct SafetyReport {
             return nil
         }
         return
-            "'\(member.node.name)' has received \(custody.settledSlotCount) of its \(custody.ownedSlotCount) slots"
+            "'\(member.node.name)' has synced \(custody.settledSlotCount) of its "
+            + "\(custody.ownedSlotCount) slots"
     }
 }
 

@@ -38,7 +38,7 @@ package struct HTTP3Response: Sendable {
 
     /// For requests that there is no room for.
     static let refusalOfLoad = HTTP3Response(
-        status: 503, body: Array("too much is being asked; try again\n".utf8))
+        status: 503, body: Array("the server is overloaded; try again\n".utf8))
 
     /// The lines of the header, each name and each value with a zero behind it; names are in lower case (RFC 9114, section 4.2).
     var fieldBytes: [UInt8] {

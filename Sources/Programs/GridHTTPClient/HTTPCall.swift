@@ -71,7 +71,7 @@ package struct HTTPCall: Sendable {
             let details = unsafe withUnsafeBytes(of: &answer.problem) { bytes in
                 unsafe String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
             }
-            throw Failure(details: details.isEmpty ? "the library gives up (\(result.rawValue))" : details)
+            throw Failure(details: details.isEmpty ? "libcurl error \(result.rawValue)" : details)
         }
         return Answer(
             status: answer.status, body: received,

@@ -64,7 +64,7 @@ extension Administration {
             ServerSetting(
                 name: "latency-tracking-info-percentiles",
                 value: percentiles.withLock { $0 }.map(\.description).joined(separator: " "),
-                parse: Self.percentiles, otherwise: "up to 16 percentiles from 0 to 100 are expected"
+                parse: Self.percentiles, otherwise: "expected up to 16 percentiles from 0 to 100"
             ) { latest in self.percentiles.withLock { $0 = latest } },
             ServerSetting(
                 name: "notify-keyspace-events", value: "\(keyEvents.selection)",

@@ -43,7 +43,7 @@ struct ClientAllowance: Hashable {
                     .with("needed", requestedClientCount + Self.reservedDescriptorCount)
                     .with(
                         "remedy",
-                        "raise the hard limit of open files ('ulimit -Hn', or LimitNOFILE= of systemd)"))
+                        "raise the hard limit on open files ('ulimit -Hn', or LimitNOFILE= in systemd)"))
         }
         return events
     }
@@ -54,7 +54,8 @@ struct TooFewDescriptors: Error, CustomStringConvertible {
     let limit: Int
 
     var description: String {
-        "this process may open \(limit) files and sockets, but needs \(ClientAllowance.reservedDescriptorCount) beside "
-            + "one for each client; raise the hard limit of open files ('ulimit -Hn', or LimitNOFILE= of systemd)"
+        "the open file limit is \(limit), but the node needs \(ClientAllowance.reservedDescriptorCount) "
+            + "descriptors plus one per client; raise the hard limit on open files ('ulimit -Hn', or "
+            + "LimitNOFILE= in systemd)"
     }
 }

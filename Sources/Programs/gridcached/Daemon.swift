@@ -243,7 +243,7 @@ struct Daemon {
             log.write(
                 LogEvent(.error, "node.replaced").with("node", winner.id.name)
                     .with("winner_epoch", winner.id.epoch).with("winner_address", winner.address)
-                    .with("reason", "another process runs under this node's name, and started later"))
+                    .with("reason", "a newer process is running under this node's name"))
             status = .replaced
         case .failed(let event, let failure):
             log.write(LogEvent(.error, event).with("reason", failure))

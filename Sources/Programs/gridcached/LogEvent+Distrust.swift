@@ -6,7 +6,8 @@ import GridTransport
 extension LogEvent {
     /// What an operator can do about a node that calls itself otherwise than its certificate does.
     static let certificateRemedy =
-        "give the node a certificate for the URI gridcache://CLUSTER/NODE, with its cluster_name and local_node_id"
+        "issue the node a certificate for the URI gridcache://CLUSTER/NODE, using its cluster_name and "
+        + "local_node_id"
 
     /// The line for a connection that came to nothing because one end does not trust the other.
     init(_ peer: DistrustedPeer) {
@@ -44,15 +45,15 @@ extension LogEvent {
     private static func remedy(for problem: TLSFailure.Problem, ofPeer isOfPeer: Bool) -> String {
         let owner = isOfPeer ? "the peer" : "this node"
         return switch problem {
-        case .expired: "give \(owner) a new certificate, and send it SIGHUP"
-        case .notYetValid: "compare the clocks of both machines"
+        case .expired: "renew the certificate of \(owner) and send it SIGHUP"
+        case .notYetValid: "check the clocks of both machines"
         case .unknownAuthority:
-            "give all nodes certificates that an authority in every network.tls.ca_file has signed"
-        case .wrongPurpose: "give \(owner) a certificate for clients and for servers"
-        case .missingCertificate: "set network.tls at \(owner)"
-        case .otherSecret: "give both nodes a secret in common with network.secret_file"
-        case .unencrypted: "set network.tls or network.secret_file at both nodes, or at neither"
-        case .damaged: "look for what changes traffic between the nodes"
+            "use certificates signed by a CA that is in every node's network.tls.ca_file"
+        case .wrongPurpose: "give \(owner) a certificate valid for both client and server authentication"
+        case .missingCertificate: "set network.tls on \(owner)"
+        case .otherSecret: "put a shared secret in network.secret_file on both nodes"
+        case .unencrypted: "set network.tls or network.secret_file on both nodes, or on neither"
+        case .damaged: "check for anything that alters traffic between the nodes"
         case .other: "compare the network settings of both nodes"
         }
     }

@@ -7,7 +7,7 @@ extension LogEvent {
         self = LogEvent(.warn, "link.other_transport").with("address", peer.address)
             .with("transport", Self.name(of: peer.ownProtocol))
             .with("peer_transport", Self.name(of: peer.peerProtocol))
-            .with("remedy", "not joined: set network.type to the same value at all nodes")
+            .with("remedy", "not joined: set network.type to the same value on all nodes")
     }
 
     /// The value of `network.type`.

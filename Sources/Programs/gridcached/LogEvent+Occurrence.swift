@@ -32,7 +32,7 @@ extension LogEvent {
         case .unfinished(let handOver):
             self = LogEvent(.warn, "node.hand_over_unfinished").with("member", handOver.owner.name)
                 .with("keys", handOver.keyCount).with("slots", handOver.slotCount)
-                .with("remedy", "what no other member holds is lost; allow more time with leave_timeout")
+                .with("remedy", "entries with no other replica are lost; raise leave_timeout")
         case .troubled(let report):
             self = LogEvent(report)
         case .changed(let change):
@@ -46,7 +46,8 @@ extension LogEvent {
             "seeds", seeds.map { "\($0)" }.joined(separator: ",")
         ).with(
             "reason",
-            "no seed has answered, so this node is a cluster of its own; it goes on asking, and joins who answers"
+            "no seed replied, so this node runs as a single-node cluster; it keeps retrying and joins when "
+                + "a seed replies"
         )
     }
 
@@ -54,7 +55,7 @@ extension LogEvent {
     init(heldDown member: Member) {
         self = LogEvent(.warn, "node.held_down").with("node", member.id.name).with(
             "reason",
-            "the others have given this node up several times; it owns nothing until it has been well for a while"
+            "this node was declared dead several times; it owns no slots until it has been stable for a while"
         )
     }
 
@@ -64,7 +65,8 @@ extension LogEvent {
         case .crossProtocolRequest(let remoteAddress):
             self = LogEvent(.warn, "resp.http_refused").with("remote", remoteAddress).with(
                 "reason",
-                "POST or Host: instead of a command; a web page may have tried to reach the cache through a browser"
+                "received POST or Host: instead of a command; possibly a cross-protocol attack "
+                    + "from a web page"
             )
         case .clientNotAccepted(let failure):
             self = LogEvent(.error, "resp.client_not_accepted").with("reason", failure)
@@ -72,7 +74,7 @@ extension LogEvent {
             self = LogEvent(.warn, "resp.backlog_overflow").with("remote", remoteAddress)
                 .with("limit_mb", limitInBytes >> 20)
                 .with(
-                    "reason", "the client does not read its replies and was closed; see resp.max_backlog_mb")
+                    "reason", "disconnected a client that does not read its replies; see resp.max_backlog_mb")
         }
     }
 
@@ -142,11 +144,11 @@ extension LogEvent {
         let address = report.address
         return switch refusal {
         case .otherCluster:
-            "not joined: give both nodes the same cluster_name, or take \(address) out of seed_addrs"
+            "not joined: give both nodes the same cluster_name, or remove \(address) from seed_addrs"
         case .unsupportedVersion:
-            "not joined: run versions of gridcached on both nodes that speak the same major protocol version"
+            "not joined: run gridcached versions with the same major protocol version on both nodes"
         case .sameNode:
-            "\(address) is this node itself: take it out of seed_addrs"
+            "\(address) is this node itself: remove it from seed_addrs"
         case .malformedHello:
             "not joined: check that \(address) is the peer port of a gridcached"
         case .otherSettings:
@@ -214,7 +216,7 @@ extension LogEvent {
         case .replaced(_, let previous): event = event.with("previous_epoch", previous.epoch)
         case .renewed(_, let former):
             event = event.with("previous_epoch", former.epoch)
-                .with("reason", "a former process of this node started by a clock that was ahead")
+                .with("reason", "an earlier process of this node started with a clock that was ahead")
         case .contested(_, let claimant):
             let shared = claimant.id.hasSameName(as: member.id) ? "names" : "addresses"
             event = event.with("claimant", claimant.id.name).with("claimant_address", claimant.address)

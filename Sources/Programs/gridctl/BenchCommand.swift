@@ -15,16 +15,18 @@ import GridRuntime
 struct BenchCommand {
     static let options = [
         CommandSpecification.Option(
-            "--target", "HOST:PORT", "The resp.bind_addr of the node; 127.0.0.1:6379 without it."),
+            "--target", "HOST:PORT", "The node's resp.bind_addr (default: 127.0.0.1:6379)."),
         CommandSpecification.Option(
-            "--user", "NAME", "Who the clients are, of the node's resp.users_file; default without it."),
+            "--user", "NAME", "User from the node's resp.users_file (default: the user 'default')."),
         CommandSpecification.Option(
-            "--password-file", "FILE", "The password of the user, in the first line.", completedBy: .file),
-        CommandSpecification.Option("--clients", "COUNT", "How many clients there are; 16 without it."),
-        CommandSpecification.Option("--seconds", "SECONDS", "How long it takes; 5 without it."),
-        CommandSpecification.Option("--reads", "PERCENT", "How many of 100 requests read; 90 without it."),
-        CommandSpecification.Option("--keys", "COUNT", "How many keys there are; 10000 without it."),
-        CommandSpecification.Option("--value-bytes", "COUNT", "How long the values are; 100 without it."),
+            "--password-file", "FILE", "File whose first line is the user's password.", completedBy: .file),
+        CommandSpecification.Option("--clients", "COUNT", "Number of concurrent clients (default: 16)."),
+        CommandSpecification.Option(
+            "--seconds", "SECONDS", "Duration of the benchmark in seconds (default: 5)."),
+        CommandSpecification.Option(
+            "--reads", "PERCENT", "Percentage of requests that are reads (default: 90)."),
+        CommandSpecification.Option("--keys", "COUNT", "Number of distinct keys (default: 10000)."),
+        CommandSpecification.Option("--value-bytes", "COUNT", "Value size in bytes (default: 100)."),
     ]
     private static let keyPrefix = "gridctl-bench:"
 
@@ -106,7 +108,7 @@ struct BenchCommand {
 
     private func report(_ reads: LatencyCounts, _ writes: LatencyCounts, within time: Duration) -> String {
         var table = TextTable(
-            "Requests", "Count", "Each second", "Half within", "99 % within", "99.9 % within", "Longest")
+            "Requests", "Count", "Per second", "p50", "p99", "p99.9", "Max")
         for (name, counts) in [("Reads", reads), ("Writes", writes)] where counts.count > 0 {
             let rate = UInt64(counts.count) * 1_000 / max(1, time.wholeMilliseconds)
             table.append(

@@ -37,15 +37,15 @@ struct Command {
     /// Why there is no command of this name.
     private static func problem(with words: [String]) -> CommandProblem {
         guard let first = words.first else {
-            return .misuse("there are options and no command; --help lists them all")
+            return .misuse("no command given; see 'gridctl --help'")
         }
         let followers = CommandSpecification.all.filter { $0.words.count > 1 && $0.words[0] == first }
             .map { $0.words[1] }
         guard let last = followers.last else {
-            return .misuse("there is no command '\(first)'; --help lists them all")
+            return .misuse("unknown command '\(first)'; see 'gridctl --help'")
         }
         let choice =
             followers.count == 1 ? last : "\(followers.dropLast().joined(separator: ", ")) or \(last)"
-        return .misuse("'\(first)' is followed by \(choice), not '\(words.dropFirst().first ?? "")'")
+        return .misuse("'\(first)' must be followed by \(choice), not '\(words.dropFirst().first ?? "")'")
     }
 }

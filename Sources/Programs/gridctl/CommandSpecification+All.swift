@@ -11,39 +11,39 @@ extension CommandSpecification {
     private static let ofNode = [
         Option(
             "--address", "HOST:PORT",
-            "The http.bind_addr of the node; \(NodeCommand.standardAddress) without it."),
-        Option("--token-file", "FILE", "The http.token_file of the node, if it has one.", completedBy: .file),
+            "The node's http.bind_addr (default: \(NodeCommand.standardAddress))."),
+        Option("--token-file", "FILE", "The node's http.token_file, if it has one.", completedBy: .file),
     ]
 
     private static let output = Option(
-        "-o", "FORMAT", "table for people, json for programs.",
+        "-o", "FORMAT", "Output format: table or json (default: table).",
         completedBy: .words(["table", "json"]))
 
     private static func ofFolder(_ others: Option...) -> [Option] {
-        [Option("--directory", "FOLDER", "Where the certificates and keys are.", completedBy: .folder)]
+        [Option("--directory", "FOLDER", "Directory of the certificates and keys.", completedBy: .folder)]
             + others
     }
 
-    private static let cluster = Option("--cluster", "NAME", "The cluster_name of the nodes.")
-    private static let dayCount = Option("--days", "COUNT", "For how many days the certificate is good.")
+    private static let cluster = Option("--cluster", "NAME", "The nodes' cluster_name.")
+    private static let dayCount = Option("--days", "COUNT", "Validity of the certificate in days.")
 
     // MARK: Commands
 
     private static let questions = [
         CommandSpecification(
             "status", ofNode + [output],
-            "Tells whether a node is ready, what it holds, and the members as it sees them."
+            "Shows a node's readiness, its data and its view of the members."
         ) { arguments throws(CommandProblem) in try NodeCommand(arguments).ask(.status) },
         CommandSpecification("members", ofNode + [output], "Lists the members as a node sees them.") {
             arguments throws(CommandProblem) in try NodeCommand(arguments).ask(.members)
         },
-        CommandSpecification("ring", ofNode + [output], "Tells how much of the ring each member has.") {
+        CommandSpecification("ring", ofNode + [output], "Shows each member's share of the slots.") {
             arguments throws(CommandProblem) in try NodeCommand(arguments).ask(.ring)
         },
-        CommandSpecification("stats", ofNode + [output], "Prints the numbers of a node.") {
+        CommandSpecification("stats", ofNode + [output], "Prints a node's statistics.") {
             arguments throws(CommandProblem) in try NodeCommand(arguments).ask(.statistics)
         },
-        CommandSpecification("hotkeys", ofNode + [output], "Lists the keys that are read most at a node.") {
+        CommandSpecification("hotkeys", ofNode + [output], "Lists the most frequently read keys on a node.") {
             arguments throws(CommandProblem) in try NodeCommand(arguments).ask(.hotKeys)
         },
         CommandSpecification(
@@ -52,10 +52,10 @@ extension CommandSpecification {
                 output,
                 Option(
                     "--key-space", "NUMBER",
-                    "The number by which Redis clients SELECT where the key is; 0 without it."),
+                    "Logical database of the key, as in SELECT (default: 0)."),
             ],
-            "Tells who owns a key, what each of them holds, and why it may be missing. Write -- before a KEY that begins "
-                + "with a dash."
+            "Shows a key's owners, what each of them holds, and why the key may be missing. Put -- before a "
+                + "KEY that starts with a dash."
         ) { arguments throws(CommandProblem) in
             let keySpace = try arguments.count("--key-space", in: 0...15, standard: 0)
             return try NodeCommand(arguments).ask(.explain(key: arguments.operand, keySpace: keySpace))
@@ -63,43 +63,46 @@ extension CommandSpecification {
         CommandSpecification(
             "top",
             ofNode + [
-                Option("--interval", "SECONDS", "How long each picture stays; 2 without it."),
+                Option("--interval", "SECONDS", "Refresh interval in seconds (default: 2)."),
                 Option(
                     "--count", "COUNT",
-                    "How many pictures there are; without it they go on until you stop them."),
+                    "Number of refreshes (default: until interrupted)."),
             ],
-            "Shows what a node does, again and again."
+            "Shows a node's activity, refreshed periodically."
         ) { arguments throws(CommandProblem) in try TopCommand(arguments).run() },
         CommandSpecification(
             "bench", BenchCommand.options + [output],
-            "Measures how soon a node answers clients of the Redis protocol. It writes entries that begin with gridctl-bench: and "
-                + "live for a minute. It does not speak TLS: for a node with resp.tls use redis-benchmark --tls."
+            "Measures a node's throughput and latency over the Redis protocol. Writes keys with the prefix "
+                + "gridctl-bench: and a TTL of one minute. TLS is not supported: for a node with resp.tls, "
+                + "use redis-benchmark --tls."
         ) { arguments throws(CommandProblem) in try BenchCommand(arguments).run() },
     ]
 
     private static let changes = [
         CommandSpecification(
             "safe-to-stop", ofNode + [output],
-            "Tells whether a node can be stopped and every key keep as many copies as the others can hold. All members are "
-                + "asked: each must have received all that it owns, agree on the ring, and stay, and none may have failed or "
-                + "left lately whose copies are missed. The exit status is 1 when it is not safe. It speaks of SIGTERM and "
-                + "'gridctl leave', which hand over first, and not of a crash."
+            "Checks whether a node can be stopped while every key keeps as many replicas as the other "
+                + "members can hold. Queries all members: each must have synced all its slots, agree on the "
+                + "placement and not be leaving, and no replicas may be missing because a member recently "
+                + "failed or left. Exits with 1 if stopping is not safe. The result applies to SIGTERM and "
+                + "'gridctl leave', which hand off data first, not to a crash."
         ) { arguments throws(CommandProblem) in try NodeCommand(arguments).checkSafety() },
         CommandSpecification(
             "drain",
             ofNode + [
                 Option(
-                    "--wait", "SECONDS", "How long to wait until the Redis clients have gone; 0 without it.")
+                    "--wait", "SECONDS", "Seconds to wait for Redis clients to disconnect (default: 0).")
             ],
-            "Has a node say that it is not ready, so that load balancers send nothing new. It goes on serving, and owns what "
-                + "it owns."
+            "Marks a node as not ready, so that load balancers send it no new traffic. The node keeps "
+                + "serving requests and keeps its slots."
         ) { arguments throws(CommandProblem) in try NodeCommand(arguments).drain(arguments) },
-        CommandSpecification("resume", ofNode, "Has a drained node say that it is ready again.") {
+        CommandSpecification("resume", ofNode, "Marks a drained node as ready again.") {
             arguments throws(CommandProblem) in try NodeCommand(arguments).resume()
         },
         CommandSpecification(
             "leave", ofNode,
-            "Has a node hand over what it owns, leave the cluster and end, as SIGTERM does. Returns when it has ended."
+            "Makes a node hand off its slots, leave the cluster and exit, as SIGTERM does. Returns when the "
+                + "node has exited."
         ) { arguments throws(CommandProblem) in try NodeCommand(arguments).leave() },
         CommandSpecification(
             "log-level",
@@ -107,30 +110,30 @@ extension CommandSpecification {
                 placeholder: "LEVEL", isRequired: false,
                 completion: .words(["debug", "info", "warn", "error"])),
             ofNode,
-            "Prints the least important messages that a node writes, or sets it. It holds until the node restarts or gets SIGHUP."
+            "Prints or sets a node's log level. A new level lasts until the node restarts or receives SIGHUP."
         ) { arguments throws(CommandProblem) in try NodeCommand(arguments).logLevel(arguments.operand) },
     ]
 
     private static let certificates = [
         CommandSpecification(
             "pki init", ofFolder(cluster, dayCount),
-            "Makes an authority for the certificates of a cluster. FOLDER/ca.pem is what every member needs, and nobody else "
-                + "may have FOLDER/ca.key. It is valid for ten years unless --days says otherwise."
+            "Creates a certificate authority (CA) for a cluster. Every member needs FOLDER/ca.pem; keep "
+                + "FOLDER/ca.key secret. The CA is valid for ten years unless --days is given."
         ) { arguments throws(CommandProblem) in
             try PKICommand(arguments, standardDayCount: 3_650).makeAuthority(at: arguments.now)
         },
         CommandSpecification(
             "pki issue",
-            ofFolder(cluster, Option("--node", "NAME", "The local_node_id of the node."), dayCount),
-            "Issues the certificate of a node: FOLDER/NODE.pem and FOLDER/NODE.key. It is valid for a year unless --days says "
-                + "otherwise."
+            ofFolder(cluster, Option("--node", "NAME", "The node's local_node_id."), dayCount),
+            "Issues a node certificate: FOLDER/NODE.pem and FOLDER/NODE.key. It is valid for one year "
+                + "unless --days is given."
         ) { arguments throws(CommandProblem) in
             let node = try arguments.required("--node")
             return try PKICommand(arguments, standardDayCount: 365).issue(to: node, at: arguments.now)
         },
         CommandSpecification(
             "pki show", ofFolder(),
-            "Lists the certificates of a folder: which nodes they are for, and when they end."
+            "Lists the certificates in a directory, with their nodes and expiry dates."
         ) { arguments throws(CommandProblem) in try PKICommand.list(arguments.required("--directory")) },
     ]
 
@@ -139,20 +142,22 @@ extension CommandSpecification {
             "completion",
             followedBy: Operand(
                 placeholder: "SHELL", completion: .words(ShellCompletion.allCases.map(\.rawValue))),
-            [], "Prints what has a shell complete these commands. Where to put it stands in its first line."
+            [], "Prints a shell completion script. The comment at its top says where to install it."
         ) { arguments throws(CommandProblem) in
             guard let shell = ShellCompletion(rawValue: arguments.operand) else {
                 throw .misuse("'completion' takes bash, zsh or fish, not '\(arguments.operand)'")
             }
             return CommandResult(text: shell.script(for: all))
         },
-        CommandSpecification("manual", [], "Prints the manual page. 'gridctl manual | man -l -' shows it.") {
+        CommandSpecification(
+            "manual", [], "Prints the manual page. View it with 'gridctl manual | man -l -'."
+        ) {
             _ in
             CommandResult(text: ManualPage.text(of: all))
         },
         CommandSpecification(
             "help", followedBy: Operand(placeholder: "COMMAND", isRequired: false), [],
-            "Tells what a command does and takes, or all of them. So does --help behind one."
+            "Prints the help for one command or for all. Same as --help after a command."
         ) { arguments in CommandResult(text: helpText(about: arguments.operand)) },
         CommandSpecification("version", [], "Prints the version, as --version does.") { _ in
             CommandResult(text: "gridctl \(programVersion)")

@@ -2,7 +2,7 @@ extension CommandSpecification {
     /// What `--help` prints.
     static var helpText: String {
         """
-        gridctl: what an operator needs beside gridcached
+        gridctl: inspect and operate gridcached nodes
 
         \(all.map(\.usage).joined(separator: "\n"))
 
@@ -39,7 +39,7 @@ extension CommandSpecification {
     }
 
     static let exitStatus =
-        "The exit status is 0; 1 when something cannot be done or is not so; 2 when the arguments are wrong."
+        "Exit status: 0 on success, 1 if the command or its check fails, 2 for invalid arguments."
 
     /// Every option once, in the order of the commands.
     static var allOptions: [Option] {

@@ -113,15 +113,15 @@ struct CommandArguments: Equatable, Sendable {
             if let operand = rest.popFirst(), !operand.isEmpty {
                 self.operand = operand
             } else if expected.isRequired {
-                throw .misuse("'\(command.name)' is followed by \(expected.placeholder)")
+                throw .misuse("'\(command.name)' must be followed by \(expected.placeholder)")
             }
         }
         if let word = rest.first {
-            throw .misuse("'\(word)' is not understood: write options as --name value")
+            throw .misuse("unexpected argument '\(word)'; write options as --name value")
         }
         for (name, value) in options {
             guard command.options.contains(where: { $0.name == name }) else {
-                throw .misuse("\(name) has no meaning here")
+                throw .misuse("\(name) is not an option of this command")
             }
             guard values.updateValue(value, forKey: name) == nil else {
                 throw .misuse("\(name) is given twice")
@@ -131,7 +131,7 @@ struct CommandArguments: Equatable, Sendable {
 
     /// The value of an option that must be there.
     func required(_ name: String) throws(CommandProblem) -> String {
-        guard let value = values[name] else { throw .misuse("\(name) is missing") }
+        guard let value = values[name] else { throw .misuse("\(name) is required") }
         return value
     }
 

@@ -28,7 +28,7 @@ final class LoadConnection {
         #endif
         var found: UnsafeMutablePointer<addrinfo>?
         guard unsafe getaddrinfo(host, port, &hints, &found) == 0, let first = unsafe found else {
-            throw CommandProblem(message: "there is no address of '\(host)'")
+            throw CommandProblem(message: "cannot resolve '\(host)'")
         }
         defer { unsafe freeaddrinfo(first) }
         let address = unsafe first.pointee
@@ -36,7 +36,7 @@ final class LoadConnection {
         guard descriptor >= 0, unsafe connect(descriptor, address.ai_addr, address.ai_addrlen) == 0 else {
             close(descriptor)
             throw CommandProblem(
-                message: "nobody listens at \(host):\(port); --target names the resp.bind_addr of a node")
+                message: "cannot connect to \(host):\(port); set --target to a node's resp.bind_addr")
         }
         var isOn: Int32 = 1
         _ = unsafe setsockopt(
@@ -70,12 +70,12 @@ final class LoadConnection {
         // A value follows its length, and ends like a line.
         let isValue = received[0] == UInt8(ascii: "$") && line != "-1"
         guard received.count >= end + 1 + (isValue ? (Int(line) ?? 0) + 2 : 0) else { return false }
-        if received[0] == UInt8(ascii: "-") { throw CommandProblem(message: "the node answers: \(line)") }
+        if received[0] == UInt8(ascii: "-") { throw CommandProblem(message: "the node replied: \(line)") }
         received.removeAll(keepingCapacity: true)
         return true
     }
 
-    private static let lost = CommandProblem(message: "the node has closed the connection")
+    private static let lost = CommandProblem(message: "the node closed the connection")
 
     private static func send(_ descriptor: Int32, _ bytes: UnsafeRawBufferPointer) -> Int {
         #if canImport(Glibc)

@@ -22,17 +22,17 @@ struct NodeClient: Equatable {
         } catch {
             throw CommandProblem(
                 message:
-                    "no answer from \(address): \(error.details); --address names the http.bind_addr of a node"
+                    "no reply from \(address): \(error.details); set --address to a node's http.bind_addr"
             )
         }
         guard answer.status != 401 else {
             throw CommandProblem(
-                message: "\(address) wants another token: --token-file names its http.token_file")
+                message: "\(address) requires a valid token; set --token-file to its http.token_file")
         }
         guard (200...204).contains(answer.status) else {
             let text =
-                String(decoding: answer.body, as: UTF8.self).split(separator: "\n").first ?? "no reason"
-            throw CommandProblem(message: "\(address) answers \(answer.status): \(text)")
+                String(decoding: answer.body, as: UTF8.self).split(separator: "\n").first ?? "no reason given"
+            throw CommandProblem(message: "\(address) replied with HTTP \(answer.status): \(text)")
         }
         return answer.body
     }
@@ -46,7 +46,8 @@ struct NodeClient: Equatable {
         do throws(DocumentProblem) {
             return try DocumentReader.read(bytes, fileName: address + path)
         } catch {
-            throw CommandProblem(message: "\(address) does not answer as a node does: \(error)")
+            throw CommandProblem(
+                message: "the reply from \(address) is not that of a GridCache node: \(error)")
         }
     }
 }

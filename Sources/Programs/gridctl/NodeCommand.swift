@@ -99,7 +99,7 @@ struct NodeCommand: Equatable {
             clientCount = try client.document("/v1/drain")["clients"].count
         }
         return CommandResult(
-            text: "the node says that it is not ready; \(clientCount) Redis clients are connected",
+            text: "the node is drained and reports not ready; \(clientCount) Redis clients are connected",
             isSuccess: patience == 0 || clientCount == 0)
     }
 
@@ -113,11 +113,11 @@ struct NodeCommand: Equatable {
         try client.ask("/v1/leave", by: "PUT")
         for _ in 0..<Self.leavingPatience {
             guard client.isAnswered else {
-                return CommandResult(text: "the node has left the cluster and ended")
+                return CommandResult(text: "the node has left the cluster and exited")
             }
             sleep(1)
         }
-        throw CommandProblem(message: "the node still answers after \(Self.leavingPatience) seconds")
+        throw CommandProblem(message: "the node is still running after \(Self.leavingPatience) seconds")
     }
 
     /// Prints the level of the log, or sets it if there is one to set.

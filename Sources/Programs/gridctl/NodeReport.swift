@@ -13,7 +13,7 @@ enum NodeReport {
         let isHeldDown = cluster["is_held_down"].text == "true"
         let readiness =
             isHeldDown
-            ? "yes, but others gave it up too often: it owns nothing until it has been well for a while"
+            ? "yes, but declared dead too often: it owns no slots until it has been stable for a while"
             : "yes"
         let reads = statistics["hits"].count + statistics["misses"].count
         let (used, limit) = (statistics["memory_used_bytes"].count, statistics["memory_limit_bytes"].count)
@@ -21,7 +21,7 @@ enum NodeReport {
             Cluster   \(cluster["cluster"].text), seen from \(cluster["node"].text)
             Ready     \(obstacle.isEmpty ? readiness : "no: \(obstacle)")
             Members   \(live) of \(members.count) live
-            Slots     \(statistics["settled_slots"].count) of \(statistics["owned_slots"].count) received
+            Slots     \(statistics["settled_slots"].count) of \(statistics["owned_slots"].count) synced
             Entries   \(statistics["entries"].count)
             Memory    \(used >> 20) of \(limit >> 20) MiB
             Hits      \(percent(statistics["hits"].count, of: reads)) of \(reads) reads
@@ -31,10 +31,10 @@ enum NodeReport {
     }
 
     static func members(of cluster: DocumentNode) -> TextTable {
-        var table = TextTable("Name", "State", "Address", "Zone", "Weight", "Holds")
+        var table = TextTable("Name", "State", "Address", "Zone", "Weight", "Share")
         for member in cluster["members"].items {
             let isOnTrial = member["state"].text == "alive" && member["is_on_trial"].text == "true"
-            let state = isOnTrial ? "on trial" : member["state"].text
+            let state = isOnTrial ? "quarantined" : member["state"].text
             table.append(
                 member["name"].text, state, member["address"].text, member["zone"].text.orDash,
                 member["weight"].text, percent(member["owned_slots"].count, of: slotCount))
@@ -43,7 +43,7 @@ enum NodeReport {
     }
 
     static func ring(of cluster: DocumentNode) -> String {
-        var table = TextTable("Name", "Zone", "Asked first", "Slots", "Holds")
+        var table = TextTable("Name", "Zone", "Primary", "Slots", "Share")
         for member in cluster["members"].items where member["owned_slots"].count > 0 {
             table.append(
                 member["name"].text, member["zone"].text.orDash,
@@ -61,7 +61,7 @@ enum NodeReport {
                 numbers.append(field.key, field.value.text)
             }
         }
-        var peers = TextTable("To", "Median s", "99 % s", "Longest s", "Waiting")
+        var peers = TextTable("Peer", "Lag p50 (s)", "Lag p99 (s)", "Lag max (s)", "Queued")
         for peer in statistics["replication"].items {
             peers.append(
                 peer["peer"].text, peer["median_lag_seconds"].text, peer["high_lag_seconds"].text,
@@ -78,7 +78,7 @@ enum NodeReport {
                 separator: "\n")
         }
         let (members, copies) = (report["remaining_members"].count, report["remaining_copies"].count)
-        return "safe to stop \(name): \(members) other members keep \(copies) copies of each key"
+        return "safe to stop \(name): \(members) other members keep \(copies) replicas of each key"
     }
 
     static func hotKeys(of statistics: DocumentNode) -> String {
@@ -111,15 +111,16 @@ enum NodeReport {
     private static func verdict(on owners: [DocumentNode]) -> String {
         let versions = Set(owners.map { $0["version"].text }.filter { !$0.isEmpty })
         let holds = owners.map { $0["holds"].text }
-        if owners.isEmpty { return "the node has no cluster yet" }
+        if owners.isEmpty { return "the node has not joined a cluster yet" }
         if !holds.contains("value") {
             if holds.contains("removed") { return "it was deleted, or has expired" }
             return holds.contains("unknown")
-                ? "no owner that answers has a value"
-                : "no owner knows of it; it was never stored, or evicted, or removed so long ago that it is forgotten"
+                ? "no responding owner has a value"
+                : "no owner has it; it was never stored, was evicted, or was removed and its "
+                    + "tombstone is gone"
         }
         if versions.count > 1 {
-            return "the owners hold different versions; the greatest wins, and they will agree soon"
+            return "the owners hold different versions; they will converge on the newest"
         }
         return holds.allSatisfy { $0 == "value" }
             ? "all owners hold the same version" : "not every owner holds it yet"

@@ -32,12 +32,12 @@ struct PKICommand: Equatable {
         do throws(CertificateFolder.Refusal) {
             try folder.makeAuthority(named: "\(cluster) authority", valid: period(from: now))
         } catch {
-            throw CommandProblem(message: "cannot make \(error.path): \(error.details)")
+            throw CommandProblem(message: "cannot create \(error.path): \(error.details)")
         }
         return CommandResult(
             text: """
-                \(folder.authorityPath) is the authority of \(cluster); every member needs a copy.
-                Keep \(directory)/ca.key to yourself: whoever has it can join the cluster.
+                \(folder.authorityPath) is the CA certificate of \(cluster); every member needs a copy.
+                Keep \(directory)/ca.key secret: anyone who has it can join the cluster.
                 """)
     }
 
@@ -52,7 +52,7 @@ struct PKICommand: Equatable {
 
     func issue(to node: String, at now: WallTime) throws(CommandProblem) -> CommandResult {
         guard NodeID.isValidName(node), !node.contains("/"), !node.hasPrefix("."), node != "ca" else {
-            throw .misuse("--node takes a name that can be one of a file, and is not 'ca'")
+            throw .misuse("--node must be a valid file name other than 'ca'")
         }
         let member = MemberURI(cluster: cluster, nodeName: node)
         do throws(CertificateFolder.Refusal) {
@@ -60,11 +60,11 @@ struct PKICommand: Equatable {
         } catch {
             throw CommandProblem(
                 message:
-                    "cannot issue \(error.path): \(error.details); 'gridctl pki init' makes the authority")
+                    "cannot issue \(error.path): \(error.details); 'gridctl pki init' creates the CA")
         }
         return CommandResult(
             text: """
-                \(directory)/\(node).pem is the certificate of \(member). In the configuration of that node:
+                \(directory)/\(node).pem is the certificate of \(member). Add to that node's configuration:
 
                 cluster_name: \(cluster)
                 local_node_id: \(node)
@@ -90,7 +90,7 @@ struct PKICommand: Equatable {
                 lines.append("\(name).pem  \(error.details)")
             }
         }
-        guard !lines.isEmpty else { throw CommandProblem(message: "there is no certificate in \(directory)") }
+        guard !lines.isEmpty else { throw CommandProblem(message: "no certificates in \(directory)") }
         return CommandResult(text: lines.joined(separator: "\n"))
     }
 
@@ -98,7 +98,7 @@ struct PKICommand: Equatable {
     private static func certificateNames(in directory: String) throws(CommandProblem) -> [String] {
         // The path is lent for the call.
         guard let stream = unsafe opendir(directory) else {
-            throw CommandProblem(message: "cannot read the folder \(directory)")
+            throw CommandProblem(message: "cannot read the directory \(directory)")
         }
         defer { unsafe closedir(stream) }
         var names: [String] = []

@@ -1,7 +1,7 @@
 /// Columns that stand below one another, for people.
 struct TextTable {
     /// The states of members that stand out, and how terminals are told so (ECMA-48, section 8.3.117).
-    private static let colours = ["alive": "32", "suspected": "33", "on trial": "33", "dead": "31"]
+    private static let colours = ["alive": "32", "suspected": "33", "quarantined": "33", "dead": "31"]
 
     private var rows: [[String]]
 

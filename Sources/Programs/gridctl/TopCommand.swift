@@ -70,7 +70,7 @@ struct TopCommand {
     static func picture(
         of cluster: DocumentNode, _ numbers: Numbers, since former: Numbers?, hasColours: Bool
     ) -> String {
-        var rates = TextTable("Each second", "")
+        var rates = TextTable("Per second", "")
         for (title, name) in Self.rates {
             let rate = former.flatMap { numbers.rate(of: name, since: $0) }
             rates.append(title, rate.map(String.init) ?? "-")

@@ -23,7 +23,7 @@ struct TypedArguments {
             } else if let value = rest.popFirst(), !value.hasPrefix("--") {
                 options.append((argument, value))
             } else {
-                throw .misuse("'\(argument)' is not understood: write options as --name value")
+                throw .misuse("unexpected argument '\(argument)'; write options as --name value")
             }
         }
     }

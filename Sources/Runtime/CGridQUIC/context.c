@@ -97,8 +97,8 @@ static int problem_of_status(unsigned status, const char **text, uint8_t *alert)
         const char *text;
         uint8_t alert;
     } known[] = {
-        {GNUTLS_CERT_SIGNER_NOT_FOUND, CGRID_TLS_UNKNOWN_AUTHORITY, "no authority that is trusted has signed it", 48},
-        {GNUTLS_CERT_SIGNATURE_FAILURE, CGRID_TLS_UNKNOWN_AUTHORITY, "no authority that is trusted has signed it", 48},
+        {GNUTLS_CERT_SIGNER_NOT_FOUND, CGRID_TLS_UNKNOWN_AUTHORITY, "not signed by a trusted CA", 48},
+        {GNUTLS_CERT_SIGNATURE_FAILURE, CGRID_TLS_UNKNOWN_AUTHORITY, "not signed by a trusted CA", 48},
         {GNUTLS_CERT_EXPIRED, CGRID_TLS_EXPIRED, "certificate has expired", 45},
         {GNUTLS_CERT_NOT_ACTIVATED, CGRID_TLS_NOT_YET_VALID, "certificate is not yet valid", 42},
         {GNUTLS_CERT_PURPOSE_MISMATCH, CGRID_TLS_WRONG_PURPOSE, "unsuitable certificate purpose", 43},

@@ -73,9 +73,9 @@ const char *cgrid_tls_describe(
     struct tm end;
     if (!certificate || !ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end)) {
         X509_free(certificate);
-        return "it is no certificate in PEM";
+        return "not a PEM certificate";
     }
     *text_count = cgrid_tls_names(certificate, text, capacity);
     X509_free(certificate);
-    return strftime(last_day, 11, "%Y-%m-%d", &end) ? NULL : "its last day is not a date";
+    return strftime(last_day, 11, "%Y-%m-%d", &end) ? NULL : "invalid expiry date";
 }

@@ -76,9 +76,9 @@ static const char *read_line(cgrid_tls_context *context, const char *line) {
     line += strspn(line, " \t\r\n");
     size_t count = strcspn(line, " \t\r\n");
     if (!count || *line == '#') return NULL;
-    if (line[count + strspn(line + count, " \t\r\n")]) return "a secret has no spaces in it";
-    if (count < MINIMUM_SECRET_BYTE_COUNT) return "a secret has 32 characters or more";
-    if (context->secret_count == MAXIMUM_SECRET_COUNT) return "there are 16 secrets at most";
+    if (line[count + strspn(line + count, " \t\r\n")]) return "a secret must not contain spaces";
+    if (count < MINIMUM_SECRET_BYTE_COUNT) return "a secret must have at least 32 characters";
+    if (context->secret_count == MAXIMUM_SECRET_COUNT) return "at most 16 secrets are allowed";
     return add_secret(context, line, count) ? NULL : "the secret cannot be used";
 }
 
@@ -98,8 +98,8 @@ const char *cgrid_tls_context_read_secrets(cgrid_tls_context *context, const cha
     fclose(file);
     if (problem) return problem;
     *line = 0;
-    if (is_broken) return "it cannot be read to its end";
-    if (!context->secret_count) return "there is no secret in it";
+    if (is_broken) return "reading the file failed";
+    if (!context->secret_count) return "the file contains no secret";
     SSL_CTX_set_app_data(context->ssl, context);
     SSL_CTX_set_psk_use_session_callback(context->ssl, show_secret);
     SSL_CTX_set_psk_find_session_callback(context->ssl, find_secret);

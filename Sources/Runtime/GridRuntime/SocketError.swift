@@ -63,22 +63,22 @@ extension SocketError: CustomStringConvertible {
     package var description: String {
         switch self {
         case .addressInUse(let address):
-            "another process already listens on \(address); end that process, or choose another port"
+            "another process already listens on \(address); stop that process, or choose another port"
         case .permissionDenied(let address):
-            "this process may not use \(address); choose another port (those below 1024 need a privilege)"
+            "permission denied for \(address); choose another port (ports below 1024 are privileged)"
         case .addressNotAvailable(let address):
             "cannot use \(address): \(address.host) is not an address of this machine; choose one of its own, or "
                 + "0.0.0.0 or [::] for all of them"
         case .cannotListen(let address, let code):
             "cannot listen on \(address): \(code); choose another address"
         case .cannotResolve(let host):
-            "the host name '\(host)' cannot be resolved; check how it is written, or give an IP address"
-        case .connectionRefused(let address): "nobody listens on \(address)"
-        case .unreachable(let address): "there is no route to \(address)"
-        case .timedOut(let address): "\(address) did not answer in time"
-        case .connectionReset: "the peer broke the connection off"
+            "cannot resolve the host name '\(host)'; check the spelling, or use an IP address"
+        case .connectionRefused(let address): "connection refused by \(address)"
+        case .unreachable(let address): "no route to \(address)"
+        case .timedOut(let address): "connection to \(address) timed out"
+        case .connectionReset: "connection reset by peer"
         case .untrusted(let failure): failure.description
-        case .descriptorLimitReached: "no file descriptor is left (see 'ulimit -n')"
+        case .descriptorLimitReached: "out of file descriptors (see 'ulimit -n')"
         case .outputPending(let byteCount): "\(byteCount) bytes of output are still queued"
         case .loopStopped: "the event loop was stopped"
         case .closed: "the socket is closed"

@@ -24,7 +24,7 @@ extension CredentialProblem: CustomStringConvertible {
             let names = named.isEmpty ? "no node" : named.map(\.description).joined(separator: ", ")
             return
                 "the certificate '\(path)' is for \(names), but this node is \(expected): issue one with that "
-                + "URI among the alternative names of its subject"
+                + "URI as a subject alternative name"
         }
     }
 
@@ -32,8 +32,8 @@ extension CredentialProblem: CustomStringConvertible {
         switch problem {
         case .expired: "issue a new one"
         case .notYetValid: "check the clock of this machine"
-        case .unknownAuthority: "it must be signed by an authority in the file with authorities"
-        case .wrongPurpose: "it must be for clients and for servers"
+        case .unknownAuthority: "it must be signed by a CA in the CA file"
+        case .wrongPurpose: "it must be valid for both client and server authentication"
         case .missingCertificate, .otherSecret, .unencrypted, .damaged, .other: "issue another one"
         }
     }

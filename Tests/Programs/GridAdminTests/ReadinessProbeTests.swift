@@ -21,10 +21,10 @@ struct ReadinessProbeTests {
 
         #expect(
             probe.obstacle(statistics(isReady: false, owned: 0, settled: 0))
-                == "the node looks for its cluster")
+                == "the node has not joined its cluster yet")
         #expect(
             probe.obstacle(statistics(isReady: true, owned: 9, settled: 4))
-                == "the node has received 4 of its 9 slots")
+                == "the node has synced 4 of its 9 slots")
         #expect(probe.obstacle(statistics(isReady: true, owned: 9, settled: 9)) == nil)
         #expect(probe.obstacle(statistics(isReady: true, owned: 99, settled: 9)) == nil)
     }
@@ -50,7 +50,7 @@ struct ReadinessProbeTests {
 
         probe.note(nil)
         probe.note([custody(wasSettled: false), custody(wasSettled: true)])
-        #expect(probe.obstacle(waiting) == "the node has received 0 of its 9 slots")
+        #expect(probe.obstacle(waiting) == "the node has synced 0 of its 9 slots")
 
         probe.note([custody(wasSettled: false), custody(wasSettled: false)])
         #expect(probe.obstacle(waiting) == nil)

@@ -23,7 +23,7 @@ struct SafetyReportTests {
         cluster.advance(by: .seconds(60))
         #expect(
             await obstacles(toStopping: 0, of: cluster) == [
-                "each key would have 2 of 3 copies, because '\(cluster[3].cache.memberName)' has failed"
+                "each key would have 2 of 3 replicas, because '\(cluster[3].cache.memberName)' has failed"
             ])
     }
 
@@ -38,7 +38,7 @@ struct SafetyReportTests {
         #expect(await obstacles(toStopping: 0, of: cluster) == [])
         #expect(
             await SafetyReport(of: cluster[0].cache, latestLeavers: [name]).obstacles
-                == ["each key would have 2 of 3 copies, because '\(name)' has left"])
+                == ["each key would have 2 of 3 replicas, because '\(name)' has left"])
     }
 
     @Test("The only member is never to be stopped")
@@ -48,7 +48,7 @@ struct SafetyReportTests {
 
         #expect(
             await obstacles(toStopping: 0, of: cluster) == [
-                "this is the only member: its entries would be gone"
+                "this is the only member: its entries would be lost"
             ])
     }
 
@@ -68,18 +68,18 @@ struct SafetyReportTests {
         }
 
         #expect(obstacles([custody(0), custody(1), custody(2)]) == [])
-        #expect(obstacles(nil) == ["not every member answers; ask again in a moment"])
+        #expect(obstacles(nil) == ["not all members replied; try again shortly"])
         #expect(
             obstacles([
                 custody(0), custody(1) { $0.settledSlotCount = 4 }, custody(2) { $0.isLeaving = true },
             ])
                 == [
-                    "'\(members[1].name)' has received 4 of its 9 slots", "'\(members[2].name)' is leaving",
+                    "'\(members[1].name)' has synced 4 of its 9 slots", "'\(members[2].name)' is leaving",
                 ])
         for change in [{ $0.placement = 8 }, { $0.expectsChange = true }] as [(inout Custody) -> Void] {
             #expect(
                 obstacles([custody(0), custody(1), custody(2, change)])
-                    == ["the members do not agree on the ring yet; ask again in a moment"])
+                    == ["the members do not agree on the placement yet; try again shortly"])
         }
     }
 }

@@ -55,7 +55,9 @@ struct BackpressureTests {
         harness.command("SET k 12345")
 
         #expect(harness.command("MGET k x k") == "*3\r\n$5\r\n12345\r\n$-1\r\n$5\r\n12345\r\n")
-        #expect(harness.command("MGET k k k") == "-ERR the values have 15 bytes, a reply has at most 10\r\n")
+        #expect(
+            harness.command("MGET k k k")
+                == "-ERR the values total 15 bytes, more than the reply limit of 10\r\n")
     }
 
     @Test("Asking for the next step while a command waits is a programmer error")

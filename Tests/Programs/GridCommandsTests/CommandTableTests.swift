@@ -231,7 +231,7 @@ struct CommandTableTests {
         #expect(harness.command("COMMAND DOCS").hasPrefix("*\(2 * CommandTable.standard.commands.count)\r\n"))
         #expect(
             words.joined(separator: " ") == """
-                *2 flushdb *6 summary Deletes all keys of the selected key space. group server arguments *1 \
+                *2 flushdb *6 summary Deletes all keys of the selected database. group server arguments *1 \
                 *8 name async-sync type oneof flags *1 +optional arguments *2 \
                 *6 name async type pure-token token ASYNC *6 name sync type pure-token token SYNC
                 """)

@@ -19,7 +19,7 @@ struct FailureReplyTests {
     func readTimesOut() {
         #expect(
             answer("GET k", .timedOut(answered: 1, required: 2, silent: Self.silent))
-                == "-TRYAGAIN 1 of 2 required owners answered in time (silent: b, c); try again\r\n")
+                == "-TRYAGAIN 1 of 2 required owners answered in time (no reply from b, c); try again\r\n")
         #expect(
             answer("GET k", .ownersUnreachable(answered: 0, required: 1, unreachable: Self.silent))
                 == "-CLUSTERDOWN 0 of 1 required owners answered, the others cannot be reached "
@@ -30,7 +30,8 @@ struct FailureReplyTests {
     func writeInDoubt() {
         #expect(
             answer("SET k v", .timedOut(answered: 0, required: 1, silent: [Self.silent[0]]))
-                == "-TIMEOUT 0 of 1 required owners answered in time (silent: b); the write may have been applied\r\n"
+                == "-TIMEOUT 0 of 1 required owners answered in time (no reply from b); the write may have "
+                + "been applied\r\n"
         )
         #expect(
             answer("SET k v", .ownersUnreachable(answered: 1, required: 2, unreachable: [Self.silent[0]]))
@@ -53,10 +54,10 @@ struct FailureReplyTests {
                 == "-ERR invalid key: it has 70000 bytes, 1 to 65536 are allowed\r\n")
         #expect(
             answer("SET k v", .overloaded(pending: 9, maximum: 8))
-                == "-BUSY 9 requests are waiting, 8 are allowed; it was not applied, try again later\r\n")
+                == "-BUSY 9 requests are pending and the limit is 8; it was not applied, try again later\r\n")
         #expect(
             answer("SET k v", .clockTooFarAhead)
-                == "-ERR an owner refused the write, because the clock of this node is too far ahead\r\n")
+                == "-ERR an owner rejected the write because this node's clock is too far ahead\r\n")
     }
 
     @Test(
@@ -88,7 +89,7 @@ struct FailureReplyTests {
         #expect(
             answer("DEL other k k", failure)
                 == "-TIMEOUT" + reason
-                + "the write may have been applied (2 of 3 keys failed; the others were carried out)\r\n")
+                + "the write may have been applied (2 of 3 keys failed; the others were applied)\r\n")
     }
 
     @Test("Of several failures the one that leaves a write in doubt is told")
@@ -102,7 +103,7 @@ struct FailureReplyTests {
         #expect(
             harness.command("MSET a 1 b 2 c 3")
                 == "-TIMEOUT 0 of 1 required owners answered in time; the write may have been applied "
-                + "(2 of 3 keys failed; the others were carried out)\r\n")
+                + "(2 of 3 keys failed; the others were applied)\r\n")
     }
 
     @Test("After a failure the connection goes on")

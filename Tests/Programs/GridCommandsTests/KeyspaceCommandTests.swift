@@ -49,7 +49,7 @@ struct KeyspaceCommandTests {
 
         #expect(
             harness.command("KEYS *")
-                == "-ERR there are more than 2 keys to look at; SCAN lists them part by part\r\n")
+                == "-ERR more than 2 keys to examine; use SCAN instead\r\n")
     }
 
     @Test("A member that does not answer is an error, after which the client can ask again")

@@ -52,7 +52,7 @@ struct RefusedRequestTests {
 
         #expect(
             harness.command("MSET a 123456789 b 123456789")
-                == "-ERR the request is too long: its arguments may have 40 bytes together\r\n")
+                == "-ERR the request is too long: its arguments may total at most 40 bytes\r\n")
         #expect(harness.requests.isEmpty)
         #expect(harness.command("PING") == "+PONG\r\n")
     }

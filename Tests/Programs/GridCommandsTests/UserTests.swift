@@ -74,7 +74,7 @@ struct UserTests {
         for _ in 0..<10 { #expect(harness.command("AUTH app wrong") == wrongPassword) }
 
         #expect(
-            harness.command("AUTH app secret").hasPrefix("-WRONGPASS there were too many wrong passwords"))
+            harness.command("AUTH app secret").hasPrefix("-WRONGPASS too many failed attempts"))
         harness.now = harness.now + .seconds(60)
         #expect(harness.command("AUTH app secret") == "+OK\r\n")
     }

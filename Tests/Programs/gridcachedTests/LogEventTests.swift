@@ -85,7 +85,7 @@ struct LogEventTests {
             event?.text(at: time)
                 == "2024-02-28T23:59:59.007Z warn link.refused_by_peer reason=other_cluster "
                 + "address=10.0.0.1:7946 cluster=blue peer_cluster=grid remedy=\"not joined: give both nodes "
-                + "the same cluster_name, or take 10.0.0.1:7946 out of seed_addrs\"")
+                + "the same cluster_name, or remove 10.0.0.1:7946 from seed_addrs\"")
     }
 
     @Test("A node that is turned down for its version names both versions")
@@ -161,13 +161,14 @@ struct LogEventTests {
         #expect(
             line(.expired, byPeer: false)
                 == "2024-02-28T23:59:59.007Z warn link.distrusted reason=expired_certificate by=this_node "
-                + "address=10.0.0.9:7946 details=words remedy=\"give the peer a new certificate, and send it SIGHUP\""
+                + "address=10.0.0.9:7946 details=words remedy=\"renew the certificate of the peer "
+                + "and send it SIGHUP\""
         )
         #expect(
             line(.wrongPurpose, byPeer: true)
                 == "2024-02-28T23:59:59.007Z warn link.distrusted reason=wrong_purpose by=peer "
-                + "remote=10.0.0.9:7946 details=words remedy=\"give this node a certificate for clients and for "
-                + "servers\"")
+                + "remote=10.0.0.9:7946 details=words remedy=\"give this node a certificate valid for both "
+                + "client and server authentication\"")
         let reasons = TLSFailure.Problem.allCases.compactMap {
             line($0, byPeer: true)?.split(separator: " ")[3]
         }
@@ -182,7 +183,7 @@ struct LogEventTests {
         #expect(
             LogEvent(.foreign(peer))?.text(at: time)
                 == "2024-02-28T23:59:59.007Z warn link.other_transport address=10.0.0.9:7946 transport=tcp "
-                + "peer_transport=quic remedy=\"not joined: set network.type to the same value at all nodes\""
+                + "peer_transport=quic remedy=\"not joined: set network.type to the same value on all nodes\""
         )
         #expect(LogEvent.repeatedKind(of: .foreign(peer)) != nil)
     }

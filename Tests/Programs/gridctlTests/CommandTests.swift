@@ -90,22 +90,22 @@ struct CommandTests {
     @Test(
         "Wrong arguments are named",
         arguments: [
-            (["--address", "h:1"], "there are options and no command; --help lists them all"),
-            (["frob"], "there is no command 'frob'; --help lists them all"),
-            (["key"], "'key' is followed by explain, not ''"),
-            (["key", "explain"], "'key explain' is followed by KEY"),
-            (["key", "explain", "--address", "h:1"], "'key explain' is followed by KEY"),
-            (["status", "now"], "'now' is not understood: write options as --name value"),
+            (["--address", "h:1"], "no command given; see 'gridctl --help'"),
+            (["frob"], "unknown command 'frob'; see 'gridctl --help'"),
+            (["key"], "'key' must be followed by explain, not ''"),
+            (["key", "explain"], "'key explain' must be followed by KEY"),
+            (["key", "explain", "--address", "h:1"], "'key explain' must be followed by KEY"),
+            (["status", "now"], "unexpected argument 'now'; write options as --name value"),
             (["status", "-o", "xml"], "-o takes table or json, not 'xml'"),
             (["top", "--interval", "0"], "--interval takes a number from 1 to 3600"),
             (["completion", "csh"], "'completion' takes bash, zsh or fish, not 'csh'"),
-            (["pki"], "'pki' is followed by init, issue or show, not ''"),
-            (["pki", "init", "--directory", "d"], "--cluster is missing"),
+            (["pki"], "'pki' must be followed by init, issue or show, not ''"),
+            (["pki", "init", "--directory", "d"], "--cluster is required"),
             (
                 ["pki", "init", "--directory"],
-                "'--directory' is not understood: write options as --name value"
+                "unexpected argument '--directory'; write options as --name value"
             ),
-            (["pki", "show", "--directory", "d", "--node", "n"], "--node has no meaning here"),
+            (["pki", "show", "--directory", "d", "--node", "n"], "--node is not an option of this command"),
             (["pki", "show", "--directory", "d", "--directory", "e"], "--directory is given twice"),
             (
                 ["pki", "init", "--directory", "d", "--cluster", "c", "--days", "0"],

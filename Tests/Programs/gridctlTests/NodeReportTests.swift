@@ -40,9 +40,9 @@ struct NodeReportTests {
 
         #expect(
             NodeReport.members(of: cluster).text() == """
-                Name  State     Address  Zone  Weight   Holds
-                a     dead      h:1      -          1   0.0 %
-                b     on trial  h:2      z          2  50.0 %
+                Name  State        Address  Zone  Weight   Share
+                a     dead         h:1      -          1   0.0 %
+                b     quarantined  h:2      z          2  50.0 %
                 """)
     }
 
@@ -56,9 +56,9 @@ struct NodeReportTests {
             ([value, value], "all owners hold the same version"),
             ([value, newer], "the owners hold different versions"),
             ([value, nothing], "not every owner holds it yet"),
-            ([nothing, nothing], "no owner knows of it"),
+            ([nothing, nothing], "no owner has it"),
             ([removed, nothing], "it was deleted, or has expired"),
-            ([nothing, silent], "no owner that answers has a value"),
+            ([nothing, silent], "no responding owner has a value"),
         ] {
             let owners = fields.map { owner("a", $0) }.joined(separator: ",")
             let report = try read(#"{"slot": 7, "owners": [\#(owners)]}"#)
@@ -101,7 +101,7 @@ struct NodeReportTests {
         let unsafe = try read(#"{"node": "a", "is_safe": false, "obstacles": ["'b' is leaving", "more"]}"#)
 
         #expect(
-            NodeReport.safety(of: safe) == "safe to stop 'a': 4 other members keep 3 copies of each key")
+            NodeReport.safety(of: safe) == "safe to stop 'a': 4 other members keep 3 replicas of each key")
         #expect(
             NodeReport.safety(of: unsafe)
                 == "not safe to stop 'a': 'b' is leaving\nnot safe to stop 'a': more")

@@ -22,7 +22,7 @@ struct TCPListenerTests {
         let description = SocketError.addressInUse(first.boundAddress).description
         #expect(
             description
-                == "another process already listens on \(first.boundAddress); end that process, or choose "
+                == "another process already listens on \(first.boundAddress); stop that process, or choose "
                 + "another port")
         first.close()
     }

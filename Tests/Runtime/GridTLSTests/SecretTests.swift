@@ -84,19 +84,19 @@ struct SecretTests {
 
     @Test("A file is refused with the line that is no secret")
     func malformedFiles() throws {
-        #expect(try problem([]) == "cannot use 'wrong': there is no secret in it")
-        #expect(try problem(["# nothing"]) == "cannot use 'wrong': there is no secret in it")
+        #expect(try problem([]) == "cannot use 'wrong': the file contains no secret")
+        #expect(try problem(["# nothing"]) == "cannot use 'wrong': the file contains no secret")
         #expect(
             try problem([Self.secrets[0], "short"])
-                == "cannot use line 2 of 'wrong': a secret has 32 characters or more")
+                == "cannot use line 2 of 'wrong': a secret must have at least 32 characters")
         #expect(
             try problem([Self.secrets[0] + " " + Self.secrets[1]])
-                == "cannot use line 1 of 'wrong': a secret has no spaces in it")
+                == "cannot use line 1 of 'wrong': a secret must not contain spaces")
         #expect(
             try problem([String(repeating: "x", count: 5_000)])
                 == "cannot use line 1 of 'wrong': the line is too long")
         #expect(
             try problem((0..<17).map { "\($0)" + Self.secrets[0] })
-                == "cannot use line 17 of 'wrong': there are 16 secrets at most")
+                == "cannot use line 17 of 'wrong': at most 16 secrets are allowed")
     }
 }

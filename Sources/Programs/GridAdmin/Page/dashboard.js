@@ -27,8 +27,8 @@ function showHead() {
   say("self", cluster.node);
   const troubled = cluster.members.filter(function (member) { return member.state === "suspected" || member.state === "dead"; });
   if (!cluster.is_ready) status("not ready: " + cluster.obstacle, "suspected");
-  else if (troubled.length > 0) status(troubled.length + (troubled.length === 1 ? " member does" : " members do") + " not answer", "dead");
-  else status("all members are well", "alive");
+  else if (troubled.length > 0) status(troubled.length + (troubled.length === 1 ? " member" : " members") + " not responding", "dead");
+  else status("all members healthy", "alive");
 }
 
 async function refresh() {
@@ -53,7 +53,7 @@ async function refresh() {
     document.body.dataset.samples = samples.length;
   } catch (error) {
     if (error instanceof Refused) return askForToken();
-    status("the node does not answer", "dead");
+    status("node not responding", "dead");
     document.body.dataset.error = error;
   }
   timer = setTimeout(refresh, interval);
@@ -62,8 +62,8 @@ async function refresh() {
 function askForToken() {
   // A link shows no token.
   byID("links").hidden = true;
-  say("login-problem", token ? "That is not the token." : "");
-  status("a token is needed", "suspected");
+  say("login-problem", token ? "Invalid token." : "");
+  status("token required", "suspected");
   byID("content").hidden = true;
   byID("login").hidden = false;
   byID("token").focus();
@@ -80,7 +80,7 @@ function newest(owners) {
 
 function ownerRow(owner, best) {
   const notes = [owner.zone && "zone " + owner.zone, owner.state !== "alive" && owner.state].filter(Boolean).join(" · ");
-  const holds = { nothing: ["has no value", "missing"], removed: ["deleted or expired", "missing"], unknown: ["does not answer", "dead"], value: ["up to date", "alive"] }[owner.holds];
+  const holds = { nothing: ["has no value", "missing"], removed: ["deleted or expired", "missing"], unknown: ["no reply", "dead"], value: ["up to date", "alive"] }[owner.holds];
   const isOld = owner.holds === "value" && owner.version !== best.version;
   return element("li", {}, element("i", { className: "dot", style: { background: ringColour(owner.name) } }),
     element("b", {}, owner.name), element("span", { className: "quiet" }, notes),
@@ -99,7 +99,7 @@ function showPlace(key, found) {
   const list = element("dl");
   for (const [name, value] of facts) list.append(element("dt", {}, name), element("dd", {}, value));
   const rows = found.owners.map(function (owner) { return ownerRow(owner, best); });
-  byID("found").replaceChildren(list, element("ol", { ariaLabel: "Owners, the first is asked first" }, ...rows));
+  byID("found").replaceChildren(list, element("ol", { ariaLabel: "Owners, primary first" }, ...rows));
 }
 
 // `encoded`: the key as it stands in a path, when it is not text.
@@ -113,7 +113,7 @@ async function lookUp(key, encoded) {
     document.body.dataset.slot = found.slot;
   } catch (error) {
     if (error instanceof Refused) return askForToken();
-    byID("found").replaceChildren(element("p", { className: "problem" }, "The node does not tell: " + error.message));
+    byID("found").replaceChildren(element("p", { className: "problem" }, "Lookup failed: " + error.message));
   }
 }
 

@@ -4,12 +4,12 @@ const eventStates = {
   joined: "alive", refuted: "alive", returned: "alive", replaced: "alive", renewed: "alive", suspected: "suspected", died: "dead", left: "left"
 };
 const eventWords = {
-  joined: "joined", refuted: "answered in time", returned: "is back", replaced: "runs as a new process", renewed: "has a later epoch", suspected: "does not answer",
-  died: "was given up", left: "left", updated: "changed its address, zone or weight", contested: "shares its name with another process"
+  joined: "joined", refuted: "refuted a suspicion", returned: "rejoined", replaced: "restarted", renewed: "has a later epoch", suspected: "is suspected",
+  died: "was declared dead", left: "left", updated: "changed its address, zone or weight", contested: "has a name conflict with another process"
 };
 const reasonWords = {
-  silent: "silent", refused: "its machine refuses connections", deaf: "it speaks but does not hear",
-  cut_off: "this node hears nobody", reported: "others say so"
+  silent: "no reply", refused: "connection refused", deaf: "asymmetric partition (it sends but does not receive)",
+  cut_off: "this node is isolated", reported: "reported by other members"
 };
 const longestSpan = 3600000;
 
@@ -46,7 +46,7 @@ function showTimeline(cluster) {
     }
     return element("div", { className: "lane" },
       element("b", { title: member.address }, member.name), track,
-      element("span", { className: "state " + member.state }, member.is_on_trial ? "on trial" : member.state));
+      element("span", { className: "state " + member.state }, member.is_on_trial ? "quarantined" : member.state));
   }));
 }
 
@@ -56,5 +56,5 @@ function showEvents(cluster) {
     return element("li", {}, element("time", {}, clock(event.at_ms)), element("b", {}, event.member),
       element("span", {}, (eventWords[event.event] || event.event) + reason));
   });
-  byID("events").replaceChildren(...(events.length > 0 ? events : [element("li", {}, "Nothing yet.")]));
+  byID("events").replaceChildren(...(events.length > 0 ? events : [element("li", {}, "No events yet.")]));
 }

@@ -40,11 +40,11 @@ function showNumbers(cluster, stats) {
   byID("live-dots").replaceChildren(...cluster.members.slice(0, 48).map(function (member) {
     return element("i", { className: member.state, title: member.name });
   }));
-  say("live-note", zones.size > 0 ? "in " + zones.size + (zones.size === 1 ? " zone" : " zones") : "no zones are set");
+  say("live-note", zones.size > 0 ? "in " + zones.size + (zones.size === 1 ? " zone" : " zones") : "no zones configured");
 
   const reads = stats.hits + stats.misses;
   figure("ratio", reads ? percent(stats.hits, reads) : "–");
-  say("ratio-note", number(reads) + " reads here");
+  say("ratio-note", number(reads) + " local reads");
   drawLine("ratio-line", changes(function (now, before) {
     return now.reads > before.reads ? (now.hits - before.hits) / (now.reads - before.reads) : null;
   }), 1);
@@ -62,34 +62,34 @@ function showNumbers(cluster, stats) {
   say("memory-note", "of " + limit.join(" ") + ", " + number(stats.entries) + " entries"
     + (stats.evictions > 0 ? ", " + number(stats.evictions) + " evicted" : ""));
 
-  figure("settled", percent(stats.settled_slots, stats.owned_slots), "received");
+  figure("settled", percent(stats.settled_slots, stats.owned_slots), "synced");
   fill("settled-bar", stats.settled_slots, stats.owned_slots);
   const sending = stats.replication.reduce(function (sum, peer) { return sum + peer.waiting_slots; }, 0);
-  say("settled-note", sending > 0 ? number(sending) + " slots to be sent" : "nothing to be sent");
+  say("settled-note", sending > 0 ? number(sending) + " slots to send" : "nothing to send");
 }
 
 function showReplication(cluster, stats) {
-  say("replication-origin", "from " + cluster.node + ", until the other member has confirmed");
+  say("replication-origin", "from " + cluster.node + ", until the peer acknowledges");
   byID("peers").replaceChildren(...stats.replication.map(function (peer) {
     return element("tr", {}, element("td", {}, peer.peer), element("td", {}, seconds(peer.median_lag_seconds)),
       element("td", {}, seconds(peer.high_lag_seconds)), element("td", {}, seconds(peer.greatest_lag_seconds)),
       element("td", {}, number(peer.waiting)));
   }));
   if (stats.replication.length === 0) {
-    byID("peers").replaceChildren(element("tr", {}, element("td", { colSpan: 5, className: "quiet" }, "There is no other member.")));
+    byID("peers").replaceChildren(element("tr", {}, element("td", { colSpan: 5, className: "quiet" }, "No other members.")));
   }
 }
 
 function showHotKeys(stats) {
   const top = Math.max(1, ...stats.hot_keys.map(function (hot) { return hot.share_per_thousand; }));
   const rows = stats.hot_keys.slice(0, 8).map(function (hot) {
-    const button = element("button", { type: "button", title: "Where is it?" },
+    const button = element("button", { type: "button", title: "Look up this key" },
       element("i", { style: { width: hot.share_per_thousand / top * 100 + "%" } }),
       element("span", { className: "mono" }, hot.key), percent(hot.share_per_thousand, 1000));
     button.addEventListener("click", function () { lookUp(hot.key, hot.path.split("/").pop()); });
     return element("li", {}, button);
   });
-  const none = element("li", { className: "quiet" }, "No key is read much more than others.");
+  const none = element("li", { className: "quiet" }, "No hot keys.");
   // Whoever is about to press a key must not lose it.
   if (!byID("hot-keys").contains(document.activeElement)) byID("hot-keys").replaceChildren(...(rows.length > 0 ? rows : [none]));
 }

@@ -63,7 +63,7 @@ function drawCentre(context, angle, outer, band) {
   context.fillText(ring.slot === null ? number(ring.report.slots) : number(ring.slot), 0, -8);
   context.fillStyle = style.getPropertyValue("--quiet");
   context.font = "13px system-ui, 'Noto Sans', 'DejaVu Sans', sans-serif";
-  context.fillText(ring.slot === null ? "slots" : "is the slot of the key", 0, 13);
+  context.fillText(ring.slot === null ? "slots" : "slot of the key", 0, 13);
   if (ring.slot === null) return;
 
   const direction = angle(ring.slot + 0.5);

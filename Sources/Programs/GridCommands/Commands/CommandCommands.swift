@@ -21,7 +21,7 @@ extension CommandTable {
         guard request.count > 2 else { return describeAllCommands(request, &client) }
         // The description of a command is much longer than its name.
         guard request.count - 2 <= 1024 else {
-            throw CommandError("ERR at most 1024 commands are described at once")
+            throw CommandError("ERR at most 1024 commands can be described at once")
         }
         client.reply.beginArray(count: request.count - 2)
         for index in 2..<request.count {

@@ -9,7 +9,7 @@ struct CommandManual {
     static func of(_ command: CommandSpecification) -> CommandManual? {
         guard command.lastName == "help" else { return all[command.name[...]] }
         return all[command.name.prefix { $0 != "|" }].map {
-            CommandManual(group: $0.group, notation: "", summary: "Names the subcommands.")
+            CommandManual(group: $0.group, notation: "", summary: "Lists the subcommands.")
         }
     }
 
@@ -29,149 +29,149 @@ struct CommandManual {
 
     private static let text = """
         # string
-        append key value: Adds bytes to the end of a value.
-        decr key: Counts down by one.
-        decrby key number: Counts down by a number.
-        get key: Reads a value.
-        getdel key: Reads a value and deletes it.
-        getex key [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | PERSIST]: Reads a value and changes its expiry.
-        getrange key start end: Reads a part of a value.
-        getset key value: Stores a value and tells the one before.
-        incr key: Counts up by one.
-        incrby key number: Counts up by a number.
-        incrbyfloat key decimal: Adds a decimal fraction, exactly.
-        mget key …: Reads several values, side by side.
-        mset (key value) …: Stores several values, side by side.
-        msetnx (key value) …: Stores several values unless one of the keys has one.
-        psetex key milliseconds value: Stores a value for so many milliseconds.
-        set key value [NX | XX | IFEQ value] [GET] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL]: Stores a value.
-        setex key seconds value: Stores a value for so many seconds.
-        setnx key value: Stores a value unless there is one.
-        setrange key offset value: Writes over a part of a value.
-        strlen key: Tells how many bytes a value has.
-        substr key start end: The same as GETRANGE.
+        append key value: Appends bytes to a value.
+        decr key: Decrements an integer by one.
+        decrby key number: Decrements an integer by a number.
+        get key: Returns the value of a key.
+        getdel key: Returns a value and deletes the key.
+        getex key [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | PERSIST]: Returns a value and changes its expiry.
+        getrange key start end: Returns a substring of a value.
+        getset key value: Sets a value and returns the previous one.
+        incr key: Increments an integer by one.
+        incrby key number: Increments an integer by a number.
+        incrbyfloat key decimal: Increments a number by a decimal, in exact arithmetic.
+        mget key …: Returns the values of several keys, read concurrently.
+        mset (key value) …: Sets several keys, written concurrently.
+        msetnx (key value) …: Sets several keys only if none of them exists.
+        psetex key milliseconds value: Sets a value with a TTL in milliseconds.
+        set key value [NX | XX | IFEQ value] [GET] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL]: Sets the value of a key.
+        setex key seconds value: Sets a value with a TTL in seconds.
+        setnx key value: Sets a value only if the key does not exist.
+        setrange key offset value: Overwrites part of a value.
+        strlen key: Returns the length of a value in bytes.
+        substr key start end: Alias of GETRANGE.
         # generic
-        copy key newkey [DB index] [REPLACE]: Stores the value under another key, too.
-        del key …: Deletes values.
-        exists key …: Counts the keys that have a value.
-        expire key seconds [NX | XX | GT | LT]: Lets a value live for so many seconds.
-        expireat key seconds [NX | XX | GT | LT]: Lets a value live until a second since 1970.
-        expiretime key: Tells in which second since 1970 a value expires.
-        keys pattern: Lists keys of the whole cluster, if it has few.
-        move key index: Moves a value to another key space.
-        object: How a value is kept.
-        object|encoding key: Tells how Redis would keep the value.
-        object|freq key: An error, because uses are not counted for each key.
-        object|idletime key: Tells the seconds since a key was written.
-        object|refcount key: Always one.
-        persist key: Lets a value live for ever.
-        pexpire key milliseconds [NX | XX | GT | LT]: Lets a value live for so many milliseconds.
-        pexpireat key milliseconds [NX | XX | GT | LT]: Lets a value live until a millisecond since 1970.
-        pexpiretime key: Tells in which millisecond since 1970 a value expires.
-        pttl key: Tells how many milliseconds a value has left.
-        randomkey: Names any key.
-        rename key newkey: Moves a value to another key.
-        renamenx key newkey: Moves a value to a key that has none.
-        scan cursor [MATCH pattern] [COUNT count] [TYPE type]: Lists some more keys of the whole cluster.
-        touch key …: Marks values as used, and counts them.
-        ttl key: Tells how many seconds a value has left.
-        type key: Says string, or none.
-        unlink key …: The same as DEL.
+        copy key newkey [DB index] [REPLACE]: Copies a value to another key.
+        del key …: Deletes keys.
+        exists key …: Counts the given keys that exist.
+        expire key seconds [NX | XX | GT | LT]: Sets a key's TTL in seconds.
+        expireat key seconds [NX | XX | GT | LT]: Sets a key's expiry as a Unix time in seconds.
+        expiretime key: Returns a key's expiry as a Unix time in seconds.
+        keys pattern: Lists matching keys across the cluster, if it has few keys.
+        move key index: Moves a key to another database.
+        object: Commands that inspect a key.
+        object|encoding key: Returns the encoding that Redis would use for the value.
+        object|freq key: Returns an error, because access frequency is not tracked per key.
+        object|idletime key: Returns the seconds since a key was written.
+        object|refcount key: Always returns 1.
+        persist key: Removes a key's expiry.
+        pexpire key milliseconds [NX | XX | GT | LT]: Sets a key's TTL in milliseconds.
+        pexpireat key milliseconds [NX | XX | GT | LT]: Sets a key's expiry as a Unix time in milliseconds.
+        pexpiretime key: Returns a key's expiry as a Unix time in milliseconds.
+        pttl key: Returns a key's remaining TTL in milliseconds.
+        randomkey: Returns a random key.
+        rename key newkey: Renames a key.
+        renamenx key newkey: Renames a key only if the new key does not exist.
+        scan cursor [MATCH pattern] [COUNT count] [TYPE type]: Iterates over the keys of the whole cluster.
+        touch key …: Marks keys as used and counts those that exist.
+        ttl key: Returns a key's remaining TTL in seconds.
+        type key: Returns the type of a key, string or none.
+        unlink key …: Alias of DEL.
         # connection
-        auth [user] password: Says who the client is.
-        client: This connection and the others of the node.
-        client|caching (YES | NO): Makes an exception from tracking for the next read.
-        client|getname: Tells the name of this connection.
-        client|getredir: Says 0 while keys are tracked, and otherwise -1.
-        client|id: Tells the number of this connection.
+        auth [user] password: Authenticates the connection.
+        client: Commands for this node's client connections.
+        client|caching (YES | NO): Overrides tracking for the next read.
+        client|getname: Returns the connection's name.
+        client|getredir: Returns 0 while tracking is on, otherwise -1.
+        client|id: Returns the connection's ID.
         client|info: Describes this connection.
-        client|kill (ID id | TYPE type | USER user | ADDR address | LADDR address | MAXAGE seconds | SKIPME (YES | NO)) …: Ends connections.
-        client|list [TYPE type | ID id …]: Describes the connections of this node.
+        client|kill (ID id | TYPE type | USER user | ADDR address | LADDR address | MAXAGE seconds | SKIPME (YES | NO)) …: Closes connections.
+        client|list [TYPE type | ID id …]: Lists this node's connections.
         client|no-evict (ON | OFF): Accepted, without effect.
         client|no-touch (ON | OFF): Accepted, without effect.
-        client|pause milliseconds [WRITE | ALL]: Lets the clients of this node wait.
-        client|reply (ON | OFF | SKIP): Says whether commands are answered.
-        client|setinfo (LIB-NAME name | LIB-VER version): Names the library of the client.
-        client|setname name: Names this connection.
-        client|tracking (ON | OFF) [REDIRECT id] [BCAST] [PREFIX prefix] [OPTIN] [OPTOUT] [NOLOOP]: Asks to be told when keys change that were read.
-        client|trackinginfo: Tells how keys are tracked.
-        client|unblock id [TIMEOUT | ERROR]: Says 0, because no command blocks.
-        client|unpause: Ends a pause.
-        echo message: Says the same back.
-        hello [number [AUTH user password] [SETNAME name]]: Chooses the version of the protocol, and describes the node.
-        ping [message]: Asks for a sign of life.
-        quit: Ends this connection.
-        reset: Makes this connection as it was when it began.
-        select index: Chooses one of sixteen key spaces.
+        client|pause milliseconds [WRITE | ALL]: Pauses this node's clients.
+        client|reply (ON | OFF | SKIP): Turns replies on or off.
+        client|setinfo (LIB-NAME name | LIB-VER version): Sets the client library's name or version.
+        client|setname name: Sets the connection's name.
+        client|tracking (ON | OFF) [REDIRECT id] [BCAST] [PREFIX prefix] [OPTIN] [OPTOUT] [NOLOOP]: Turns invalidation messages for client-side caching on or off.
+        client|trackinginfo: Returns the connection's tracking settings.
+        client|unblock id [TIMEOUT | ERROR]: Returns 0, because no command blocks.
+        client|unpause: Resumes paused clients.
+        echo message: Returns the message.
+        hello [number [AUTH user password] [SETNAME name]]: Selects the protocol version and describes the node.
+        ping [message]: Returns PONG or the message.
+        quit: Closes the connection.
+        reset: Resets the connection to its initial state.
+        select index: Selects one of the 16 logical databases.
         # server
-        acl: The users.
-        acl|cat [class]: Lists the classes of commands, or the commands of one.
-        acl|getuser user: Tells what a user may do.
+        acl: Access control commands.
+        acl|cat [class]: Lists the command categories, or the commands in one.
+        acl|getuser user: Returns a user's permissions.
         acl|list: Lists the users with their rules.
-        acl|users: Names the users.
-        acl|whoami: Names the user of this connection.
-        command: Describes all commands for programs.
-        command|count: Counts the commands.
-        command|docs [command …]: Explains commands to people.
-        command|getkeys command [argument …]: Tells which arguments are keys.
-        command|info [command …]: Describes commands for programs.
-        command|list [FILTERBY (MODULE name | ACLCAT class | PATTERN pattern)]: Names commands.
-        config: The settings of this node.
-        config|get pattern …: Tells settings.
-        config|resetstat: Lets INFO count from zero.
-        config|set (name value) …: Changes settings, all or none.
-        dbsize: Tells about how many keys the cluster has.
+        acl|users: Lists the user names.
+        acl|whoami: Returns the connection's user name.
+        command: Returns details of all commands.
+        command|count: Returns the number of commands.
+        command|docs [command …]: Returns the documentation of commands.
+        command|getkeys command [argument …]: Extracts the keys from a command.
+        command|info [command …]: Returns details of commands.
+        command|list [FILTERBY (MODULE name | ACLCAT class | PATTERN pattern)]: Lists command names.
+        config: Commands for this node's settings.
+        config|get pattern …: Returns the values of settings.
+        config|resetstat: Resets the statistics of INFO.
+        config|set (name value) …: Changes settings atomically.
+        dbsize: Returns the approximate number of keys in the cluster.
         flushall [ASYNC | SYNC]: Deletes all keys of the cluster.
-        flushdb [ASYNC | SYNC]: Deletes all keys of the selected key space.
-        info [section …]: Tells how this node is.
-        latency: How long slow commands took.
-        latency|history event: Tells it second by second.
-        latency|latest: Tells the last time and the worst.
-        latency|reset [event …]: Forgets it.
-        memory: What takes memory.
-        memory|usage key [SAMPLES count]: Tells about how many bytes an entry takes.
-        monitor: Shows what the clients of this node ask.
-        role: Says master, as every node does.
-        slowlog: The commands that took long.
-        slowlog|get [count]: Lists the latest.
-        slowlog|len: Counts them.
-        slowlog|reset: Forgets them.
-        time: Tells what the clock of this node says.
+        flushdb [ASYNC | SYNC]: Deletes all keys of the selected database.
+        info [section …]: Returns information and statistics about this node.
+        latency: Latency monitoring commands.
+        latency|history event: Returns an event's latency samples, one per second at most.
+        latency|latest: Returns the latest and the maximum latency of each event.
+        latency|reset [event …]: Clears latency samples.
+        memory: Memory diagnostics commands.
+        memory|usage key [SAMPLES count]: Estimates an entry's memory usage in bytes.
+        monitor: Streams the commands that this node receives.
+        role: Returns master on every node.
+        slowlog: Slow log commands.
+        slowlog|get [count]: Returns the latest slow log entries.
+        slowlog|len: Returns the number of slow log entries.
+        slowlog|reset: Clears the slow log.
+        time: Returns this node's time.
         # transactions
-        discard: Forgets the commands since MULTI.
-        exec: Carries out the commands since MULTI, together if their keys are in one slot.
-        multi: Begins to gather commands.
-        unwatch: Takes WATCH back.
-        watch key …: Lets EXEC do nothing if one of the keys changes.
+        discard: Discards the commands queued since MULTI.
+        exec: Executes the queued commands, atomically if their keys are in one slot.
+        multi: Starts a transaction.
+        unwatch: Stops watching all keys.
+        watch key …: Makes EXEC abort if one of the keys changes.
         # scripting
-        eval script count [key …] [argument …]: Runs Lua on keys of one slot.
-        eval_ro script count [key …] [argument …]: Runs Lua that only reads.
-        evalsha digest count [key …] [argument …]: Runs a script that this node knows.
-        evalsha_ro digest count [key …] [argument …]: Runs a known script that only reads.
-        script: The scripts that this node knows.
-        script|exists digest …: Tells which it knows.
-        script|flush [ASYNC | SYNC]: Forgets them.
-        script|kill: An error, because scripts end by themselves.
-        script|load script: Remembers a script, and tells its digest.
+        eval script count [key …] [argument …]: Runs a Lua script on keys of one slot.
+        eval_ro script count [key …] [argument …]: Runs a read-only Lua script.
+        evalsha digest count [key …] [argument …]: Runs a script from this node's script cache.
+        evalsha_ro digest count [key …] [argument …]: Runs a read-only script from this node's script cache.
+        script: Commands for this node's script cache.
+        script|exists digest …: Checks whether scripts are cached.
+        script|flush [ASYNC | SYNC]: Clears the script cache.
+        script|kill: Returns an error, because scripts are bounded and end on their own.
+        script|load script: Caches a script and returns its SHA-1 digest.
         # pubsub
-        psubscribe pattern …: Listens to the channels that match.
-        publish channel message: Tells whoever listens at any node, at most once.
-        pubsub: Who listens at this node.
-        pubsub|channels [pattern]: Names their channels.
-        pubsub|numpat: Counts their patterns.
-        pubsub|numsub [channel …]: Counts them for each channel.
-        punsubscribe [pattern …]: Takes PSUBSCRIBE back.
-        subscribe channel …: Listens to channels.
-        unsubscribe [channel …]: Takes SUBSCRIBE back.
+        psubscribe pattern …: Subscribes to channels that match patterns.
+        publish channel message: Sends a message to subscribers on all nodes, at most once.
+        pubsub: Commands that inspect this node's subscriptions.
+        pubsub|channels [pattern]: Lists the channels with subscribers.
+        pubsub|numpat: Returns the number of subscribed patterns.
+        pubsub|numsub [channel …]: Returns the number of subscribers per channel.
+        punsubscribe [pattern …]: Unsubscribes from patterns.
+        subscribe channel …: Subscribes to channels.
+        unsubscribe [channel …]: Unsubscribes from channels.
         # cluster
         asking: Accepted, without effect.
-        cluster: Which node owns which keys.
-        cluster|info: Sums the cluster up.
-        cluster|keyslot key: Tells the slot of a key.
-        cluster|myid: Names this node.
+        cluster: Cluster topology commands.
+        cluster|info: Returns the state of the cluster.
+        cluster|keyslot key: Returns the slot of a key.
+        cluster|myid: Returns this node's ID.
         cluster|nodes: Lists the nodes and their slots as text.
         cluster|shards: Lists the nodes and their slots.
-        cluster|slots: Lists the ranges of slots and their nodes.
+        cluster|slots: Lists the slot ranges and their nodes.
         readonly: Accepted, without effect.
         readwrite: Accepted, without effect.
         """

@@ -161,7 +161,7 @@ extension ClientState {
             throw CommandError("ERR DB index is out of range")
         }
         guard keySpace == .zero || !configuration.isCluster else {
-            throw CommandError("ERR there are no other key spaces in cluster mode")
+            throw CommandError("ERR only database 0 is available in cluster mode")
         }
         return keySpace
     }

@@ -61,7 +61,7 @@ extension CommandTable {
         return .survey(.list(limit: limit, matching: pattern)) { findings, client throws(CommandError) in
             guard findings.next == nil else {
                 throw CommandError(
-                    "ERR there are more than \(limit) keys to look at; SCAN lists them part by part")
+                    "ERR more than \(limit) keys to examine; use SCAN instead")
             }
             client.writeKeys(findings)
             return .replied

@@ -58,7 +58,7 @@ struct TrackingOptions {
         var prefixes = former
         for prefix in wanted.prefixes.isEmpty ? [[]] : wanted.prefixes where !prefixes.contains(prefix) {
             guard prefixes.count < Self.maximumPrefixCount else {
-                throw CommandError("ERR a client tracks \(Self.maximumPrefixCount) prefixes at most")
+                throw CommandError("ERR a client can track at most \(Self.maximumPrefixCount) prefixes")
             }
             if let other = prefixes.first(where: { $0.starts(with: prefix) || prefix.starts(with: $0) }) {
                 let texts = [prefix, other].map { String(decoding: $0, as: UTF8.self) }

@@ -73,7 +73,7 @@ struct MemcachedEdit: Sendable {
                     return .replied
                 }
                 guard attempt < Self.maximumAttemptCount else {
-                    throw CommandError("SERVER_ERROR others change this item all the time; try again later")
+                    throw CommandError("SERVER_ERROR too much contention on this item; try again later")
                 }
                 return begin(client, attempt: attempt + 1)
             }

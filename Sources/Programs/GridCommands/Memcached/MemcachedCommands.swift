@@ -205,7 +205,7 @@ extension CommandTable {
         heed(request, at: request.count - 1, &client)
         guard request.count == 1 || client.isSilent && request.count == 2 || request.integer(at: 1) == 0
         else {
-            throw CommandError("CLIENT_ERROR items can be deleted at once only")
+            throw CommandError("CLIENT_ERROR delayed flush is not supported")
         }
         return .administer(.removeAllEntries)
     }

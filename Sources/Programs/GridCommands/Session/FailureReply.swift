@@ -27,7 +27,7 @@ extension CommandError {
             self = error
             return
         }
-        let others = isUpdate ? "; the others were carried out" : ""
+        let others = isUpdate ? "; the others were applied" : ""
         self.init(
             message: error.message + Array(" (\(failureCount) of \(answers.count) keys failed\(others))".utf8)
         )
@@ -42,32 +42,33 @@ extension CommandError {
         case .timedOut(let answered, let required, let silent):
             self.init(
                 "\(isUpdate ? "TIMEOUT" : "TRYAGAIN") \(answered) of \(required) required owners answered in time"
-                    + "\(Self.list(silent, as: "silent")); \(consequence)")
+                    + "\(Self.list(silent, as: "no reply from")); \(consequence)")
         case .ownersUnreachable(let answered, let required, let unreachable):
             self.init(
                 "\(doubt ? "TIMEOUT" : "CLUSTERDOWN") \(answered) of \(required) required owners answered, the "
-                    + "others cannot be reached\(Self.list(unreachable, as: "unreachable")); \(consequence)")
+                    + "others cannot be reached\(Self.list(unreachable, as: "unreachable:")); \(consequence)")
         case .stalenessUnproven(let holders):
             self.init(
-                "TRYAGAIN no owner can prove that it has every write up to the bound"
-                    + "\(Self.list(holders, as: "holding back")); \(consequence)")
+                "TRYAGAIN no owner can prove that it has every write up to the staleness bound"
+                    + "\(Self.list(holders, as: "waiting for")); \(consequence)")
         case .outdated:
-            self.init("TRYAGAIN the owners do not have what this connection has written; \(consequence)")
+            self.init("TRYAGAIN the owners do not have this connection's writes; \(consequence)")
         case .invalidKey(let byteCount, let maximum):
             self.init("ERR invalid key: it has \(byteCount) bytes, 1 to \(maximum) are allowed")
         case .valueTooLarge(let byteCount, let maximum):
             self.init(
                 "ERR string exceeds maximum allowed size (\(byteCount) bytes, at most \(maximum) fit)")
         case .clockTooFarAhead:
-            self.init("ERR an owner refused the write, because the clock of this node is too far ahead")
+            self.init("ERR an owner rejected the write because this node's clock is too far ahead")
         case .overloaded(let pending, let maximum):
             self.init(
-                "BUSY \(pending) requests are waiting, \(maximum) are allowed; it was not applied, try again later"
+                "BUSY \(pending) requests are pending and the limit is \(maximum); it was not applied, "
+                    + "try again later"
             )
         case .shuttingDown:
             self.init("CLUSTERDOWN this node is shutting down; nothing was done")
         case .notReady:
-            self.init("LOADING this node has not found its cluster yet; nothing was done, try again")
+            self.init("LOADING this node has not joined its cluster yet; nothing was done, try again")
         }
     }
 
@@ -77,7 +78,7 @@ extension CommandError {
         case .bulkTooLong(let byteCount, let maximum):
             self.init(.valueTooLarge(byteCount: byteCount, maximum: maximum), isUpdate: true)
         case .requestTooLong(let maximum):
-            self.init("ERR the request is too long: its arguments may have \(maximum) bytes together")
+            self.init("ERR the request is too long: its arguments may total at most \(maximum) bytes")
         case .itemTooLong:
             self = .itemTooLong
         }
@@ -86,7 +87,7 @@ extension CommandError {
     private static func list(_ nodes: [NodeID], as word: String) -> String {
         guard !nodes.isEmpty else { return "" }
         let names = nodes.prefix(4).map(\.name).joined(separator: ", ")
-        return " (\(word): \(names)\(nodes.count > 4 ? ", …" : ""))"
+        return " (\(word) \(names)\(nodes.count > 4 ? ", …" : ""))"
     }
 }
 

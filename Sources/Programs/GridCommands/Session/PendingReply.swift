@@ -109,7 +109,8 @@ enum CombinedReply: Hashable, Sendable {
         guard self == .values else { return nil }
         let byteCount = answers.reduce(0) { $0 + ($1.entry?.value.count ?? 0) }
         guard byteCount > maximumByteCount else { return nil }
-        return CommandError("ERR the values have \(byteCount) bytes, a reply has at most \(maximumByteCount)")
+        return CommandError(
+            "ERR the values total \(byteCount) bytes, more than the reply limit of \(maximumByteCount)")
     }
 
     /// Writes the reply.
@@ -171,7 +172,8 @@ extension RESPWriter {
 
     fileprivate mutating func write(_ outcome: ValueEdit.Outcome?) {
         switch outcome {
-        case nil: writeError(CommandError("ERR the owner of the key does not know this command yet").message)
+        case nil:
+            writeError(CommandError("ERR the owner of the key does not support this command yet").message)
         case .number(let number): writeInteger(number)
         case .decimal(let number): writeBulk(number.description)
         case .notAnInteger: writeError(CommandError.notAnInteger.message)

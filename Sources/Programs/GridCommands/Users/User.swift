@@ -146,9 +146,9 @@ extension UserProblem: CustomStringConvertible {
         switch self {
         case .notAUser: "does not begin with 'user' and a name"
         case .unknownRule(let rule) where Self.mayBeTold(rule):
-            "has '\(rule)', and there is no such command or class of commands"
-        case .unknownRule: "has a word that is no rule; a password has '>' before it"
-        case .repeated(let name): "names '\(name)' once more"
+            "has '\(rule)', which names no command or command category"
+        case .unknownRule: "has an unknown rule; a password needs the prefix '>'"
+        case .repeated(let name): "defines '\(name)' twice"
         }
     }
 }

@@ -70,7 +70,7 @@ package final class UserDirectory: Sendable {
         }
         guard !isLockedOut else {
             throw CommandError(
-                "WRONGPASS there were too many wrong passwords from this address; try again in a minute")
+                "WRONGPASS too many failed attempts from this address; try again in a minute")
         }
         guard let user = user(named: name), user.hasPassword(password) else {
             noteFailure(from: host, at: now)
