@@ -1,4 +1,4 @@
-# One node for one machine: a cache for the programs beside it.
+# A single node: a cache for applications on the same machine.
 #
 #     gridcached --config configs/sidecar/single.yaml
 #     redis-cli -p 6379 set greeting hello

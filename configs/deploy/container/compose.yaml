@@ -21,7 +21,7 @@ x-settings: &settings
   GRIDCACHE_NETWORK_SECRET_FILE: /run/secrets/secret
   GRIDCACHE_RESP_BIND_ADDR: 0.0.0.0:6379
   GRIDCACHE_HTTP_BIND_ADDR: 0.0.0.0:7980
-  # Clients have to prove nothing within the network of this file, and the ports below are those of this machine only.
+  # Clients are not authenticated inside this compose network; the ports below are published on loopback only.
   GRIDCACHE_INSECURE: "true"
   GRIDCACHE_STORAGE_MAX_MEMORY_MB: "512"
 

@@ -1,4 +1,4 @@
-# A cluster of three nodes. It needs an image made with the Containerfile beside this folder, and a secret:
+# A three-node cluster. It needs an image built from ../container/Containerfile, and a secret:
 #
 #     kubectl create secret generic gridcached --from-literal=secret="$(openssl rand -hex 32)"
 #     kubectl apply --filename gridcached.yaml
@@ -11,7 +11,7 @@ data:
   gridcached.yaml: |
     cluster_name: kubernetes
     replica_count: 3
-    # The network policy below says who may ask; members prove themselves by the secret.
+    # The network policy below restricts clients; members authenticate with the shared secret.
     insecure: true
     network:
       bind_addr: 0.0.0.0:7946
@@ -24,12 +24,12 @@ data:
       bind_addr: 0.0.0.0:6379
     http:
       bind_addr: 0.0.0.0:7980
-      # So that a node can be asked as gridcached-0.gridcached-members, too.
+      # Also accept host names such as gridcached-0.gridcached-members.
       host_names: [.gridcached-members]
       drain_delay: 5s
 ---
-# Gives each node a name of its own, and stands for all of them as the seed. Nodes have to find each other before they are
-# ready, so those that are not are published too.
+# Gives each node a DNS name and serves as the seed for all of them. Nodes must find each other before they
+# are ready, so addresses that are not ready are published too.
 apiVersion: v1
 kind: Service
 metadata:
@@ -43,7 +43,7 @@ spec:
     - {name: members, port: 7946}
     - {name: http, port: 7980}
 ---
-# For the apps: any node that is ready.
+# For applications: routes to any ready node.
 apiVersion: v1
 kind: Service
 metadata:
@@ -60,7 +60,7 @@ metadata:
 spec:
   serviceName: gridcached-members
   replicas: 3
-  # All at once at the first start; a rolling update still waits for each node to be ready.
+  # Start all pods in parallel; a rolling update still waits for each node to be ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: gridcached}
@@ -71,7 +71,7 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "7980"
     spec:
-      # The delay of draining, ten seconds to hand over and leave, and some to spare.
+      # The drain delay, ten seconds for handoff and leaving, and a margin.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
@@ -102,7 +102,7 @@ spec:
             - {name: members, containerPort: 7946}
             - {name: redis, containerPort: 6379}
             - {name: http, containerPort: 7980}
-          # Neither depends on other members for long: a partition restarts nobody.
+          # Neither probe depends on other members for long, so a partition causes no restarts.
           livenessProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 10
@@ -128,7 +128,7 @@ spec:
         - name: secret
           secret: {secretName: gridcached, defaultMode: 0440}
 ---
-# One node at a time may be taken away on purpose, so that copies can be made meanwhile.
+# Allow one voluntary disruption at a time, so that replicas can be restored in between.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -138,8 +138,8 @@ spec:
   selector:
     matchLabels: {app: gridcached}
 ---
-# Clients of the Redis protocol and of HTTP have to prove nothing, so only some may connect: pods with the label gridcache-client
-# to the first, and to the second, by which a node can be ended, those of the namespace that monitors.
+# Redis and HTTP clients are not authenticated, so access is restricted: the Redis port to pods labelled
+# gridcache-client, and the HTTP port, which can stop a node, to the monitoring namespace.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -4,7 +4,7 @@ rule_files: [gridcache-alerts.yml]
 evaluation_interval: 1m
 
 tests:
-  - name: A partition is told from a cluster that agrees
+  - name: A partitioned cluster fires the alert and a healthy one does not
     interval: 1m
     input_series:
       - {series: 'gridcache_members{job="split", instance="a", state="alive"}', values: "3 1x20"}
@@ -18,11 +18,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: split}
             exp_annotations:
-              summary: The members of split see different clusters
+              summary: The members of split disagree on the membership
               description: >-
-                The network is partitioned, perhaps in one direction only. Both sides go on; when they meet, the later write
-                of each key wins.
-  - name: A node that is given up again and again is noticed although it serves
+                The network is partitioned, possibly asymmetrically. Both sides keep serving; when the
+                partition heals, the last write of each key wins.
+  - name: A held-down node fires the alert although it is ready
     interval: 1m
     input_series:
       - {series: 'gridcache_ready{instance="a"}', values: "1x10"}
@@ -35,11 +35,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: a is on trial and owns nothing
+              summary: a is held down and owns no slots
               description: >-
-                The others have given the node up several times. Its log and those of the others say why; it comes back by itself
-                when it has been well for a while.
-  - name: Slow replication is noticed for the one pair that is slow
+                The node was declared dead several times; its log and those of its peers say why. It recovers
+                automatically once it has been stable for a while.
+  - name: Slow replication fires the alert for the slow pair only
     interval: 1m
     input_series:
       - {series: 'gridcache_replication_lag_seconds_bucket{instance="a", peer="b", le="1.024"}', values: "0x30"}

@@ -1,5 +1,4 @@
-# What somebody should look at. Each alert says what it means and what to do; the job that scrapes the nodes of one
-# cluster has a name of its own.
+# Alerts for GridCache. Each one gives its meaning and the remedy. Scrape each cluster under its own job name.
 
 groups:
   - name: gridcache
@@ -9,28 +8,29 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not serve requests"
+          summary: "{{ $labels.instance }} is not ready"
           description: >-
-            The node looks for its cluster. Look at link.refused, link.refused_by_peer and link.distrusted in its log.
+            The node has not joined its cluster. Check its log for link.refused, link.refused_by_peer and
+            link.distrusted.
 
       - alert: GridCacheNodeHeldDown
         expr: gridcache_held_down == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is on trial and owns nothing"
+          summary: "{{ $labels.instance }} is held down and owns no slots"
           description: >-
-            The others have given the node up several times. Its log and those of the others say why; it comes back by itself
-            when it has been well for a while.
+            The node was declared dead several times; its log and those of its peers say why. It recovers
+            automatically once it has been stable for a while.
 
       - alert: GridCacheMemberDead
         expr: gridcache_members{state="dead"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has given up {{ $value }} members"
+          summary: "{{ $labels.instance }} has declared {{ $value }} members dead"
           description: >-
-            Their keys have fewer copies until others have taken over; gridctl members names them. Start them again; one that
-            will not come back is forgotten after a day.
+            Their keys have fewer replicas until the handoff completes. List them with gridctl members and
+            restart them; a member that does not return is forgotten after a day.
 
       - alert: GridCacheMembersDisagree
         expr: >-
@@ -38,18 +38,18 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "The members of {{ $labels.job }} see different clusters"
+          summary: "The members of {{ $labels.job }} disagree on the membership"
           description: >-
-            The network is partitioned, perhaps in one direction only. Both sides go on; when they meet, the later write of
-            each key wins.
+            The network is partitioned, possibly asymmetrically. Both sides keep serving; when the partition
+            heals, the last write of each key wins.
 
       - alert: GridCacheNodeUnwell
         expr: gridcache_health_score > 2
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} misses answers"
-          description: The node is short of processor time, or its network loses packets.
+          summary: "{{ $labels.instance }} is missing probe replies"
+          description: The node is starved of CPU, or its network is losing packets.
 
       - alert: GridCacheReplicationSlow
         expr: >-
@@ -57,39 +57,43 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Changes take {{ $value | humanizeDuration }} from {{ $labels.instance }} to {{ $labels.peer }}"
-          description: Reads at the other node may be that old. Compare the load of both, and the network between them.
+          summary: >-
+            Replication lag p99 from {{ $labels.instance }} to {{ $labels.peer }} is
+            {{ $value | humanizeDuration }}
+          description: >-
+            Reads on the peer may be that stale. Check the load on both nodes and the network between them.
 
       - alert: GridCacheReplicationQueueLong
         expr: gridcache_replication_queue_length > 50000
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} changes of {{ $labels.instance }} wait for {{ $labels.peer }}"
+          summary: "{{ $value }} changes on {{ $labels.instance }} are queued for {{ $labels.peer }}"
           description: >-
-            From 100,000 on, whole slots are compared instead. The other node cannot be reached or is too slow.
+            The peer is unreachable or too slow. From 100,000 changes, whole slots are compared instead.
 
       - alert: GridCacheEntriesRefused
         expr: increase(gridcache_refused_entries_total[10m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses entries of other nodes"
+          summary: "{{ $labels.instance }} is rejecting replicated entries"
           description: >-
-            The clock of a member is more than maximum_clock_offset ahead, or this node has no memory left. Check the time
-            synchronisation of all machines first.
+            A member's clock is more than maximum_clock_offset ahead, or this node is out of memory. Check
+            time synchronization on all machines first.
 
       - alert: GridCacheMemoryTooSmall
         expr: rate(gridcache_returns_total[30m]) > 0.1 * rate(gridcache_accepted_writes_total[30m])
         for: 30m
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} evicts what is needed soon after"
-          description: More than a tenth of the writes bring back what was evicted. Raise storage.max_memory_mb, or add a node.
+          summary: "{{ $labels.instance }} is evicting entries that are still in use"
+          description: >-
+            More than 10% of writes are of recently evicted keys. Raise storage.max_memory_mb, or add a node.
 
       - alert: GridCacheClientsTurnedAway
         expr: increase(gridcache_rejected_clients_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} turns clients away"
-          description: Raise resp.max_clients and the limit of open files, or have the apps share connections.
+          summary: "{{ $labels.instance }} is rejecting client connections"
+          description: Raise resp.max_clients and the open file limit, or pool connections in the clients.

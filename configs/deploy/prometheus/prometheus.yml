@@ -1,4 +1,4 @@
-# Scrapes the nodes of the compose file beside this folder, and evaluates the alerts.
+# Scrapes the nodes of ../container/compose.yaml and evaluates the alerts.
 
 global:
   scrape_interval: 15s

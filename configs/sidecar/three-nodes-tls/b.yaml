@@ -1,7 +1,7 @@
 # Node b of three on one machine; start all of configs/sidecar/three-nodes-tls.
 #
-# The certificates are made by gridctl; see the page Security of the manual. Paths are relative to the folder in which
-# gridcached is started.
+# Create the certificates with gridctl; see the Security page of the manual. Paths are relative to the working
+# directory of gridcached.
 
 local_node_id: b
 local_address: 127.0.0.1:7947
