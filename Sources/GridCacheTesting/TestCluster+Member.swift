@@ -13,7 +13,7 @@ extension TestCluster {
         public enum State: Hashable, Sendable {
             /// It runs.
             case running
-            /// It stands still, and goes on by itself.
+            /// It is paused and resumes by itself.
             case paused
             /// It crashed, left, or was shut down.
             case down
@@ -50,7 +50,7 @@ extension TestCluster {
         ///
         /// All faults can be planned so. One that is impossible when its time has come has no effect.
         ///
-        /// The seed decides whether its system tells the others, or the whole machine falls silent.
+        /// The seed decides whether its connections are reset or the whole machine stops responding.
         ///
         /// - Precondition: the member's process has not ended, if it is to crash now.
         public func crash(after delay: Duration = .zero) {
@@ -63,11 +63,11 @@ extension TestCluster {
         public func restart(after delay: Duration = .zero) {
             precondition(
                 delay != .zero || state == .down,
-                "member \(index) (\(name)) runs; let it crash or leave before it is restarted")
+                "member \(index) (\(name)) is running; crash it or make it leave before restarting it")
             cluster.undergo(.restart([index]), after: delay)
         }
 
-        /// Lets the member's process stand still, as while its machine is overloaded.
+        /// Pauses the member's process, as an overloaded machine would.
         ///
         /// It misses everything, catches up afterwards, and may find itself declared dead.
         ///
@@ -93,7 +93,7 @@ extension TestCluster {
             cluster.undergo(.clog([index], duration), after: delay)
         }
 
-        /// Has the member leave in good order: it hands over what it owns, tells the others, and ends.
+        /// Makes the member leave gracefully: it hands off its slots, notifies the others and exits.
         ///
         /// It returns when that is done; virtual time passes. The member's own `shutdown()` does the same. With a `delay` it
         /// returns at once, and the member leaves by itself when that has passed.
@@ -118,9 +118,9 @@ extension TestCluster {
             cluster.undergo(.clockStep([index], milliseconds: milliseconds), after: delay)
         }
 
-        /// Lets the member's wall clock gain `share` of the time that passes from now on, or lose it when negative.
+        /// Makes the member's wall clock run fast by `share` from now on, or slow when it is negative.
         ///
-        /// At 0 it goes right again, and keeps what it has gained.
+        /// 0 ends the drift; the accumulated offset stays.
         ///
         /// - Precondition: `share` lies between -0.5 and 0.5.
         public func driftClock(by share: Double, after delay: Duration = .zero) {

@@ -10,7 +10,7 @@ extension TestCluster {
         }
     }
 
-    /// Cuts the network: members of different groups cannot reach each other any more.
+    /// Partitions the network: members of different groups can no longer reach each other.
     ///
     /// A member that is in no group is cut off alone. It adds to what is blocked already, until ``heal()``. Members are
     /// named by their positions.
@@ -34,7 +34,7 @@ extension TestCluster {
         undergo(.oneWayPartition(from: sources, to: targets), after: delay)
     }
 
-    /// Opens every way of the network again; without effect when all are open.
+    /// Removes all partitions and blocks; without effect when there are none.
     public func heal(after delay: Duration = .zero) { undergo(.heal, after: delay) }
 
     /// Lets something go wrong now, or when `delay` has passed, also in the middle of a call.
@@ -58,7 +58,7 @@ extension TestCluster {
         public var minimumDelay = Duration.microseconds(100)
         /// The mean time; what exceeds the minimum is distributed exponentially.
         public var meanDelay = Duration.microseconds(300)
-        /// The share of segments that are lost on their way, from 0 to 1.
+        /// The share of segments that are lost, from 0 to 1.
         public var lossRate = 0.0
         /// The share of segments that arrive with a wrong bit, from 0 to 1; checksums find them.
         public var corruptionRate = 0.0
@@ -76,10 +76,10 @@ extension TestCluster {
         var simulated: GridSimulator.NetworkConditions {
             precondition(
                 minimumDelay >= .zero && meanDelay >= minimumDelay,
-                "a mean delay of \(meanDelay) with a minimum of \(minimumDelay)")
-            precondition(0...1 ~= lossRate, "a loss rate lies between 0 and 1, not at \(lossRate)")
+                "delays must satisfy 0 <= minimum (\(minimumDelay)) <= mean (\(meanDelay))")
+            precondition(0...1 ~= lossRate, "the loss rate must be between 0 and 1, not \(lossRate)")
             precondition(
-                0...1 ~= corruptionRate, "a corruption rate lies between 0 and 1, not at \(corruptionRate)")
+                0...1 ~= corruptionRate, "the corruption rate must be between 0 and 1, not \(corruptionRate)")
             var conditions = GridSimulator.NetworkConditions()
             conditions.minimumDelay = minimumDelay
             conditions.meanDelay = meanDelay

@@ -89,14 +89,14 @@ public final class TestCluster: Sendable {
     /// - Precondition: there is such a member.
     public subscript(index: Int) -> Member {
         precondition(
-            0..<memberCount ~= index, "the cluster has the members 0 to \(memberCount - 1), and no \(index)")
+            0..<memberCount ~= index, "no member \(index): the cluster has members 0 to \(memberCount - 1)")
         return Member(cluster: self, index: index)
     }
 
     /// All members, those that are down included.
     public var members: [Member] { (0..<memberCount).map { Member(cluster: self, index: $0) } }
 
-    /// The positions of the members that are to hold a copy of `key`, the first owner first.
+    /// The positions of the owners of `key`, the primary first.
     ///
     /// It is the view of the first member that runs and is ready; empty when there is none.
     public func owners(of key: some CacheBytes) -> [Int] {
@@ -136,7 +136,7 @@ public final class TestCluster: Sendable {
         world.use { $0.advance(by: max(.zero, elapsed - $0.now.elapsed(since: .zero))) }
     }
 
-    /// Lets virtual time pass until the cluster has come to rest.
+    /// Advances virtual time until the cluster has settled.
     ///
     /// That is so when all members that run see exactly the members that run, place the keys alike and have received what
     /// they own, when nothing waits to be replicated, and all owners of every key hold the same value.
@@ -156,7 +156,7 @@ public final class TestCluster: Sendable {
 
     // MARK: What happened
 
-    /// What happened so far, for the message of a failed test: one line each, virtual seconds first.
+    /// The event log, for the message of a failed test: one line per event, virtual seconds first.
     ///
     /// It has the faults, what each member sees of the others, and the operations that could not be answered from the
     /// member's own memory. It ends after 20,000 lines.

@@ -1,10 +1,12 @@
-/// Why a test cluster is not as a test needs it.
+internal import GridSimulator
+
+/// A failure of a test cluster.
 @nonexhaustive
 public enum TestClusterError: Error, Hashable, Sendable {
-    /// The cluster did not come to rest within that virtual time: one sentence for each thing that does not agree,
-    /// and the last lines of the account.
+    /// The cluster did not settle within that virtual time: one sentence for each disagreement, and the
+    /// last lines of the event log.
     case notSettled(after: Duration, disagreements: [String], account: [String])
-    /// Something is so that must never be so; it is a defect of GridCache.
+    /// An invariant was violated, which is a defect of GridCache.
     case violated(rule: String, details: String)
 }
 
@@ -16,11 +18,11 @@ extension TestClusterError: CustomStringConvertible {
             """
             the cluster has not settled after \(patience):
             \(disagreements.map { "  - \($0)" }.joined(separator: "\n"))
-            what happened last, by virtual seconds:
+            latest events, in virtual seconds:
             \(account.joined(separator: "\n"))
             """
         case .violated(let rule, let details):
-            "it must hold that \(rule), but: \(details)"
+            "invariant violated (\(Violation.Rule(rawValue: rule)?.statement ?? rule)): \(details)"
         }
     }
 }

@@ -51,7 +51,7 @@ struct TestClusterFaultTests {
             return
         }
         #expect(cluster.account.contains("fault: crash b"))
-        #expect(cluster.account.contains("the cache of b was asked, whose process has ended"))
+        #expect(cluster.account.contains("a request went to b, whose process has exited"))
     }
 
     @Test("A restarted member has a new cache, which begins empty and becomes ready as time passes")
@@ -127,7 +127,7 @@ struct TestClusterFaultTests {
         let description = try #require(error).description
         #expect(description.contains("the cluster has not settled after 5.0 seconds"))
         #expect(description.contains("nothing from a reaches b c"))
-        #expect(description.contains("fault: nothing from a reaches b c"))
+        #expect(description.contains("fault: one-way partition from a to b c"))
         cluster.heal()
         try cluster.settle()
     }

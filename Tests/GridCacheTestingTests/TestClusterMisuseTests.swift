@@ -13,7 +13,7 @@ struct TestClusterMisuseTests {
         let result = await #expect(
             processExitsWith: .failure, observing: [\.standardErrorContent]
         ) { _ = try TestCluster(memberCount: 2)[2] }
-        #expect(try message(of: result).contains("the cluster has the members 0 to 1, and no 2"))
+        #expect(try message(of: result).contains("no member 2: the cluster has members 0 to 1"))
     }
 
     @Test("A partition names every member once at most")
@@ -45,7 +45,7 @@ struct TestClusterMisuseTests {
         ) { try TestCluster(memberCount: 2)[1].restart() }
         #expect(
             try message(of: result).contains(
-                "member 1 (b) runs; let it crash or leave before it is restarted"))
+                "member 1 (b) is running; crash it or make it leave before restarting it"))
     }
 
     @Test("Virtual time does not go back")
@@ -69,6 +69,6 @@ struct TestClusterMisuseTests {
         let result = await #expect(
             processExitsWith: .failure, observing: [\.standardErrorContent]
         ) { try TestCluster(memberCount: 1).network.lossRate = 5 }
-        #expect(try message(of: result).contains("a loss rate lies between 0 and 1, not at 5.0"))
+        #expect(try message(of: result).contains("the loss rate must be between 0 and 1, not 5.0"))
     }
 }

@@ -160,7 +160,7 @@ struct TestClusterTests {
         var options = GridCache.Options()
         options.replicaCount = 9
 
-        #expect(throws: GridCacheError.invalidOptions(["replicaCount is between 1 and 8, not 9"])) {
+        #expect(throws: GridCacheError.invalidOptions(["replicaCount must be between 1 and 8, not 9"])) {
             _ = try TestCluster(memberCount: 2, options: options)
         }
     }
@@ -173,7 +173,7 @@ struct TestClusterTests {
         let error = #expect(throws: TestClusterError.self) {
             _ = try TestCluster(members: [GridCache.Options(), other])
         }
-        #expect(try #require(error).description.contains("a takes a for alive, and a b run"))
+        #expect(try #require(error).description.contains("a sees a as alive, but a b are running"))
     }
 
     @Test("The same seed and the same calls give the same account, and another seed gives another one")

@@ -41,7 +41,7 @@ struct CheckerTests {
 
         #expect(FloodChecker().check(from: former, to: answers, of: 1) == nil)
         #expect(
-            FloodChecker().check(from: former, to: flood, of: 1) == "b sends 7 messages because of 2")
+            FloodChecker().check(from: former, to: flood, of: 1) == "b sent 7 messages in response to 2")
         #expect(FloodChecker().check(from: former, to: lostConnection, of: 1) == nil)
         #expect(FloodChecker().check(from: former, to: unprovoked, of: 1) != nil)
     }
@@ -129,7 +129,7 @@ struct CheckerTests {
 
         #expect(
             DeathChecker().check(death, seenBy: a) { _ in false }
-                == "a declares b#1 dead, which runs and can be reached")
+                == "a declares b#1 dead, although it is running and reachable")
         for id in [a, b] { #expect(DeathChecker().check(death, seenBy: a) { $0 == id } == nil) }
     }
 
@@ -143,7 +143,7 @@ struct CheckerTests {
         #expect(checker.checkDrained(outbox, after: .seconds(5), from: 0, to: "b") == nil)
         #expect(
             checker.checkDrained(outbox, after: .milliseconds(5_001), from: 0, to: "b")
-                == "at a there wait for b: 0 keys, 1 slots, 0 batches in flight")
+                == "queued at a for b: 0 keys, 1 slots, 0 batches in flight")
     }
 
     @Test("What a process has forgotten is owed by the owners that hold it, and by itself if none does")

@@ -16,13 +16,13 @@ struct ExplanationTests {
 
         for line in [
             "x: A story.", "4 nodes, a to d, that start 100ms apart; each has 2 data planes.",
-            "They are in the zones north, south, in turn.", "replica_count is 2, not 3",
-            "Bytes take 100us at least and 300us on average; 0.5% of the segments are lost.",
-            "The n-th of 100 keys is popular in proportion to 1 / n^0.99.",
-            "A client that does not find what it reads writes it then.", "at 8s: crash b",
+            "They are assigned round-robin to the zones north, south.", "replica_count is 2, not 3",
+            "Links have a delay of at least 100us and 300us on average; 0.5% packet loss.",
+            "Requests follow a Zipf distribution over 100 keys, with exponent 0.99.",
+            "After a miss, a client writes the key (cache-aside).", "at 8s: crash b",
             "about every 5s, chosen by the seed: pause",
-            "at 30s: the clients stop; the network and the clocks are repaired, and what is down stays down",
-            "until 1m30s, or longer: the cluster comes to rest",
+            "at 30s: the clients stop; the network and the clocks are repaired; stopped nodes stay down",
+            "until 1m30s, or longer: the cluster settles",
         ] {
             #expect(lines.contains(line[...]), "\(line)")
         }
@@ -37,13 +37,13 @@ struct ExplanationTests {
             """)
 
         for part in [
-            "2% take a detour", "one node sends another up to 1MB a second",
-            "3% of the datagrams arrive twice",
-            "at 8s: from now on bytes take 100us at least and 5ms on average",
-            "a part of the nodes that the seed chooses is repaired, and all others stay broken for good",
+            "2% reordering", "a bandwidth of 1MB/s",
+            "3% datagram duplication",
+            "at 8s: the network changes to a delay of at least 100us and 5ms on average",
+            "a subset of the nodes, chosen by the seed, is repaired; the others stay faulty",
         ] {
             #expect(scenario.explanation.contains(part), "\(part)")
         }
-        #expect(!scenario.explanation.contains("lost"))
+        #expect(!scenario.explanation.contains("loss"))
     }
 }

@@ -35,7 +35,7 @@ struct ProvenanceTests {
 
         #expect(finding(Self.version(1_001)) == nil)
         #expect(finding(Self.version(1_000))?.contains("operation 5") == true)
-        #expect(finding(Self.version(1_001, OriginTag(rawValue: 8)))?.contains("did not give it") == true)
+        #expect(finding(Self.version(1_001, OriginTag(rawValue: 8)))?.contains("did not assign") == true)
     }
 
     @Test("Any owner may stamp an ordered write, but not after it was acknowledged")

@@ -141,9 +141,10 @@ struct RecorderTests {
             #expect(arrival > message.time)
         }
         #expect(zip(messages.elements, messages.elements.dropFirst()).allSatisfy { $0.time <= $1.time })
-        for text in ["hello", "welcome", "ping", "is there", "batch", "batch confirmed"] {
+        for text in ["hello", "welcome", "ping", "batch", "batch ack"] {
             #expect(texts.contains { $0.contains(text) }, "no message says '\(text)'")
         }
+        #expect(texts.contains { $0.hasPrefix("ack") }, "no message acknowledges a ping")
     }
 
     @Test("What is sent into a partition that never heals does not arrive while it lasts")

@@ -176,7 +176,7 @@ struct SummaryTests {
 
         #expect(report.timeline.count > 100)
         #expect(lines.count <= 40)
-        #expect(lines.contains { $0.hasSuffix("more, --verbose shows them") })
+        #expect(lines.contains { $0.hasSuffix("more (see --verbose)") })
         #expect(lines.contains("digest     \(report.digestText)"))
         #expect(lines.contains("replay     gridsim run chaos.yaml --seed 4"))
         #expect(lines.last == (report.hasPassed ? "PASSED" : "FAILED"))
@@ -188,11 +188,11 @@ struct SummaryTests {
         scenario.duration = .seconds(12)
         let report = World(scenario, seed: 2).run()
         let summary = report.summary(path: "x", style: .plain)
-        let deaths = summary.split(separator: "\n").filter { $0.contains("is dead, say") }
+        let deaths = summary.split(separator: "\n").filter { $0.contains("is dead, according to") }
 
         #expect(report.timeline.count { $0.kind == .death } == 2)
         #expect(deaths.count == 1)
-        #expect(deaths.first.map { $0.hasSuffix("say a b") || $0.hasSuffix("say b a") } == true)
+        #expect(deaths.first.map { $0.hasSuffix(" to a b") || $0.hasSuffix(" to b a") } == true)
     }
 
     @Test("A violation is told with its rule and its time")

@@ -14,7 +14,7 @@ struct SettlingTests {
 
         let report = World(scenario, seed: 1).run()
 
-        #expect(report.timeline.contains { $0.text.contains("whoever is not in the core") })
+        #expect(report.timeline.contains { $0.text.contains("only the core is repaired") })
         #expect(report.violations.map(\.details) == [])
         #expect(report.convergenceTime != nil)
     }

@@ -1,5 +1,6 @@
-# Clients change one key through several nodes in a row, while memory is full, clocks differ, one node joins and another leaves.
-# None of that is a fault: every reply must be one that a single sequential cache could give.
+# Clients change one key through several nodes in a row while memory is full, clocks are skewed, one node
+# joins and another leaves. None of that is a fault: every reply must be one that a single sequential cache
+# could give.
 name: back-to-back
 description: Changes of one key through different nodes keep their order, with full memory, a join and a leave.
 nodes:

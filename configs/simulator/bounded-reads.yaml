@@ -1,7 +1,7 @@
-# Most reads demand proof of their age while the links between members keep stalling, so writes wait in outboxes. An owner must
-# refuse such a read rather than vouch for writes that have not reached it.
+# Most reads have a staleness bound while the links between members keep stalling, so writes wait in outboxes.
+# An owner must refuse such a read rather than vouch for writes that have not reached it.
 name: bounded-reads
-description: Reads of a proven age miss no older write, however long replication stalls.
+description: Bounded-staleness reads miss no older write, however long replication stalls.
 nodes:
   count: 4
 duration: 40s

@@ -1,7 +1,7 @@
-# Two nodes cannot talk to each other; everybody else can talk to both. Nobody is dead, so the keys stay where they are, and
-# what one of the two has to tell the other one goes through a third.
+# Two nodes cannot reach each other, but all others reach both. No node is dead, so the placement stays, and
+# traffic between the two is relayed through a third node.
 name: broken-link
-description: The way between two nodes is broken, all others work.
+description: The link between two nodes is down; all other links work.
 nodes:
   count: 5
 config:

@@ -1,5 +1,5 @@
-# After a long partition one member of the greater side comes to be with the smaller one, and only later all meet. That one member is
-# enough to keep the deletions of its former side.
+# During a long partition, one member of the majority moves to the minority side; the partition heals later.
+# That one member is enough to preserve the deletes of its former side.
 name: changing-sides
 description: A member changes sides in a long partition; deleted keys stay deleted.
 nodes:

@@ -1,6 +1,6 @@
 # Every kind of fault, chosen by the seed, often several at a time.
 name: chaos
-description: Partitions, crashes, pauses, leaves, clock steps and loss by chance.
+description: Random partitions, crashes, pauses, leaves, clock steps and packet loss.
 nodes:
   count: 5
 duration: 60s

@@ -1,9 +1,9 @@
-# A wall clock is 40 minutes ahead for three seconds and then right again, as when a host or its time server errs. Had the member
-# stamped its writes with that time, the others would refuse everything from it for 40 minutes.
+# A wall clock is 40 minutes ahead for three seconds, as after a host or time server error. If the member
+# stamped its writes with that time, the others would reject all its writes for 40 minutes.
 #
-# All of them must go on as if nothing had happened, but for entries that expire: meanwhile the member takes those for over.
+# All nodes must continue unaffected, except that the member treats entries with a TTL as expired meanwhile.
 name: clock-ahead
-description: A clock that is far ahead for a moment.
+description: A clock is briefly far ahead.
 nodes:
   count: 4
 duration: 40s

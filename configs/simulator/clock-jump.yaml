@@ -1,7 +1,7 @@
-# Wall clocks go wrong: one is set back by 300 ms, one runs fast until somebody notices. What is newer must stay newer, and as long as
-# the clocks are within `maximum_clock_offset` of one another, nothing is refused.
+# One wall clock steps back by 300 ms, and another runs fast for a while. Newer writes must still win, and
+# nothing is rejected while the clocks are within `maximum_clock_offset` of one another.
 name: clock-jump
-description: A clock that is set back, and one that runs fast.
+description: One clock steps back and another runs fast.
 nodes:
   count: 4
 duration: 40s

@@ -1,9 +1,10 @@
-# c crashes, a switch separates it from the others, its clock is set back by a minute, and it starts again: with an earlier time than
-# before. When the switch works again, c hears of its own former process, which seems to be the newer one.
+# c crashes, is partitioned from the others, has its clock set back by a minute and restarts, so its new epoch
+# is earlier than the old one. When the partition heals, c learns of its previous process, which appears
+# newer.
 #
-# It must take its place again, and not be put out by a process that is gone.
+# It must rejoin and not be displaced by a process that no longer exists.
 name: clock-set-back
-description: A node restarts with its clock set back, and meets the others later.
+description: A node restarts with its clock set back and rejoins later.
 nodes:
   count: 5
 duration: 80s

@@ -1,5 +1,5 @@
-# The cluster is too small for its load, and a fourth node joins in the middle of the day. What it does not have yet it asks
-# the others for, so its cold memory causes no storm on the database.
+# A fourth node joins a cluster under load. It fetches what it does not have yet from the others, so its cold
+# cache causes no load spike on the database.
 name: cold-join
 description: A node that joins under load costs no hits.
 nodes:

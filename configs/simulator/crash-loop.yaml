@@ -1,7 +1,8 @@
-# A process that cannot live: it is started again and again, and ends after three seconds. Twice it gets its slots back at once. From then
-# on it takes part and owns nothing until it has run for half a minute, so that the others keep what they have.
+# A process is restarted repeatedly and crashes after three seconds each time. Twice it gets its slots back
+# immediately. After that it is quarantined: it is a member but owns no slots until it has run for 30 seconds,
+# so the others keep their data.
 name: crash-loop
-description: A node that ends three seconds after each of eight starts, and then lives.
+description: A node crashes three seconds after each restart, until the eighth succeeds.
 nodes:
   count: 5
 duration: 100s

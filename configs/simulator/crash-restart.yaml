@@ -1,4 +1,4 @@
-# Nodes lose their stores: one for so long that it is declared dead, one so briefly that it is not.
+# Two nodes crash and lose their stores: one is down long enough to be declared dead, the other is not.
 name: crash-restart
 description: Crashes with loss of the store, and restarts under a new epoch.
 nodes:

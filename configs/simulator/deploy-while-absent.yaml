@@ -1,5 +1,6 @@
-# One member is cut off for longer than deletions are remembered, and meanwhile all the others are restarted. No process that runs has
-# ever seen it: the new ones know by the history that they inherited that it has to give up what is old.
+# One member is partitioned for longer than tombstones are kept, and meanwhile all the others restart. No
+# running process has ever seen it: the new ones know from their inherited lineage that it must discard its
+# old entries.
 name: deploy-while-absent
 description: A rolling deploy during a long absence; deleted keys stay deleted.
 nodes:

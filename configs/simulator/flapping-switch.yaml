@@ -1,5 +1,5 @@
-# A switch restarts over and over: the node behind it is cut off for a second, again and again. That is shorter than a
-# suspicion lasts, so the node must not be declared dead, nor its share of the keys moved about.
+# A switch restarts repeatedly and cuts off the node behind it for a second each time. That is shorter than
+# the suspicion timeout, so the node must not be declared dead and its slots must not move.
 name: flapping-switch
 description: One node is cut off for a second, six times.
 nodes:

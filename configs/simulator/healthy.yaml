@@ -1,4 +1,4 @@
-# Nothing goes wrong: nobody may be declared dead, and no connection may break.
+# No faults: no node may be declared dead, and no connection may break.
 name: healthy
 description: Five nodes, no faults.
 nodes:

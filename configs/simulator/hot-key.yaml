@@ -1,4 +1,4 @@
-# Everybody wants one thing at once: for two of every ten seconds, nine of ten requests go to a single key.
+# For two of every ten seconds, 90% of the requests go to a single key.
 name: hot-key
 description: Bursts of requests for one key.
 nodes:

@@ -1,7 +1,7 @@
-# A node crashes at the moment in which another one is cut off. Both sides have lost somebody, and each must not take itself for the
-# smaller one when they meet again after a long time: one of them has to keep what was there before.
+# One node crashes just as another is partitioned. Both sides have lost a member, but when the long partition
+# heals they must not both consider themselves the minority: one of them has to keep the old data.
 name: lonely-survivor
-description: One of three nodes crashes, one is cut off for long, and nothing is lost.
+description: One of three nodes crashes, another is partitioned for a long time, and nothing is lost.
 nodes:
   count: 3
 duration: 70s

@@ -1,7 +1,8 @@
-# Two members are cut off for longer than deletions are remembered. When they come back, nobody knows any more what was deleted
-# meanwhile: they give up what is that old and get it from the others, so that no deleted key returns.
+# Two members are partitioned for longer than tombstones are kept. When they return, the deletes they missed
+# are no longer known, so they discard entries of that age and resync them from the others. No deleted key is
+# resurrected.
 name: long-absence
-description: Away for longer than tombstones live; deleted keys stay deleted.
+description: A partition outlasts the tombstones; deleted keys stay deleted.
 nodes:
   count: 5
 duration: 85s
@@ -10,7 +11,8 @@ config:
   storage:
     tombstone_grace: 40s
 workload:
-  # Every key is written once, and some are deleted while the two are away. What the two wrote meanwhile might be lost.
+  # Every key is written once, and some are deleted while the two are away.
+  # What the two wrote meanwhile might be lost.
   operations_per_second: 100
   keys:
     count: 500

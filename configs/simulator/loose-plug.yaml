@@ -1,6 +1,7 @@
-# The plug of one node is loose: the node is cut off for five seconds out of ten, long enough to be given up each time. Twice it
-# comes back at once. Then it stays away until it has been well for half a minute, so that the others see it die three times, and
-# not eighteen times, and keep what they own. When the plug sits, the node comes back for good.
+# One node has a loose cable: it is cut off for five seconds out of ten, long enough to be declared dead each
+# time. Twice it rejoins immediately. Then it is held down until it has been stable for 30 seconds, so the
+# others see three deaths instead of eighteen and keep their slots. Once the link is stable, the node rejoins
+# permanently.
 name: loose-plug
 description: One node is cut off for five seconds, eighteen times.
 nodes:

@@ -1,6 +1,6 @@
-# A bad network: one segment in twenty is lost, one in two thousand arrives damaged.
+# A bad network: 5% of the segments are lost and 0.05% arrive corrupted.
 name: lossy-network
-description: Loss, delay and damaged bytes.
+description: Packet loss, delay and corruption.
 nodes:
   count: 5
 network:

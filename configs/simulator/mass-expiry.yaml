@@ -1,5 +1,5 @@
-# Everything was loaded at once with the same life time, so everything expires at once. The database takes the whole load
-# for a moment, and the cache recovers by itself.
+# All entries were loaded together with the same TTL, so they expire together. The database briefly takes the
+# whole load, and the cache recovers by itself.
 name: mass-expiry
 description: All entries expire within two seconds.
 nodes:

@@ -1,5 +1,5 @@
-# The cache is smaller than what is written to it. It evicts what is used least; what is asked for often stays, and nobody
-# takes an eviction for a loss.
+# The data set is larger than the cache. The least used entries are evicted, popular ones stay, and no node
+# mistakes an eviction for a loss.
 name: memory-pressure
 description: Three times as much data as memory.
 nodes:

@@ -1,7 +1,7 @@
-# One node hears everybody and is heard by nobody. When that is over it has to be well for half a minute before it comes
-# back, because a node with half a connection would only come and go.
+# One node receives from all others, but nothing it sends arrives. After the partition heals, it must be
+# stable for 30 seconds before it rejoins, because a half-connected node would only flap.
 name: one-way-partition
-description: What one node sends is lost, what it is sent arrives.
+description: An asymmetric partition in which one node receives but cannot send.
 nodes:
   count: 4
 duration: 36s

@@ -1,5 +1,5 @@
-# The link between two machines and the rest fails for ten seconds, again and again. Nobody is to blame, so nobody stays away:
-# each time both sides go on, and come together at once.
+# The link between two machines and the rest fails repeatedly for ten seconds. No single node is at fault, so
+# none is held down: each time, both sides keep serving and merge as soon as the link is back.
 name: recurring-split
 description: The same partition three times within two minutes.
 nodes:

@@ -1,7 +1,7 @@
-# Two of five nodes crash, and come back while the network is in pieces. When these meet again after a long time, most nodes have lost
-# sight of most others: still only one side may give up what it has.
+# Two of five nodes crash and restart while the network is partitioned. When the long partition heals, most
+# nodes have lost sight of most others; still, only one side may discard its data.
 name: restart-while-split
-description: Two nodes restart while a third one is cut off for long, and nothing is lost.
+description: Two nodes restart while a third is partitioned for a long time, and nothing is lost.
 nodes:
   count: 5
 duration: 70s

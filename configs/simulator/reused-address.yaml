@@ -1,7 +1,7 @@
-# An orchestrator moves containers: two nodes go down, and each comes back under the address that the other one had. Names
-# decide who is who, and not addresses.
+# An orchestrator moves containers: two nodes go down, and each comes back with the other's address. Nodes are
+# identified by name, not by address.
 name: reused-address
-description: Two nodes that restart exchange their addresses.
+description: Two nodes restart and swap addresses.
 nodes:
   count: 4
 duration: 40s

@@ -1,5 +1,5 @@
-# A new version is rolled out: one node after the other leaves on purpose and comes back empty. It hands over what it
-# holds before it goes, so the app's database notices nothing.
+# A rolling deploy: each node in turn leaves gracefully and comes back empty. It hands off its data before it
+# exits, so the application's database sees no extra load.
 name: rolling-deploy
 description: Every node leaves and returns, one at a time, and no entry is lost.
 nodes:

@@ -1,5 +1,5 @@
-# A node joins a filled cache, and its handoff is limited to 1 MiB a second. For seconds it owns keys that it does not hold:
-# it must ask the former owners, and never call such a key missing.
+# A node joins a filled cache, and its handoff is limited to 1 MiB/s. For seconds it owns keys that it does
+# not hold: it must ask the former owners and never report such a key as missing.
 name: slow-join
 description: A new owner whose handoff takes seconds reports no false miss.
 nodes:

@@ -1,7 +1,7 @@
-# One machine is overloaded: whatever its process does takes two milliseconds more. It answers late, but it lives, and the
-# others read around it.
+# One machine is overloaded: every event takes its process 2 ms longer. It replies late but stays alive, and
+# the others read from other owners.
 name: slow-node
-description: A node that crawls for twenty seconds is not declared dead.
+description: A node that is slow for twenty seconds is not declared dead.
 nodes:
   count: 4
 duration: 40s

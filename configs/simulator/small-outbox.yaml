@@ -1,4 +1,4 @@
-# Outboxes that remember five keys: whatever an unreachable owner misses is found by comparing slots.
+# Outboxes hold only five keys, so whatever an unreachable owner misses must be found by comparing slots.
 name: small-outbox
 description: Overflowing outboxes during partitions and pauses.
 nodes:

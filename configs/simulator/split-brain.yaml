@@ -1,7 +1,7 @@
-# The network splits in two. Both sides declare the other one dead, go on with writes of their own, and merge when it heals:
-# the newer write of each key wins, and nobody restarts anything.
+# The network splits in two. Each side declares the other dead and keeps accepting writes. When the partition
+# heals they merge without a restart, and the last write of each key wins.
 name: split-brain
-description: Mutual death, writes on both sides, and the way back.
+description: Both sides of a partition declare each other dead, accept writes and merge.
 nodes:
   count: 5
 duration: 40s
@@ -12,7 +12,7 @@ timeline:
   - at: 28s
     heal: true
 expect:
-  # All of both sides are found dead by the other one, though they run.
+  # Every node is declared dead by the other side, although it is running.
   false_deaths: 5
   lost_keys: 0
   convergence: at most 20s

@@ -1,5 +1,5 @@
-# Two nodes have never been able to talk to each other. When a third one crashes, one of them comes to own keys that only the other one
-# has: it must not call them missing, because it has not been told what there is.
+# Two nodes have never been able to reach each other. When a third crashes, one of them becomes the owner of
+# keys that only the other holds. It has not synced them, so it must not report them as missing.
 name: unheard-predecessor
 description: A new owner cannot reach the one node that has its keys.
 nodes:

@@ -1,4 +1,4 @@
-# A whole zone loses its power. Copies lie in different zones, so the others have everything.
+# A whole zone loses power. Replicas are in different zones, so the other zones still have every entry.
 name: zone-loss
 description: One of three zones goes down at once and comes back empty.
 nodes:

@@ -38,7 +38,7 @@ package struct AgreementChecker {
                 return "\(name) and \(firstName) place the slots differently"
             }
             if view.settledSlotCount != view.ownedSlotCount {
-                return "\(name) is settled in \(view.settledSlotCount) of its \(view.ownedSlotCount) slots"
+                return "\(name) has synced \(view.settledSlotCount) of its \(view.ownedSlotCount) slots"
             }
         }
         return nil

@@ -55,7 +55,7 @@ package struct CarriageChecker {
             else { continue }
             return
                 "key-\(key): operation \(carriage.write.operation) was accepted above \(carriage.write.floor) by a "
-                + "node that lives; owner holds \(owner)"
+                + "live node; the owner holds \(owner)"
         }
         return nil
     }

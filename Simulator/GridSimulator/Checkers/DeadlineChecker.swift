@@ -22,7 +22,7 @@ package struct DeadlineChecker {
         let limit = operation.kind == .read ? readTimeout : writeTimeout
         let elapsed = end.elapsed(since: max(operation.begunAt, start ?? .zero))
         guard elapsed > limit + Self.tolerance else { return nil }
-        let state = operation.answeredAt == nil ? "is not answered after" : "was answered after"
+        let state = operation.answeredAt == nil ? "is still unanswered after" : "was answered after"
         return "operation \(operation.number) (\(operation.kind) of key-\(operation.key)) \(state) \(elapsed)"
     }
 }

@@ -14,6 +14,6 @@ package struct DeathChecker {
         guard case .died(let member, _) = change, !isExcused(member.id), !isExcused(observer) else {
             return nil
         }
-        return "\(observer.name) declares \(member.id) dead, which runs and can be reached"
+        return "\(observer.name) declares \(member.id) dead, although it is running and reachable"
     }
 }

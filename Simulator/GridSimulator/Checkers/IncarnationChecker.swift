@@ -10,6 +10,6 @@ package struct IncarnationChecker {
     package func check(_ member: Member, seenBy observer: String, reached: UInt64?) -> String? {
         guard let reached else { return "\(observer) sees \(member), which never ran" }
         guard member.incarnation > reached else { return nil }
-        return "\(observer) sees \(member), which has come to incarnation \(reached) only"
+        return "\(observer) sees \(member), which has only reached incarnation \(reached)"
     }
 }

@@ -63,7 +63,7 @@ extension Inspector {
     /// A life has given up what is old, because it was apart from others, or stood still, for too long.
     func gaveUp(_ life: MemberLife, in world: World) {
         guard let index = index(of: life) else { return }
-        report(.majority, life.hasBeenApart ? nil : "\(life.id.name) has given up its old entries", in: world)
+        report(.majority, life.hasBeenApart ? nil : "\(life.id.name) discarded its old entries", in: world)
         carriage.giveUp(by: index, olderThan: world.separationLimit, at: horizon(world))
         gaveUp(.all, by: life, in: world)
         excuseForgottenDeletions(without: life.member, in: world)
@@ -122,7 +122,8 @@ extension Inspector {
                 !life.node.membershipCondition.isHeldDown
             else { continue }
             report(
-                .leftover, holding.version.map { _ in "key-\(key): \(holding), which is no owner" }, in: world
+                .leftover, holding.version.map { _ in "key-\(key): \(holding), which is not an owner" },
+                in: world
             )
         }
     }

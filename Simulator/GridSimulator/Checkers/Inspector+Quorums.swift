@@ -42,7 +42,7 @@ extension Inspector {
         else { return excuse(.copies, in: world) }
         report(
             .copies,
-            "operation \(write.operation) was acknowledged with \(copyCount) copies of key-\(write.key), "
+            "operation \(write.operation) was acknowledged with \(copyCount) replicas of key-\(write.key), "
                 + "and \(heldCount) owners hold it: \(holdings)",
             in: world)
     }

@@ -158,7 +158,8 @@ final class Inspector {
         checkBound(of: entry, readBy: operation, in: world)
         checkProvenance(of: entry.version, named: ValueContent(naming: entry.value), in: world)
         if case .read(_, _, let floor?) = operation.request {
-            let finding = "key-\(operation.key) was read at \(entry.version), and \(floor) was named"
+            let finding =
+                "key-\(operation.key) was read at \(entry.version), but the read required at least \(floor)"
             report(.token, entry.version < floor ? finding : nil, in: world)
         }
         guard let required = operation.context.requiredVersion,

@@ -26,6 +26,6 @@ package struct MissChecker {
     /// Looks at the answer "missing".
     package func check(key: Int, wasSurelyPresent: Bool, isSurelyPresent: Bool, wasRemoved: Bool) -> String? {
         guard wasSurelyPresent, isSurelyPresent, !wasRemoved else { return nil }
-        return "key-\(key) was reported missing although owners held it all the time"
+        return "key-\(key) was reported missing although owners held it throughout"
     }
 }

@@ -24,7 +24,7 @@ package struct ProvenanceChecker {
         }
         if case .update(_, .local) = operation.request, operation.answeredAt == operation.begunAt {
             let isItsOwn = version.origin == origin && version.timestamp > operation.versionFloor
-            return isItsOwn ? nil : "\(copy), which its writer \(origin) did not give it"
+            return isItsOwn ? nil : "\(copy), which its writer \(origin) did not assign"
         }
         guard let acknowledged = operation.knownVersion, let ceiling = operation.stampCeiling else {
             return nil
@@ -32,6 +32,6 @@ package struct ProvenanceChecker {
         // Under other faults an attempt that was given up may still be carried out until it times out.
         let latest = operation.isOrdered ? ceiling : ceiling + writeTimeout
         guard version > acknowledged, version.timestamp.wall > latest else { return nil }
-        return "\(copy), which it was given after it was acknowledged as \(acknowledged)"
+        return "\(copy), which was assigned after it was acknowledged as \(acknowledged)"
     }
 }

@@ -26,12 +26,13 @@ package struct QueueChecker {
     /// Looks at an outbox of a working member.
     package func check(_ outbox: OutboxStatistics, from sender: Int, to receiver: String) -> String? {
         guard outbox.waitingKeyCount <= limits.keyCount + Self.flightAllowance else {
-            return "\(outbox.waitingKeyCount) keys wait at \(Scenario.memberName(sender)) for \(receiver)"
+            return
+                "\(outbox.waitingKeyCount) keys are queued at \(Scenario.memberName(sender)) for \(receiver)"
         }
         guard outbox.carriedByteCount >= 0,
             outbox.carriedByteCount <= limits.carriedByteCount * 2 + Self.carriageAllowance
         else {
-            return "\(outbox.carriedByteCount) bytes are carried at \(Scenario.memberName(sender)) for"
+            return "\(outbox.carriedByteCount) bytes of hints are held at \(Scenario.memberName(sender)) for"
                 + " \(receiver)"
         }
         return nil
@@ -40,7 +41,7 @@ package struct QueueChecker {
     /// Looks at the busiest machine of a working member: its operations under way and its connections.
     package func check(operationCount: Int, linkCount: Int, of member: Int) -> String? {
         guard operationCount <= maximumOperationCount else {
-            return "\(operationCount) operations are under way at \(Scenario.memberName(member))"
+            return "\(operationCount) operations are pending at \(Scenario.memberName(member))"
         }
         // Each pair of machines may have a connection from either side, and another that is being given up.
         let bound = 4 * memberCount * planeCount + 8
@@ -58,7 +59,7 @@ package struct QueueChecker {
     ) -> String? {
         guard !outbox.isEmpty, time > Self.patience else { return nil }
         let name = Scenario.memberName(sender)
-        return "at \(name) there wait for \(receiver): \(outbox.waitingKeyCount) keys,"
+        return "queued at \(name) for \(receiver): \(outbox.waitingKeyCount) keys,"
             + " \(outbox.waitingSlotCount) slots, \(outbox.batchesInFlight) batches in flight"
     }
 }

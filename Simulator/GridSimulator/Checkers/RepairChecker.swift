@@ -49,7 +49,7 @@ package struct RepairChecker {
 
     /// Checks that the members have agreed for so long that whoever is broken for good no longer changes what they see.
     package func checkRest(at now: Instant) -> String? {
-        isDue(at: now) ? nil : "who takes part has kept changing until the end"
+        isDue(at: now) ? nil : "the membership kept changing until the end"
     }
 
     /// Looks at how many entries have been repaired so far, after the owners have had their rounds.
@@ -58,6 +58,6 @@ package struct RepairChecker {
         guard let former = repairedEntryCount else { return nil }
         isJudged = true
         guard count > former else { return nil }
-        return "\(count - former) entries were repaired long after the cluster had come to rest"
+        return "\(count - former) entries were repaired long after the cluster had settled"
     }
 }

@@ -46,6 +46,6 @@ package struct ReturnChecker {
     package func check(_ holding: Holding, of key: Int) -> String? {
         guard let version = reached[key], holding.isLive, let held = holding.version, held < version
         else { return nil }
-        return "all owners of key-\(key) knew of \(version), and an older value came back: \(holding)"
+        return "all owners of key-\(key) knew of \(version), but an older value was resurrected: \(holding)"
     }
 }

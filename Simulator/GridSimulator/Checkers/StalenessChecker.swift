@@ -41,6 +41,7 @@ package struct StalenessChecker {
     package func check(_ entry: FoundEntry, key: Int, required: Version, isHeld: Bool) -> String? {
         guard entry.version < required, isHeld else { return nil }
         return
-            "key-\(key) was read at \(entry.version) with a bound, before which \(required) was acknowledged"
+            "key-\(key) was read at \(entry.version) with a staleness bound, but \(required) was "
+            + "acknowledged before that bound"
     }
 }

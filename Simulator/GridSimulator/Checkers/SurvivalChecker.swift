@@ -120,7 +120,8 @@ package struct SurvivalChecker {
                 guard let held = versionOf(holder), !write.isCovered(by: held) else { continue }
                 guard isExcused(write, holder, held) else {
                     return
-                        "key-\(key): \(Self.account(of: write)), and life \(holder) that held it now holds "
+                        "key-\(key): \(Self.account(of: write)), but process \(holder), which held "
+                        + "it, now holds "
                         + (held.map { "\($0)" } ?? "nothing")
                 }
                 writes[key][index] = writes[key][index].held(

@@ -18,6 +18,6 @@ package struct ValueChecker {
             return "key-\(key) holds a value of operation \(content.operation), which wrote none"
         }
         guard !hasEqualBytes(written.span, value.span) else { return nil }
-        return "key-\(key) holds a damaged copy of what operation \(content.operation) wrote"
+        return "key-\(key) holds a corrupt copy of what operation \(content.operation) wrote"
     }
 }

@@ -2,7 +2,7 @@ package import GridDeterminism
 
 /// Something that must never happen and did.
 package struct Violation: Hashable, Sendable {
-    /// The rules that are checked, in the words of a report.
+    /// The rules that are checked; files store the raw values, and reports print ``statement``.
     package enum Rule: String, Hashable, Sendable, CaseIterable {
         case clock = "a node's stamps only grow, and stay near its wall clock"
         case provenance = "an entry keeps the stamp that it was given, wherever it goes"

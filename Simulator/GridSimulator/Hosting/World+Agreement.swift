@@ -62,15 +62,15 @@ extension World {
     private func disagreement(of member: SimulatedMember) -> String? {
         guard let life = member.life else { return nil }
         if let end = pauseEnd(of: member.index) {
-            return "\(member.name) stands still until \(end.secondsText)"
+            return "\(member.name) is paused until \(end.secondsText)"
         }
-        guard life.node.isReady else { return "\(member.name) has not found its cluster" }
+        guard life.node.isReady else { return "\(member.name) has not joined its cluster" }
         let live = life.node.members.filter(\.state.isLive)
         let expected = members.compactMap { $0.life?.id }
         guard live.map(\.id).sorted() == expected.sorted() else {
             let seen = live.map(\.id.name).joined(separator: " ")
             let names = expected.map(\.name).joined(separator: " ")
-            return "\(member.name) takes \(seen) for alive, and \(names) run"
+            return "\(member.name) sees \(seen) as alive, but \(names) are running"
         }
         let suspects = live.filter { $0.state == .suspect }.map(\.id.name)
         return suspects.isEmpty ? nil : "\(member.name) suspects \(suspects.joined(separator: " "))"
@@ -105,8 +105,8 @@ extension World {
             guard let outbox, !outbox.statistics.isEmpty else { return nil }
             let waiting = outbox.statistics
             return
-                "\(member.name) has \(waiting.waitingKeyCount) changes and \(waiting.waitingSlotCount) slots that "
-                + "wait for \(outbox.peer.name)"
+                "\(member.name) has \(waiting.waitingKeyCount) changes and \(waiting.waitingSlotCount) "
+                + "slots queued for \(outbox.peer.name)"
         }
     }
 
@@ -142,7 +142,7 @@ extension World {
         let holdings = copies.map { member, copy in
             "\(member.name) \(copy.map { "\($0.version)" } ?? "nothing")"
         }
-        return "of \(CacheRequest.text(of: key)) hold: \(holdings.joined(separator: ", "))"
+        return "replicas of \(CacheRequest.text(of: key)) differ: \(holdings.joined(separator: ", "))"
     }
 }
 

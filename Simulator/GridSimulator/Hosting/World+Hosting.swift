@@ -95,7 +95,7 @@ extension World {
     /// The given life of a member, which somebody makes a request to; that it is over becomes part of the account.
     func askedLife(_ number: Int, of member: Int) -> MemberLife? {
         if let life = life(number, of: member) { return life }
-        note("the cache of \(members[member].name) was asked, whose process has ended", .other, by: member)
+        note("a request went to \(members[member].name), whose process has exited", .other, by: member)
         return nil
     }
 
@@ -161,7 +161,7 @@ extension World {
     /// Ends a process at once, so that its peers are told by their systems.
     package func stop(life number: Int, of member: Int) {
         guard life(number, of: member) != nil else { return }
-        note("\(members[member].name) ends", .life, by: member)
+        note("\(members[member].name) exits", .life, by: member)
         end(members[member], isSilent: false)
     }
 

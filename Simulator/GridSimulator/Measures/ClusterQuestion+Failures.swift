@@ -5,7 +5,7 @@ import GridMembership
 /// How soon failures are found.
 extension ClusterQuestion {
     static let detection = ClusterQuestion(
-        name: "detection", title: "from a crash to the first member that declares it"
+        name: "detection", title: "time from a crash to its first detection"
     ) { seed in
         let cases: [(MembershipProfile, Int, Duration)] = [
             (.lan, 10, .seconds(3)), (.lan, 100, .seconds(5)), (.fast, 10, .milliseconds(1_200)),
@@ -16,21 +16,21 @@ extension ClusterQuestion {
             return Finding(
                 about: "profile \(profile.rawValue), \(count) members",
                 figure:
-                    "median \(times.percentile(50).inSeconds), 99 % within \(times.percentile(99).inSeconds)",
+                    "median \(times.percentile(50).inSeconds), p99 \(times.percentile(99).inSeconds)",
                 target: "median ≤ \(target.inSeconds)", isReached: times.percentile(50) <= target)
         }
     }
 
     static let resets = ClusterQuestion(
         name: "resets",
-        title: "from the end of a process whose connections are reset to the first that declares it"
+        title: "time from a crash that resets connections to its first detection"
     ) { seed in
         [3, 10, 100].map { count in
             let times = detectionTimes(.lan, count, seed: seed, resettingConnections: true)
             return Finding(
                 about: "profile lan, \(count) members",
                 figure:
-                    "median \(times.percentile(50).inSeconds), at most \(times.percentile(100).inSeconds)",
+                    "median \(times.percentile(50).inSeconds), max \(times.percentile(100).inSeconds)",
                 target: "< 0.50 s", isReached: times.percentile(100) < .milliseconds(500))
         }
     }
@@ -62,7 +62,7 @@ extension ClusterQuestion {
 
     static let survivors = ClusterQuestion(
         name: "survivors",
-        title: "from the crash of many members at once until all others have given up exactly those"
+        title: "time from a mass crash until all survivors have declared exactly those members dead"
     ) { seed in
         [(4, 2, 6), (30, 10, 12), (30, 2, 20), (100, 2, 30)].map { count, survivorCount, target in
             var times = DurationSample()
@@ -76,14 +76,14 @@ extension ClusterQuestion {
             return Finding(
                 about: "\(survivorCount) of \(count) members survive",
                 figure:
-                    "median \(times.percentile(50).inSeconds), at most \(times.percentile(100).inSeconds)",
+                    "median \(times.percentile(50).inSeconds), max \(times.percentile(100).inSeconds)",
                 target: "≤ \(target).00 s", isReached: times.percentile(100) <= .seconds(target))
         }
     }
 
     static let merging = ClusterQuestion(
         name: "merging",
-        title: "from the end of a partition in which both sides gave each other up to one view"
+        title: "time from the healing of a partition with mutual death declarations to a single view"
     ) { seed in
         [(2, 1, 1), (10, 5, 1), (10, 1, 1), (100, 50, 1), (100, 3, 1), (10, 5, 6), (20, 7, 6)].map {
             count, minority, cutCount in
@@ -102,10 +102,10 @@ extension ClusterQuestion {
                 }
             }
             return Finding(
-                about: "\(minority) of \(count) members apart "
+                about: "\(minority) of \(count) members partitioned "
                     + (cutCount == 1 ? "for 5 minutes" : "for 20 s, \(cutCount) times in a row"),
                 figure:
-                    "median \(times.percentile(50).inSeconds), at most \(times.percentile(100).inSeconds)",
+                    "median \(times.percentile(50).inSeconds), max \(times.percentile(100).inSeconds)",
                 target: "≤ 20.00 s", isReached: times.percentile(100) <= .seconds(20))
         }
     }

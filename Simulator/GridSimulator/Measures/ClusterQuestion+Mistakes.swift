@@ -10,7 +10,7 @@ extension ClusterQuestion {
     ///
     /// Source: Dadgar, Phillips, Currey, "Lifeguard" (2018), section V.
     static let slowMembers = ClusterQuestion(
-        name: "slow-members", title: "deaths of healthy members that members see while others keep stopping"
+        name: "slow-members", title: "false deaths of healthy members while others keep pausing"
     ) { seed in
         var plain = MembershipConfiguration()
         plain.isLifeguardEnabled = false
@@ -19,11 +19,11 @@ extension ClusterQuestion {
         return [
             Finding(
                 about: "seen by any member",
-                figure: "\(with.all), against \(without.all) of plain SWIM", target: "≤ 1 %",
+                figure: "\(with.all), against \(without.all) with plain SWIM", target: "≤ 1 %",
                 isReached: with.all * 100 <= without.all),
             Finding(
                 about: "seen by healthy members",
-                figure: "\(with.byHealthy), against \(without.byHealthy) of plain SWIM", target: "≤ 1.9 %",
+                figure: "\(with.byHealthy), against \(without.byHealthy) with plain SWIM", target: "≤ 1.9 %",
                 isReached: with.byHealthy * 1_000 <= without.byHealthy * 19),
         ]
     }
@@ -56,7 +56,7 @@ extension ClusterQuestion {
     static let envelope = ClusterQuestion(
         name: "envelope",
         title:
-            "deaths of running members while up to 10 % of the messages are lost and members stop for up to 1.4 s"
+            "false deaths with up to 10 % message loss and pauses of up to 1.4 s"
     ) { seed in
         [10, 100].map { count in
             let hours = 600
@@ -74,22 +74,23 @@ extension ClusterQuestion {
                     for: random.duration(in: .milliseconds(100) ... .milliseconds(1_400)))
             }
             return Finding(
-                about: "\(count) members, \(hours) hours of members' time", figure: "\(deathCount) deaths",
+                about: "\(count) members, \(hours) member-hours", figure: "\(deathCount) deaths",
                 target: "0", isReached: deathCount == 0)
         }
     }
 
     static let unstable = ClusterQuestion(
         name: "unstable",
-        title: "how often healthy members place the slots anew while 1 % of all works badly"
+        title: "placement changes on healthy members while 1 % of the members are unstable"
     ) { seed in
         [(100, 1), (300, 3)].flatMap { count, badCount in
             [false, true].map { isFlipping in
                 let (median, late) = placementCounts(count, badCount, isFlipping: isFlipping, seed: seed)
                 return Finding(
                     about:
-                        "\(badCount) of \(count) \(isFlipping ? "deaf every other 20 s" : "lose 80 % both ways"), 10 minutes",
-                    figure: "\(median) in all, \(late) after the first minute", target: "≤ 1, then 0",
+                        "\(badCount) of \(count) "
+                        + "\(isFlipping ? "lose all input every other 20 s" : "lose 80 % both ways"), 10 min",
+                    figure: "\(median) in total, \(late) after the first minute", target: "≤ 1, then 0",
                     isReached: median <= 1 && late == 0)
             }
         }

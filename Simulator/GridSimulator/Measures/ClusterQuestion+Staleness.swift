@@ -9,7 +9,7 @@ extension ClusterQuestion {
 
     static let staleness = ClusterQuestion(
         name: "staleness",
-        title: "reads from one owner that miss a write, against a calculation with the same delays"
+        title: "stale single-owner reads, compared with a model that has the same delays"
     ) { seed in
         let scenario = quietCluster
         let world = World(scenario, seed: seed)
@@ -24,7 +24,7 @@ extension ClusterQuestion {
             return Finding(
                 about: "\(age.lowerBound) to \(age.upperBound) ms after the acknowledgement",
                 figure: "\(percent(share)) of \(count) reads",
-                target: "\(percent(calculated)), give or take 10 points",
+                target: "\(percent(calculated)) ± 10 points",
                 isReached: count >= 100 && share.distance(to: calculated).magnitude <= 100)
         }
     }

@@ -5,7 +5,7 @@ import GridMembership
 /// How soon everybody knows, and what it costs.
 extension ClusterQuestion {
     static let spreading = ClusterQuestion(
-        name: "spreading", title: "rounds of gossip until every member knows what one says about itself"
+        name: "spreading", title: "gossip rounds until one member's update reaches all members"
     ) { seed in
         [10, 32, 100, 320, 1_000].flatMap { count in
             [0, 300_000].map { loss in
@@ -15,11 +15,12 @@ extension ClusterQuestion {
                 let mean = rounds.mean.wholeMilliseconds / 10
                 let late = rounds.percentile(99).wholeMilliseconds / 10
                 return Finding(
-                    about: "\(count) members, \(loss / 10_000) % of all messages lost",
+                    about: "\(count) members, \(loss / 10_000) % message loss",
                     figure:
-                        "mean \(fixedPoint(mean, decimals: 2)), 99 % within \(fixedPoint(late, decimals: 2))",
+                        "mean \(fixedPoint(mean, decimals: 2)), p99 \(fixedPoint(late, decimals: 2))",
                     target:
-                        "mean ≤ \(fixedPoint(hundredths + 100, decimals: 2)), 99 % ≤ \(fixedPoint(hundredths + 300, decimals: 2))",
+                        "mean ≤ \(fixedPoint(hundredths + 100, decimals: 2)), p99 ≤ "
+                        + "\(fixedPoint(hundredths + 300, decimals: 2))",
                     isReached: mean <= hundredths + 100 && late <= hundredths + 300)
             }
         }
@@ -57,7 +58,7 @@ extension ClusterQuestion {
     }
 
     static let simultaneousStart = ClusterQuestion(
-        name: "start", title: "from the start of all members at once to the full view everywhere"
+        name: "start", title: "time from a simultaneous start until every member has the full view"
     ) { seed in
         [10, 100, 1_000].map { count in
             let network = MemberNetwork(memberCount: count, seed: seed)
@@ -72,7 +73,7 @@ extension ClusterQuestion {
     }
 
     static let traffic = ClusterQuestion(
-        name: "traffic", title: "bytes that a member sends or receives each second while 10 of 1,000 crash"
+        name: "traffic", title: "bytes per second that a member sends or receives while 10 of 1,000 crash"
     ) { seed in
         let network = MemberNetwork.settled(1_000, seed: seed)
         for index in 0..<10 { network.crash(index * 97) }
@@ -92,15 +93,16 @@ extension ClusterQuestion {
         let mean = total / 60 / runningCount
         return [
             Finding(
-                about: "mean of a minute", figure: "\(mean) bytes", target: "≤ 650", isReached: mean <= 650),
+                about: "mean over one minute", figure: "\(mean) bytes", target: "≤ 650",
+                isReached: mean <= 650),
             Finding(
-                about: "largest in any second", figure: "\(largest) bytes", target: "≤ 8,000",
+                about: "peak second", figure: "\(largest) bytes", target: "≤ 8,000",
                 isReached: largest <= 8_000),
         ]
     }
 
     static let load = ClusterQuestion(
-        name: "load", title: "messages that an idle member sends in each period of its probes"
+        name: "load", title: "messages that an idle member sends per probe interval"
     ) { seed in
         [3, 10, 100, 1_000].map { count in
             let network = MemberNetwork.settled(count, seed: seed)

@@ -63,12 +63,12 @@ struct ReadJudge {
         }
         let value = ModelValue(bytes: entry.value, expiry: entry.expiry)
         guard let state = timeline.states[...ceiling].last(where: { $0.version == entry.version }) else {
-            let finding = "\(event) names no acknowledged change; the latest is \(timeline.states[ceiling])"
+            let finding = "\(event) matches no acknowledged change; the latest is \(timeline.states[ceiling])"
             return verdicts.append(Verdict(.content, .violated(finding)))
         }
         let contents = state.contents.filter { $0.value == value }
         guard !contents.isEmpty else {
-            return verdicts.append(Verdict(.content, .violated("\(event) has other contents than \(state)")))
+            return verdicts.append(Verdict(.content, .violated("\(event) differs in content from \(state)")))
         }
         verdicts += [Verdict(.content), Verdict(.presence)]
         if contents.allSatisfy({ timeline.isFlushed($0, before: event) }) {
@@ -82,7 +82,7 @@ struct ReadJudge {
         for floor in floors {
             let range = floor.index...max(floor.index, ceiling)
             let absence = range.map { timeline.absence(at: $0, for: event) }.min() ?? .unexplained
-            let finding = Verdict.Outcome.violated("\(event) overlooks \(timeline.states[floor.index])")
+            let finding = Verdict.Outcome.violated("\(event) misses \(timeline.states[floor.index])")
             if absence == .unexplained {
                 return verdicts.append(Verdict(floor.rule == .olderValue ? .presence : floor.rule, finding))
             }

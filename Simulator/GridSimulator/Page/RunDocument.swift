@@ -60,7 +60,7 @@ struct RunDocument {
     private static func violation(_ violation: Violation) -> DocumentValue {
         .map([
             .init("time", .number(violation.time.microseconds)),
-            .init("rule", .text(violation.rule.rawValue)), .init("text", .text(violation.details)),
+            .init("rule", .text(violation.rule.statement)), .init("text", .text(violation.details)),
         ])
     }
 

@@ -17,17 +17,17 @@ const milliseconds = function (value) { return value >= 1000 ? (value / 1000).to
 
 // Each curve: a title, what it means, its lines, and how to write a value.
 const curves = [
-  { title: "Failed", about: "failed operations per second; paler: requests that found no process", format: whole10, least: 5,
-    lines: [{ color: "suspect", value: perSecond("unavailable"), name: "no process" }, { color: "dead", value: perSecond("failures"), name: "failed" }] },
+  { title: "Failed", about: "failed operations per second; paler: requests to a node that was down", format: whole10, least: 5,
+    lines: [{ color: "suspect", value: perSecond("unavailable"), name: "node down" }, { color: "dead", value: perSecond("failures"), name: "failed" }] },
   { title: "Hit ratio", about: "hits among the reads that were answered", format: percent, most: 1,
     lines: [{ color: "alive", name: "hits", value: function (at) { return ratio(clusterValue("hits", at), clusterValue("hits", at) + clusterValue("misses", at)); } }] },
   { title: "Lag", about: "age of the oldest acknowledged change that an owner of its key lacks", format: milliseconds, least: 100,
     lines: [{ color: "data", value: plain("lag"), name: "oldest" }] },
-  { title: "Uneven keys", about: "keys with such a change", format: whole10, least: 5,
+  { title: "Lagging keys", about: "keys with such a change", format: whole10, least: 5,
     lines: [{ color: "data", value: plain("unevenKeys"), name: "keys" }] },
-  { title: "Outboxes", about: "keys, and paler whole slots, that wait for their owners", format: whole10, least: 10,
+  { title: "Outboxes", about: "keys (paler: whole slots) queued for their owners", format: whole10, least: 10,
     lines: [{ color: "gone", value: plain("waitingSlots"), name: "slots" }, { color: "accent", value: plain("waitingKeys"), name: "keys" }] },
-  { title: "Views", about: "different views of the membership; 1 is agreement", format: whole10, least: 2, isStepped: true,
+  { title: "Views", about: "distinct membership views; 1 means agreement", format: whole10, least: 2, isStepped: true,
     lines: [{ color: "suspect", value: plain("views"), name: "views" }] },
   { title: "Messages", about: "messages per second", format: whole10, least: 10,
     lines: [{ color: "control", value: perSecond("sentMessages"), name: "messages" }] },

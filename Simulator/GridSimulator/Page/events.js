@@ -31,16 +31,16 @@ function describe({ kind, item }) {
 
 function describeMessage(message) {
   const rows = [["sent", seconds(message.time, 6) + " s"]];
-  if (message.travel < 0) rows.push(["arrived", "not before the end of the run: lost, held back or cut off"]);
-  else rows.push(["arrived", seconds(message.end, 6) + " s"], ["on the way", span(message.travel)]);
+  if (message.travel < 0) rows.push(["arrived", "not before the end of the run: lost, delayed or partitioned"]);
+  else rows.push(["arrived", seconds(message.end, 6) + " s"], ["in transit", span(message.travel)]);
   rows.push(["bytes", message.bytes], ["from", "the " + machineName(message.machine) + " of " + run.members[message.from]]);
   return [run.members[message.from] + " → " + run.members[message.to] + ": " + message.text, rows];
 }
 
 function describeOperation(operation) {
   const rows = [["number", operation.number], ["member", run.members[operation.member]], ["key", "key-" + operation.key],
-    ["begun", seconds(operation.time, 6) + " s"]];
-  if (operation.travel < 0) rows.push(["answer", "none: the process ended before"]);
+    ["started", seconds(operation.time, 6) + " s"]];
+  if (operation.travel < 0) rows.push(["answer", "none: the process exited first"]);
   else rows.push(["answer", operation.answer], ["after", span(operation.travel)]);
   rows.push(["follow", run.replay + " --verbose --key " + operation.key]);
   return [operation.kind + " of key-" + operation.key + ": " + operation.answer, rows];

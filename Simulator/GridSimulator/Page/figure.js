@@ -144,7 +144,7 @@ function drawRibbon(context) {
     context.fillRect(begin, top, finish - begin, 13);
     context.globalAlpha = 1;
     const words = [];
-    if (blocked) words.push(blocked + (blocked === 1 ? " way is blocked" : " ways are blocked"));
+    if (blocked) words.push(blocked + (blocked === 1 ? " path blocked" : " paths blocked"));
     if (isLossy) words.push((ways.loss / 1e4).toFixed(1) + " % loss");
     label(context, words.join(", "), begin + 4, top + 7, finish - begin - 8, colors.ink);
   }

@@ -176,7 +176,7 @@ function drawLaneNames(context) {
 
 // What a lane says beside its name, at the cursor.
 function laneWords(member, sample) {
-  if (sample < 0) return livesOf[member].length === 1 ? "1 life" : livesOf[member].length + " lives";
+  if (sample < 0) return livesOf[member].length === 1 ? "1 start" : livesOf[member].length + " starts";
   if (memberValue("state", member, sample) === 0) return "down";
   return memberValue("settledSlots", member, sample) + "/" + memberValue("ownedSlots", member, sample);
 }

@@ -9,7 +9,7 @@ function drawHead() {
   document.getElementById("replay").textContent = run.replay;
   const facts = [
     ["Cluster", run.cluster], ["Virtual time", seconds(run.end, 1) + " s"], ["Events", run.events.toLocaleString("en")],
-    ["Converged", run.converged === null ? "never for good" : span(run.converged) + " after the last fault"], ["Digest", run.digest],
+    ["Converged", run.converged === null ? "never" : span(run.converged) + " after the last fault"], ["Digest", run.digest],
   ];
   for (const [term, text] of facts) {
     const pair = make("div");
@@ -43,21 +43,21 @@ function drawViolations() {
 
 function drawFoot() {
   const left = [leftOut("messages", run.messages), leftOut("operations", run.operations)];
-  if (run.viewCount > views.length) left.push("Of " + run.viewCount + " changes of views the first " + views.length + " are here.");
+  if (run.viewCount > views.length) left.push("Showing the first " + views.length + " of " + run.viewCount + " view changes.");
   const lines = [
-    "Keys: + and − zoom, ← and → move, 0 shows everything, n and p go to the next and previous fault or death, Esc clears. The wheel zooms, dragging moves, dragging with Shift chooses a part.",
-    "A lane shows the lives of a member, hatched while it stands still and lightly hatched while it is slow, with a bar on top while ways from or to it are blocked, and red columns for operations that failed there. The strip below is what it believes of all members: alive, suspected, dead. Beside the name: its settled and its owned slots at the cursor.",
-    "With a key chosen, diamonds are the operations on it: full ones change it, empty ones read it.",
-    "A message is what one member wrote to another one at once. It arrives with its last byte; a dashed one did not arrive before the end. Curves and tables are sampled every half second.",
+    "Keys: + and − zoom, ← and → move, 0 shows everything, n and p go to the next and previous fault or death, Esc clears. The wheel zooms, dragging pans, Shift-dragging selects a range.",
+    "A lane shows a member's processes: hatched while paused, lightly hatched while slow, with a bar on top while network paths from or to it are blocked, and red columns for operations that failed there. The strip below is its view of all members: alive, suspected, dead. Beside the name: its synced and owned slots at the cursor.",
+    "With a key selected, diamonds are its operations: filled for writes, hollow for reads.",
+    "A message is a single write from one member to another. It arrives with its last byte; a dashed one did not arrive before the end. Curves and tables are sampled every half second.",
   ];
   for (const text of lines.concat(left.filter(Boolean))) document.getElementById("foot").append(make("p", { textContent: text }));
 }
 
 // What the page does not hold, in words.
 function leftOut(name, list) {
-  if (list.kept === list.total) return "All " + list.total.toLocaleString("en") + " " + name + " are here.";
-  const where = list.radius < 0 ? "those of the chosen time" : "those within " + span(list.radius) + " of faults, deaths and the end of the run";
-  return "Of " + list.total.toLocaleString("en") + " " + name + " " + list.kept.toLocaleString("en") + " are here: " + where + ".";
+  if (list.kept === list.total) return "All " + list.total.toLocaleString("en") + " " + name + " are included.";
+  const where = list.radius < 0 ? "those in the selected time window" : "those within " + span(list.radius) + " of faults, deaths and the end of the run";
+  return "Of " + list.total.toLocaleString("en") + " " + name + " " + list.kept.toLocaleString("en") + " are included: " + where + ".";
 }
 
 function drawHint() {

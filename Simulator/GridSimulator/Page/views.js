@@ -1,7 +1,7 @@
 // Who sees whom, and how every member is, at one time.
 
 const matrix = document.getElementById("matrix");
-const stateNames = ["alive", "suspected", "dead", "gone on purpose"];
+const stateNames = ["alive", "suspected", "dead", "left"];
 let matrixState = null;
 let matrixCell = 0;
 
@@ -74,7 +74,7 @@ function describeMatrix() {
     }
   });
   document.getElementById("matrix-text").textContent =
-    sentences.length > 6 ? sentences.slice(0, 6).join("; ") + "; " + (sentences.length - 6) + " more" : sentences.join("; ") || "Nobody is suspected or dead in anybody's view.";
+    sentences.length > 6 ? sentences.slice(0, 6).join("; ") + "; " + (sentences.length - 6) + " more" : sentences.join("; ") || "No member is suspected or dead in any view.";
 }
 
 function few(names) { return names.length > 6 ? names.slice(0, 5).join(" ") + " and " + (names.length - 5) + " more" : names.join(" "); }
@@ -96,20 +96,20 @@ function matrixWords(event) {
 
 const columns = [
   ["", "the member", function (member) { return run.members[member]; }],
-  ["sees", "how many it believes alive, suspected, dead", function (member, at) {
+  ["sees", "members it sees as alive, suspected, dead", function (member, at) {
     return ["alive", "suspected", "dead"].map(function (measure) { return memberValue(measure, member, at); }).join("·");
   }],
-  ["slots", "settled of owned slots", function (member, at) {
+  ["slots", "synced of owned slots", function (member, at) {
     const [settled, owned] = [memberValue("settledSlots", member, at), memberValue("ownedSlots", member, at)];
     return settled === owned ? owned : settled + "/" + owned;
   }],
-  ["waiting", "keys and whole slots in its outboxes", function (member, at) {
+  ["queued", "keys and whole slots in its outboxes", function (member, at) {
     const slots = memberValue("waitingSlots", member, at);
     return memberValue("waitingKeys", member, at) + (slots ? "+" + slots + "s" : "");
   }],
-  ["entries", "entries with a value", function (member, at) { return memberValue("entries", member, at); }],
-  ["req", "requests in the half second before", function (member, at) { return memberValue("requests", member, at); }],
-  ["fail", "failed operations in the half second before", function (member, at) { return memberValue("failures", member, at); }],
+  ["entries", "live entries", function (member, at) { return memberValue("entries", member, at); }],
+  ["req", "requests in the last half second", function (member, at) { return memberValue("requests", member, at); }],
+  ["fail", "failed operations in the last half second", function (member, at) { return memberValue("failures", member, at); }],
 ];
 
 function drawMembers() {
@@ -137,20 +137,20 @@ function laneTip(member, time) {
   const at = sampleAt(time);
   const life = lifeAt(member, time);
   if (!life) return name + " is down at " + seconds(time) + " s";
-  const lines = [name + " at " + seconds(time) + " s, life " + life.life];
+  const lines = [name + " at " + seconds(time) + " s, process " + life.life];
   const pause = pausesOf[member].find(function (one) { return one.begin <= time && time < one.end; });
-  if (pause) lines.push((pause.kind === "slow" ? "is slow from " : "stands still from ") + seconds(pause.begin) + " to " + seconds(pause.end) + " s");
+  if (pause) lines.push((pause.kind === "slow" ? "is slow from " : "is paused from ") + seconds(pause.begin) + " to " + seconds(pause.end) + " s");
   lines.push("sees " + memberValue("alive", member, at) + " alive, " + memberValue("suspected", member, at) + " suspected, " + memberValue("dead", member, at) + " dead");
-  lines.push("settled in " + memberValue("settledSlots", member, at) + " of " + memberValue("ownedSlots", member, at) + " owned slots");
-  lines.push(memberValue("waitingKeys", member, at) + " keys and " + memberValue("waitingSlots", member, at) + " slots wait in its outboxes");
+  lines.push("synced " + memberValue("settledSlots", member, at) + " of " + memberValue("ownedSlots", member, at) + " owned slots");
+  lines.push(memberValue("waitingKeys", member, at) + " keys and " + memberValue("waitingSlots", member, at) + " slots queued in its outboxes");
   lines.push(memberValue("entries", member, at) + " entries, " + bytes(memberValue("storeBytes", member, at)) + ", " + memberValue("evictions", member, at) + " evicted");
   lines.push(memberValue("requests", member, at) + " requests, " + memberValue("failures", member, at) + " failed");
   const ways = waysAt(time);
   if (ways) {
     const outbound = ways.blocked[member].map(function (target) { return run.members[target]; });
     const inbound = run.members.filter(function (other, source) { return ways.blocked[source].includes(member); });
-    if (outbound.length) lines.push("does not reach " + few(outbound));
-    if (inbound.length) lines.push("is not reached by " + few(inbound));
+    if (outbound.length) lines.push("cannot reach " + few(outbound));
+    if (inbound.length) lines.push("is unreachable from " + few(inbound));
   }
   return lines.join("\n");
 }

@@ -19,10 +19,10 @@ enum FrameAccount {
         var parts: [(text: String, count: Int)] = []
         var offset = 0
         while offset < bytes.count {
-            guard offset + FrameHeader.byteCount <= bytes.count else { return "a part of a frame" }
+            guard offset + FrameHeader.byteCount <= bytes.count else { return "partial frame" }
             let length = bytes[offset..<offset + 4].reduce(0) { $0 << 8 | Int($1) }
             let start = offset + FrameHeader.byteCount
-            guard start + length <= bytes.count else { return "a part of a frame" }
+            guard start + length <= bytes.count else { return "partial frame" }
             let text = name(kind: bytes[offset + 5], payload: bytes[start..<start + length])
             if let last = parts.indices.last, parts[last].text == text {
                 parts[last].count += 1
@@ -39,32 +39,32 @@ enum FrameAccount {
         case HandshakeKind.hello: "hello"
         case HandshakeKind.welcome: "welcome"
         case HandshakeKind.refusal: "refusal"
-        case HandshakeKind.ping: "sign of life?"
-        case HandshakeKind.pong: "sign of life"
+        case HandshakeKind.ping: "keepalive"
+        case HandshakeKind.pong: "keepalive reply"
         case membershipKind: membership(Array(payload.dropFirst(prefixByteCount)))
-        case lineageKind: "with whom I have been"
+        case lineageKind: "lineage"
         case DataKind.replicate: "batch"
-        case DataKind.replicated: "batch confirmed"
+        case DataKind.replicated: "batch ack"
         case DataKind.read: "read"
-        case DataKind.readAnswer: "read answered"
+        case DataKind.readAnswer: "read reply"
         case DataKind.update: "update"
-        case DataKind.updateAnswer: "update answered"
-        case DataKind.watermark: "has everything arrived?"
-        case DataKind.watermarkAnswer: "what has arrived"
-        case DataKind.boundedRead: "read with a bound"
-        case DataKind.boundedAnswer: "read with a bound answered"
-        case DataKind.survey: "which keys are there?"
-        case DataKind.surveyAnswer: "some keys"
-        case DataKind.publish: "message to a channel"
+        case DataKind.updateAnswer: "update reply"
+        case DataKind.watermark: "watermark request"
+        case DataKind.watermarkAnswer: "watermark reply"
+        case DataKind.boundedRead: "bounded read"
+        case DataKind.boundedAnswer: "bounded read reply"
+        case DataKind.survey: "cluster query"
+        case DataKind.surveyAnswer: "cluster query reply"
+        case DataKind.publish: "publish"
         case DataKind.unsupported: "unsupported"
         case DataKind.inquiry: "inquiry"
-        case DataKind.testimony: "inquiry answered"
-        case DataKind.order: "order"
-        case DataKind.orderAnswer: "order answered"
+        case DataKind.testimony: "inquiry reply"
+        case DataKind.order: "request to primary"
+        case DataKind.orderAnswer: "reply from primary"
         case DataKind.flush: "flush"
-        case DataKind.flushAnswer: "flush answered"
+        case DataKind.flushAnswer: "flush reply"
         case DataKind.barrier: "barrier"
-        case DataKind.barrierAnswer: "barrier answered"
+        case DataKind.barrierAnswer: "barrier reply"
         default: "frame of kind \(kind)"
         }
     }
@@ -74,7 +74,7 @@ enum FrameAccount {
         do throws(WireError) {
             decoded = try MembershipMessage.decode(bytes.span)
         } catch {
-            return "a malformed membership message"
+            return "malformed membership message"
         }
         guard let message = decoded else { return "membership message of a newer version" }
         let claims = message.claims.filter { $0.member.state != .alive }
@@ -87,14 +87,14 @@ enum FrameAccount {
     private static func name(of content: MembershipMessage.Content) -> String {
         switch content {
         case .ping: "ping"
-        case .acknowledgement: "is there"
-        case .pingRequest(_, let target, _, _): "please ping \(target.name)"
-        case .relayedAcknowledgement: "it is there"
-        case .negativeAcknowledgement: "it is silent"
+        case .acknowledgement: "ack"
+        case .pingRequest(_, let target, _, _): "ping-req \(target.name)"
+        case .relayedAcknowledgement: "indirect ack"
+        case .negativeAcknowledgement: "nack"
         case .gossip: "gossip"
-        case .pushPullRequest: "what do you see otherwise?"
-        case .pushPullReply: "what I see"
-        case .pushPullRemainder: "what you do not see"
+        case .pushPullRequest: "push-pull request"
+        case .pushPullReply: "push-pull reply"
+        case .pushPullRemainder: "push-pull remainder"
         }
     }
 }

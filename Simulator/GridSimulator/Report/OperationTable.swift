@@ -20,7 +20,7 @@ struct OperationTable {
                 ["  \(kind.rawValue)", "\(total)"]
                     + names.map { name in counts.first { $0.answer == name }.map { "\($0.count)" } ?? "" })
         }
-        if unavailableCount > 0 { rows.append(["  no process", "\(unavailableCount)"]) }
+        if unavailableCount > 0 { rows.append(["  node down", "\(unavailableCount)"]) }
         return Self.aligned(rows)
     }
 

@@ -18,7 +18,7 @@ extension SimulationReport {
         lines += [
             "", coverage.table, "",
             "events     \(eventCount) in \(endedAt.inSeconds.trimmingSpaces) s of virtual time",
-            "converged  \(convergenceTime.map { "\($0) after the last fault" } ?? "never for good")",
+            "converged  \(convergenceTime.map { "\($0) after the last fault" } ?? "never")",
             "digest     \(digestText)",
         ]
         if hasPassed { return (lines + ["PASSED"]).joined(separator: "\n") }
@@ -48,11 +48,11 @@ extension SimulationReport {
     private func failureLines(path: String) -> [String] {
         var lines = violations.flatMap { violation in
             [
-                "violated   \(violation.rule.rawValue)",
+                "violated   \(violation.rule.statement)",
                 "           at \(violation.time.inSeconds.trimmingSpaces) s: \(violation.details)",
             ]
         }
-        lines += ["", "the last events"]
+        lines += ["", "last events"]
         lines += latestEvents.map { "  \($0)" }
         lines += ["", "replay     \(replayCommand(path: path))"]
         return lines

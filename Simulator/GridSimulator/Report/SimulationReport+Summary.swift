@@ -16,18 +16,18 @@ extension SimulationReport {
         lines += outcomeLines
         lines += [
             "events     \(eventCount) in \(endedAt.inSeconds.trimmingSpaces) s of virtual time; \(coverage.summary)",
-            "converged  \(convergenceTime.map { "\($0) after the last fault" } ?? "never for good")",
+            "converged  \(convergenceTime.map { "\($0) after the last fault" } ?? "never")",
             "digest     \(digestText)",
             "replay     \(replayCommand(path: path))",
         ]
         for violation in violations.prefix(Self.violationLimit) {
             lines += [
-                "violated   \(style.bad(violation.rule.rawValue))",
+                "violated   \(style.bad(violation.rule.statement))",
                 "           at \(violation.time.inSeconds.trimmingSpaces) s: \(violation.details)",
             ]
         }
         if violations.count > Self.violationLimit {
-            lines.append("           … \(violations.count - Self.violationLimit) more, --verbose shows them")
+            lines.append("           … \(violations.count - Self.violationLimit) more (see --verbose)")
         }
         lines.append(hasPassed ? style.good("PASSED") : style.bad("FAILED"))
         return lines.joined(separator: "\n")
@@ -59,12 +59,12 @@ extension SimulationReport {
             return moment.isDeath ? style.warning(text) : text
         }
         guard moments.count > Self.momentLimit else {
-            return moments.map(line) + (left > 0 ? ["             … \(left) more, --verbose shows them"] : [])
+            return moments.map(line) + (left > 0 ? ["             … \(left) more (see --verbose)"] : [])
         }
         let (first, last) = (moments.prefix(Self.momentLimit / 4), moments.suffix(Self.momentLimit * 3 / 4))
         let shown = first + last
         let hidden = timeline.count - shown.reduce(0) { $0 + $1.entryCount }
-        return first.map(line) + ["             … \(hidden) more, --verbose shows them"] + last.map(line)
+        return first.map(line) + ["             … \(hidden) more (see --verbose)"] + last.map(line)
     }
 
     private struct Moment {
@@ -98,7 +98,8 @@ extension SimulationReport {
                 } else {
                     moments.append(
                         Moment(
-                            time: entry.time, text: "\(sight), say \(observer)", isDeath: true, sight: sight))
+                            time: entry.time, text: "\(sight), according to \(observer)", isDeath: true,
+                            sight: sight))
                 }
             case .life, .pause, .view, .placement, .network, .key, .other: continue
             }

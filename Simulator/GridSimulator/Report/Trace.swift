@@ -84,7 +84,7 @@ struct Trace {
         guard noteCounts[entry.kind.position] <= Self.maximumNoteCount else { return }
         notes.append(entry)
         guard noteCounts[entry.kind.position] == Self.maximumNoteCount else { return }
-        let text = "from here on nothing more is told of this kind: \(entry.kind)"
+        let text = "further events of this kind are omitted: \(entry.kind)"
         notes.append(TimelineEntry(time: entry.time, kind: .other, text: text))
     }
 

@@ -17,7 +17,8 @@ struct FaultReader {
             // A misspelled kind is reported as an unknown key; another complaint would only confuse.
             let others = entry.keys.filter { key in key != "at" && !forms.contains { $0.key == key } }
             if named.count > 1 || others.isEmpty {
-                entry.report("at", "one fault belongs here: \(forms.map(\.key).joined(separator: ", "))")
+                entry.report(
+                    "at", "expected exactly one fault of: \(forms.map(\.key).joined(separator: ", "))")
             }
             return nil
         }
@@ -72,7 +73,7 @@ struct FaultReader {
         }
         let all = sides.flatMap(\.self)
         guard all.allSatisfy({ name in all.count { $0 == name } == 1 }) else {
-            entry.report("partition", "a node is on two sides")
+            entry.report("partition", "a node is in two groups")
             return nil
         }
         return .partition(sides)

@@ -12,11 +12,11 @@ extension Scenario {
 
     private var paragraphs: [(title: String, lines: [String])] {
         [
-            ("The cluster", clusterLines), ("The network", ["Bytes take \(network.account)."]),
-            ("The clients", workload.accountLines(until: workload.end ?? duration)),
-            ("The sequences", workload.sequences?.accountLines ?? []),
-            ("What happens", timelineLines),
-            ("What is expected", expectations.sentences),
+            ("Cluster", clusterLines), ("Network", ["Links have \(network.account)."]),
+            ("Clients", workload.accountLines(until: workload.end ?? duration)),
+            ("Sequences", workload.sequences?.accountLines ?? []),
+            ("Timeline", timelineLines),
+            ("Expectations", expectations.sentences),
         ].filter { !$0.1.isEmpty }
     }
 
@@ -30,16 +30,18 @@ extension Scenario {
             lines.append(
                 "Only the timeline starts \(lateNodes.map(Self.memberName).joined(separator: ", ")).")
         }
-        if !zones.isEmpty { lines.append("They are in the zones \(zones.joined(separator: ", ")), in turn.") }
+        if !zones.isEmpty {
+            lines.append("They are assigned round-robin to the zones \(zones.joined(separator: ", ")).")
+        }
         let differences = configuration.differences(from: .simulated)
         lines +=
             differences.isEmpty
-            ? ["They are configured as by default."] : ["They are configured as by default, but:"]
+            ? ["They use the default settings."] : ["They use the default settings, except:"]
         lines += differences.map { "  \($0)" }
-        if !comparesCopies { lines.append("Owners do not compare their copies.") }
+        if !comparesCopies { lines.append("Anti-entropy is off.") }
         if let outboxKeyCount {
             lines.append(
-                "Each remembers \(outboxKeyCount) changed keys for another before it marks whole slots.")
+                "Each outbox holds \(outboxKeyCount) changed keys before it marks whole slots.")
         }
         return lines
     }
@@ -53,11 +55,11 @@ extension Scenario {
                 "about every \(randomFaults.interval.spelling)\(end), chosen by the seed: \(kinds.isEmpty ? "nothing" : kinds)"
             )
         }
-        if lines.isEmpty { lines.append("nothing goes wrong") }
+        if lines.isEmpty { lines.append("no faults") }
         let end = "at \(duration.spelling): the clients stop"
         guard settleTime > .zero else { return lines + ["\(end), and so does the run"] }
         lines.append("\(end); \(healing.account)")
-        lines.append("until \((duration + settleTime).spelling), or longer: the cluster comes to rest")
+        lines.append("until \((duration + settleTime).spelling), or longer: the cluster settles")
         return lines
     }
 }
@@ -65,9 +67,9 @@ extension Scenario {
 extension Scenario.Healing {
     fileprivate var account: String {
         switch self {
-        case .everybody: "the network and the clocks are repaired, and what is down stays down"
+        case .everybody: "the network and the clocks are repaired; stopped nodes stay down"
         case .core:
-            "a part of the nodes that the seed chooses is repaired, and all others stay broken for good"
+            "a subset of the nodes, chosen by the seed, is repaired; the others stay faulty"
         }
     }
 }
@@ -75,22 +77,22 @@ extension Scenario.Healing {
 extension NetworkConditions {
     /// The conditions, as they follow the words "bytes take".
     var account: String {
-        var parts = ["\(minimumDelay.spelling) at least and \(meanDelay.spelling) on average"]
-        if lossPartsPerMillion > 0 { parts.append("\(lossPartsPerMillion.percent) of the segments are lost") }
+        var parts = ["a delay of at least \(minimumDelay.spelling) and \(meanDelay.spelling) on average"]
+        if lossPartsPerMillion > 0 { parts.append("\(lossPartsPerMillion.percent) packet loss") }
         if reorderingPartsPerMillion > 0 {
-            parts.append("\(reorderingPartsPerMillion.percent) take a detour")
+            parts.append("\(reorderingPartsPerMillion.percent) reordering")
         }
         if corruptionPartsPerMillion > 0 {
-            parts.append("\(corruptionPartsPerMillion.percent) arrive damaged")
+            parts.append("\(corruptionPartsPerMillion.percent) corruption")
         }
         if let bytesPerSecond {
-            parts.append("one node sends another up to \(ScalarSpelling.byteCount(bytesPerSecond)) a second")
+            parts.append("a bandwidth of \(ScalarSpelling.byteCount(bytesPerSecond))/s")
         }
         if let maximumDatagramByteCount {
             let size = ScalarSpelling.byteCount(maximumDatagramByteCount)
-            parts.append("what nodes say of each other travels in datagrams of up to \(size)")
+            parts.append("gossip in datagrams of up to \(size)")
             if duplicationPartsPerMillion > 0 {
-                parts.append("\(duplicationPartsPerMillion.percent) of the datagrams arrive twice")
+                parts.append("\(duplicationPartsPerMillion.percent) datagram duplication")
             }
         }
         return parts.joined(separator: "; ")
@@ -100,12 +102,12 @@ extension NetworkConditions {
 extension Workload {
     /// What clients do, in sentences.
     fileprivate func accountLines(until end: Duration) -> [String] {
-        guard clientCount > 0 else { return ["There are none."] }
+        guard clientCount > 0 else { return ["None."] }
         if let trace {
             return ["\(clientCount) clients make the \(trace.requests.count) requests of \(trace.path)."]
         }
         var lines = [
-            "\(clientCount) clients make \(operationsPerSecond) requests per second together, "
+            "\(clientCount) clients make \(operationsPerSecond) requests per second in total, "
                 + "from \(beginning.spelling) to \(end.spelling)."
         ]
         lines += rateChanges.map {
@@ -121,7 +123,7 @@ extension Workload {
                 "At the end of every \(bursts.interval.spelling), for \(bursts.length.spelling), "
                     + "\(bursts.sharePartsPerMillion.percent) of them go to \(bursts.keyCount) hot keys.")
         }
-        if isCacheAside { lines.append("A client that does not find what it reads writes it then.") }
+        if isCacheAside { lines.append("After a miss, a client writes the key (cache-aside).") }
         let sizes = valueSizes.choices.map { choice in
             let size = choice.byteCounts.spelling(ScalarSpelling.byteCount)
             return valueSizes.choices.count == 1 ? size : "\(choice.percentage)% \(size)"
@@ -137,13 +139,13 @@ extension Workload {
 
     private var mixAccount: String {
         let changes = [
-            (writePercentage, "writes"), (deletePercentage, "deletions"),
+            (writePercentage, "writes"), (deletePercentage, "deletes"),
             (conditionalPercentage, "conditional changes"),
         ]
         let reads = 100 - changes.reduce(0) { $0 + $1.0 }
         let parts = ([(reads, "reads")] + changes).filter { $0.0 > 0 }.map { "\($0.0)% \($0.1)" }
         return parts.joined(separator: ", ")
-            + "; \(embeddedPercentage)% are made by threads of the nodes' own processes."
+            + "; \(embeddedPercentage)% are made in-process, through the library."
     }
 }
 
@@ -161,13 +163,13 @@ extension Sequences {
 extension KeyChoice {
     fileprivate func account(of count: Int) -> String {
         switch distribution {
-        case .uniform: "All of \(count) keys are equally popular."
+        case .uniform: "Requests are uniform over \(count) keys."
         case .hotspot:
             "\(hotSharePartsPerMillion.percent) of the requests go to the first \(hotPartsPerMillion.percent) "
                 + "of \(count) keys, the others to all."
-        case .zipf: "The n-th of \(count) keys is popular in proportion to 1 / n^\(skewText)."
+        case .zipf: "Requests follow a Zipf distribution over \(count) keys, with exponent \(skewText)."
         case .latest:
-            "What was written lately of \(count) keys is read most, in proportion to 1 / n^\(skewText)."
+            "Of \(count) keys, the most recently written are read most (Zipf, exponent \(skewText))."
         }
     }
 

@@ -10,7 +10,7 @@ extension ScalarKind {
             switch (bound.parse(words[0]), bound.parse(words[words.count - 1])) {
             case (.success(let lower), .success(let upper)):
                 return lower <= upper
-                    ? .value(lower...upper) : .mismatch(advice: "the first is the smaller one")
+                    ? .value(lower...upper) : .mismatch(advice: "put the smaller one first")
             case (.failure(let problem), _), (_, .failure(let problem)):
                 return .mismatch(advice: problem.advice)
             }

@@ -56,7 +56,7 @@ extension World {
         guard isSent else {
             marks.reach(.connectionGivenUp)
             note(
-                "the network gives up a connection of \(name(connection[side])) for its losses", .network,
+                "packet loss closes a connection of \(name(connection[side]))", .network,
                 by: writer)
             return breakConnection(connection)
         }

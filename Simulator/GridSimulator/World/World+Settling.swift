@@ -38,7 +38,7 @@ extension World {
             member.isInCore = chosen[member.index] || !broken[member.index] || member.index == fallback
         }
         let names = members.filter(\.isInCore).map(\.name).joined(separator: " ")
-        note("for good stays whoever is not in the core: \(names)", .phase)
+        note("only the core is repaired: \(names)", .phase)
         for member in members {
             if member.isInCore { repair(member) } else { abandon(member) }
         }

@@ -30,7 +30,7 @@ extension World {
     func resume(_ member: SimulatedMember) {
         guard let end = member.pausedUntil, end <= now else { return }
         member.pausedUntil = nil
-        note("\(member.name) goes on", .pause, by: member.index)
+        note("\(member.name) resumes", .pause, by: member.index)
         let deferred = member.deferred
         member.deferred = []
         for event in deferred { handle(event) }

@@ -156,7 +156,7 @@ package final class World {
             recorder?.somethingHappened(in: self)
         }
         if eventCount >= Self.maximumEventCount {
-            inspector.report(.endlessRun, "the world never comes to rest", in: self)
+            inspector.report(.endlessRun, "the simulation never becomes idle", in: self)
         }
         if !inspector.hasFailed { now = end }
     }
