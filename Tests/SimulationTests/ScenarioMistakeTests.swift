@@ -47,11 +47,11 @@ struct ScenarioMistakeTests {
             ),
             (
                 "name: x\nworkload: {from: 20s, until: 10s}\n",
-                "x.yaml:2:18: workload.from: clients have to stop before, at 10s"
+                "x.yaml:2:18: workload.from: the clients stop earlier, at 10s"
             ),
             (
                 "name: x\nnodes: {count: 2, absent: [a, b]}\n",
-                "x.yaml:2:27: nodes.absent: no node is left"
+                "x.yaml:2:27: nodes.absent: all nodes are absent"
             ),
             (
                 "name: x\nnetwork: {delay_min: 5ms}\n",
@@ -76,7 +76,7 @@ struct ScenarioMistakeTests {
             ),
             (
                 "1s 0 write 5\n\n0.5s 0 read 5 # early\n",
-                "t.txt:3:1: the request comes before the one above it"
+                "t.txt:3:1: requests must be in time order"
             ),
             ("1s 0 write\n", "t.txt:1:11: expected a key, found the end of the line"),
             ("1s 4 read 5\n", "t.txt:1:4: expected an integer from 0 to 3, found '4'"),

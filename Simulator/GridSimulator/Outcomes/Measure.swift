@@ -42,30 +42,30 @@ package enum Measure: String, Hashable, Sendable, CaseIterable {
     package var documentation: String {
         switch self {
         case .hitRatio:
-            "Which part of the reads found a value, of those that were answered and whose key had been written before."
+            "Share of reads that found a value, among answered reads of keys written before."
         case .databaseLoad:
-            "Which part of the reads found nothing or failed, so that the app would have to fetch the value elsewhere."
-        case .faultHitRatio: "The hit ratio from the first fault until the last of them was over."
-        case .faultDatabaseLoad: "The load on the database in that time."
+            "Share of reads that missed or failed, so that the application would query its database."
+        case .faultHitRatio: "Hit ratio from the first fault until the end of the last."
+        case .faultDatabaseLoad: "Database load in the same period."
         case .readAvailability:
-            "Which part of the reads was answered without failure; what a process took with it when it ended does not count."
-        case .writeAvailability: "Which part of all changes was answered without failure, likewise."
+            "Share of reads that succeeded; requests lost with an exiting process do not count."
+        case .writeAvailability: "Share of writes that succeeded, counted the same way."
         case .medianLag:
-            "How long after its acknowledgement a write is held by every owner that lives, for half of the writes looked at."
-        case .highLag: "The same for 99 of a hundred writes."
-        case .greatestLag: "The same for all of them."
+            "Median time from a write's acknowledgement until every live owner holds it, over sampled writes."
+        case .highLag: "The p99 of that time."
+        case .greatestLag: "The maximum of that time."
         case .lostKeys:
-            "How many keys no living node holds as they were last acknowledged, though they were neither deleted nor expired; "
-                + "evicted ones count."
-        case .deaths: "How many processes were declared dead."
-        case .falseDeaths: "How many of them were running, cut off or not."
+            "Keys whose last acknowledged write no live node holds, although they were neither deleted nor "
+                + "expired; evicted keys count."
+        case .deaths: "Processes declared dead."
+        case .falseDeaths: "Processes declared dead while running, partitioned or not."
         case .verdicts:
-            "How often the median node saw another one declared dead, the same one each time it had come back."
-        case .convergence: "How long after the last fault all nodes and copies agreed."
+            "Death declarations seen by the median node; a member counts again each time it has returned."
+        case .convergence: "Time from the last fault until all nodes and replicas agreed."
         case .repairs:
-            "How many entries comparisons found that an owner lacked or held an older version of; what new owners get does not count."
+            "Missing or outdated entries found by anti-entropy; handoffs to new owners do not count."
         case .movedSlots:
-            "How many slots members came to own that they did not own a moment before, added up, those at the start included."
+            "Total slots newly acquired by members, including those at startup."
         }
     }
 

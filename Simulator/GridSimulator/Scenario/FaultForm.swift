@@ -40,7 +40,8 @@ extension FaultForm {
             FaultForm(
                 key: "partition", example: "[[a, b], [c]]",
                 documentation:
-                    "Members of different groups cannot reach each other, until `heal`; who is in no group is alone.",
+                    "Members of different groups cannot reach each other until `heal`; a member in no "
+                    + "group is isolated.",
                 read: { $0.partition() },
                 write: {
                     guard case .partition(let groups) = $0 else { return nil }
@@ -48,7 +49,7 @@ extension FaultForm {
                 }),
             FaultForm(
                 key: "one_way_partition", example: "{from: a, to: [b, c]}",
-                documentation: "What the members of `from` send does not reach those of `to`, until `heal`.",
+                documentation: "Traffic from the members in `from` to those in `to` is dropped until `heal`.",
                 read: { $0.oneWayPartition() },
                 write: {
                     guard case .oneWayPartition(let from, let to) = $0 else { return nil }
@@ -57,7 +58,8 @@ extension FaultForm {
             FaultForm(
                 key: "flap", example: "{between: a, and: [b, c], down: 1s, up: 4s}",
                 documentation:
-                    "Nothing passes between these members for the time `down`, then everything for the time `up`, and so on until `heal`; with `from` and `to` instead, only that direction fails.",
+                    "The links between these members alternate between `down` and `up` until `heal`; with "
+                    + "`from` and `to` instead, only that direction fails.",
                 read: { $0.flap() },
                 write: {
                     guard case .flap(let flap) = $0 else { return nil }
@@ -75,7 +77,7 @@ extension FaultForm {
                 write: { $0 == .heal ? .boolean(true) : nil }),
             FaultForm(
                 key: "clog", example: "b for 5s",
-                documentation: "Nothing reaches or leaves the member for that long; then all of it arrives.",
+                documentation: "All traffic to and from the member stalls for that long, then arrives.",
                 read: { $0.clog() },
                 write: {
                     guard case .clog(let members, let length) = $0 else { return nil }
@@ -84,7 +86,7 @@ extension FaultForm {
             FaultForm(
                 key: "forget_connections", example: "b",
                 documentation:
-                    "The network forgets all connections of the member: they stay open and carry nothing any more.",
+                    "All connections of the member are blackholed: they stay open but carry nothing.",
                 read: { $0.members("forget_connections").map(Fault.forgetConnections) },
                 write: {
                     guard case .forgetConnections(let members) = $0 else { return nil }
@@ -93,7 +95,7 @@ extension FaultForm {
             FaultForm(
                 key: "network", example: "{delay_mean: 20ms, loss: 5%}",
                 documentation:
-                    "The network behaves so from now on; what is not said is as the scenario says.",
+                    "Changes the network conditions; omitted fields take the scenario's values.",
                 read: { .network($0.network($0.entry.map("network"))) },
                 write: {
                     guard case .network(let conditions) = $0 else { return nil }
@@ -109,7 +111,8 @@ extension FaultForm {
     private static var processes: [FaultForm] {
         [
             FaultForm(
-                key: "crash", example: "b", documentation: "The process ends at once, and its store is lost.",
+                key: "crash", example: "b",
+                documentation: "The process exits immediately and loses its store.",
                 read: { $0.members("crash").map(Fault.crash) },
                 write: {
                     guard case .crash(let members) = $0 else { return nil }
@@ -117,7 +120,8 @@ extension FaultForm {
                 }),
             FaultForm(
                 key: "restart", example: "b",
-                documentation: "The process starts with an empty store and a new epoch, unless it runs.",
+                documentation:
+                    "The process starts with an empty store and a new epoch, unless it is running.",
                 read: { $0.members("restart").map(Fault.restart) },
                 write: {
                     guard case .restart(let members) = $0 else { return nil }
@@ -126,7 +130,8 @@ extension FaultForm {
             FaultForm(
                 key: "restart_unchanged", example: "b",
                 documentation:
-                    "The process starts with an empty store under its former epoch, as a restored snapshot does.",
+                    "The process starts with an empty store and its previous epoch, as a restored "
+                    + "snapshot would.",
                 read: { $0.members("restart_unchanged").map(Fault.restartUnchanged) },
                 write: {
                     guard case .restartUnchanged(let members) = $0 else { return nil }
@@ -134,7 +139,7 @@ extension FaultForm {
                 }),
             FaultForm(
                 key: "leave", example: "b",
-                documentation: "The member hands over what it holds, says good-bye and ends.",
+                documentation: "The member hands off its data, leaves the cluster and exits.",
                 read: { $0.members("leave").map(Fault.leave) },
                 write: {
                     guard case .leave(let members) = $0 else { return nil }
@@ -143,7 +148,7 @@ extension FaultForm {
             FaultForm(
                 key: "pause", example: "b for 3s",
                 documentation:
-                    "The process stands still that long, as a machine under pressure or a debugger makes it.",
+                    "The process is suspended for that long, as by an overloaded machine or a debugger.",
                 read: { $0.pause() },
                 write: {
                     guard case .pause(let members, let length) = $0 else { return nil }
@@ -151,7 +156,7 @@ extension FaultForm {
                 }),
             FaultForm(
                 key: "slow", example: "b by 5ms for 20s",
-                documentation: "Whatever the process does takes so much longer, one event after the other.",
+                documentation: "Each event takes the process that much longer; events are handled serially.",
                 read: { $0.slow() },
                 write: {
                     guard case .slow(let members, let each, let time) = $0 else { return nil }
@@ -169,7 +174,7 @@ extension FaultForm {
         [
             FaultForm(
                 key: "memory_limit", example: "b to 1MiB",
-                documentation: "The store of the member has this limit from its next start on.",
+                documentation: "Sets the member's memory limit from its next start.",
                 read: { $0.memoryLimit() },
                 write: {
                     guard case .memoryLimit(let members, let limit) = $0 else { return nil }
@@ -178,7 +183,8 @@ extension FaultForm {
             FaultForm(
                 key: "exchange_addresses", example: "b with c",
                 documentation:
-                    "Each of the two listens where the other one did from its next start on, as containers that are given an old address do.",
+                    "The two members swap addresses at their next start, like containers that "
+                    + "reuse an address.",
                 read: { $0.exchangeAddresses() },
                 write: {
                     guard case .exchangeAddresses(let one, let other) = $0 else { return nil }
@@ -196,7 +202,7 @@ extension FaultForm {
             FaultForm(
                 key: "clock_drift", example: "b by 2%",
                 documentation:
-                    "The wall clock of the member gains so much of the time that passes, or loses it; 0 ends that.",
+                    "The member's wall clock runs fast or slow by that rate; 0 ends the drift.",
                 read: { $0.clockDrift() },
                 write: {
                     guard case .clockDrift(let members, let rate) = $0 else { return nil }

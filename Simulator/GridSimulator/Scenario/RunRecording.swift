@@ -8,8 +8,8 @@ package struct RunRecording: Hashable, Sendable {
     package init() {}
 
     static let fields: [Field<RunRecording>] = [
-        Field("digest", \.digest, .optional(.text), "The digest of all events, when the run was recorded."),
-        Field("violation", \.violation, .optional(.text), "The rule that was violated first, if one was."),
+        Field("digest", \.digest, .optional(.text), "Digest of all events of the recorded run."),
+        Field("violation", \.violation, .optional(.text), "The first rule violated, if any."),
     ]
 }
 

@@ -19,7 +19,7 @@ extension Scenario {
     }
 
     private static func section(_ title: String, _ entries: [FieldEntry]) -> String {
-        "## \(title)\n\n| field | means | permitted | default |\n|---|---|---|---|\n"
+        "## \(title)\n\n| field | meaning | permitted | default |\n|---|---|---|---|\n"
             + entries.map { entry in
                 let standard = entry.standard.isEmpty ? "" : "`\(entry.standard)`"
                 let cells = [
@@ -32,16 +32,16 @@ extension Scenario {
     private static let introduction = """
         # Scenario reference
 
-        Everything that a scenario of `gridsim` may say.
+        Every field of a `gridsim` scenario.
 
         ## Overview
 
-        A scenario is a file in YAML or JSON, which is YAML, too. A key that is not listed here, and a value that is not
-        permitted, are errors with their line. Every field but `name` may be left out. Durations have a unit, such as
-        `200ms`, `5s` or `10m`; sizes are `100B`, `4KiB` and the like; parts of a whole are `0.25` or `25%`.
+        A scenario is a YAML or JSON file. Unknown keys and invalid values are errors, reported with their
+        line. Only `name` is required. Durations have a unit, such as `200ms`, `5s` or `10m`; sizes are
+        written like `100B` or `4KiB`, and shares like `0.25` or `25%`.
 
-        `gridsim explain SCENARIO` says in plain words what a scenario means. <doc:Simulation> tells what is simulated and
-        what is checked. The table of fields in the simulator's code writes this article.
+        `gridsim explain SCENARIO` describes a scenario in plain words. <doc:Simulation> covers what is
+        simulated and checked. This page is generated from the table of fields in the simulator's code.
 
         """
 
@@ -59,26 +59,27 @@ extension Scenario {
     private static let timelineIntroduction = """
         ## `timeline`
 
-        Each element has the time `at` and one of these. Where a node is named, `zone:north` names all nodes of a zone, and
-        several nodes stand in a list, or in a sentence with spaces between them.
+        Each element has the time `at` and one of these faults. In place of a node, `zone:north` names all
+        nodes of a zone. Give several nodes as a list, or separated by spaces in a sentence.
 
-        | fault | example | means |
+        | fault | example | meaning |
         |---|---|---|
 
         """
 
     private static let ending = """
-        ## The settings of the nodes
+        ## Node settings
 
-        The map `config` takes what a file for `gridcached` takes, with the same names, checks and defaults; see
-        <doc:RunningTheSidecar>. A production file is used as it is with `gridsim run SCENARIO --config FILE`; where both say
-        something, the file on the command line counts. What belongs to one node and its machine has no effect: the identity,
-        the cluster's name, the zone, addresses, seeds, listeners, threads and the log. Defaults differ where the machine
-        would matter: a simulated node has 256 MiB (`storage.max_memory_mb`) in 4 shards (`storage.shard_count`).
+        The map `config` takes the settings of a `gridcached` file, with the same names, checks and defaults;
+        see <doc:RunningTheSidecar>. `gridsim run SCENARIO --config FILE` uses a production file unchanged,
+        and its settings override the scenario's. Per-node and per-machine settings have no effect: identity,
+        cluster name, zone, addresses, seeds, listeners, threads and logging. Two defaults differ: a simulated
+        node has 256 MiB (`storage.max_memory_mb`) in 4 shards (`storage.shard_count`).
 
         ## Recorded requests
 
-        The file that `workload.trace` names has one request a line, in the order of time, with blanks between the words:
+        The file named by `workload.trace` has one request per line, in time order, with fields separated by
+        spaces:
 
         ```
         # time  client  operation  key  size  ttl
@@ -87,9 +88,9 @@ extension Scenario {
         0.9s    0       delete     17
         ```
 
-        The operation is `read`, `write` or `delete`; the key is a number below `workload.keys.count`. Size and ttl may be left
-        out or be `-`: the size is then drawn as `workload.value_size` says, and the entry does not expire. What follows a `#`
-        means nothing.
+        The operation is `read`, `write` or `delete`; the key is a number below `workload.keys.count`. Size
+        and ttl may be omitted or `-`: the size is then drawn from `workload.value_size`, and the entry does
+        not expire. `#` starts a comment.
 
         """
 }

@@ -48,7 +48,7 @@ extension RequestTrace {
                 former = request.at
                 requests.append(request)
             case .success:
-                report(index, 1, "the request comes before the one above it", problems)
+                report(index, 1, "requests must be in time order", problems)
             case .failure(let problem):
                 report(index, words.column, problem.message, problems)
             }

@@ -17,20 +17,21 @@ package struct Sequences: Hashable, Sendable {
     package init() {}
 
     static let fields: [Field<Sequences>] = [
-        Field("clients", \.clientCount, .count(in: 1...1_000), "How many such clients there are."),
+        Field("clients", \.clientCount, .count(in: 1...1_000), "Number of sequence clients."),
         Field(
             "keys", \.keyCount, .count(in: 1...100_000),
-            "How many keys they have, numbered after those of the other clients."),
+            "Number of their keys, numbered after those of the other clients."),
         Field(
             "pause", \.pause, .duration(in: .milliseconds(1) ... .seconds(3_600)),
-            "How long a client waits between two sequences, on average."),
+            "Average pause of a client between two sequences."),
         Field(
             "flush_every", \.flushInterval, .optional(.duration(in: .milliseconds(10) ... .seconds(3_600))),
-            "How often one of their key spaces is flushed, on average; all of them only if there are no other clients."
+            "Average interval between flushes of one of their logical databases; all databases are flushed "
+                + "only if there are no other clients."
         ),
         Field(
             "list_every", \.listingInterval, .optional(.duration(in: .milliseconds(10) ... .seconds(3_600))),
-            "How often all keys are listed, on average."),
+            "Average interval between listings of all keys."),
     ]
 }
 

@@ -8,67 +8,72 @@ extension Workload {
     static let fields: [Field<Workload>] = [
         Field(
             "clients", \.clientCount, .count(in: 0...100_000),
-            "How many clients there are, attached to the nodes in turn."),
+            "Number of clients, assigned to the nodes round-robin."),
         Field(
             "operations_per_second", \.operationsPerSecond, .count(in: 1...1_000_000),
-            "How many requests all clients together make."),
+            "Total request rate of all clients."),
         Field(
             "schedule", \.rateChanges, .rateChanges,
-            "From when on all clients together make so many requests per second instead."),
+            "Changes of the total request rate over time."),
         Field(
             "from", \.beginning, .duration(in: .zero ... .seconds(86_400)),
-            "When clients begin."),
+            "When the clients start."),
         Field(
             "until", \.end, .optional(.duration(in: .zero ... .seconds(86_400))),
-            "When clients stop, if not at the end of `duration`."),
+            "When the clients stop (default: at the end of `duration`)."),
         Field(
             "fill", \.fillTime, .duration(in: .zero ... .seconds(86_400)),
-            "How long clients take, when they begin, to write every key once; 0 for not at all."),
+            "Time in which the clients first write every key once; 0 skips this."),
         Field(map: "keys", \.self, keys),
         Field(
             optionalMap: "bursts", \.bursts, KeyBursts.fields, standard: KeyBursts(),
-            "Times in which many requests go to a few keys."),
+            "Periods in which many requests go to a few keys."),
         Field(
             "write_percent", \.writePercentage, .percentage,
-            "How many of a hundred requests are writes; what is left of all kinds are reads."),
+            "Percentage of requests that are writes; requests of no other kind are reads."),
         Field(
-            "delete_percent", \.deletePercentage, .percentage, "How many of a hundred requests are deletions."
+            "delete_percent", \.deletePercentage, .percentage, "Percentage of requests that are deletes."
         ),
         Field(
             "conditional_percent", \.conditionalPercentage, .percentage,
-            "How many of a hundred requests change an entry only if it is, or is not, there."),
+            "Percentage of requests that are conditional on the key's presence or absence."),
         Field(
             "cache_aside", \.isCacheAside, .boolean,
-            "Whether a client that does not find what it reads writes it then, as apps do that fetch it from a database."
+            "Whether a client writes a key after a miss, as an application with a database behind "
+                + "the cache does."
         ),
-        Field("value_size", \.valueSizes, .valueSizes, "How large values are."),
+        Field("value_size", \.valueSizes, .valueSizes, "Size of the values."),
         Field(
             "expiring_percent", \.expiringPercentage, .percentage,
-            "How many of a hundred writes expire; the others live as long as the setting `ttl` says."),
-        Field("ttl", \.timeToLive, .timeToLive, "How long entries live that expire."),
+            "Percentage of writes with their own TTL; the others use the setting `ttl`."),
+        Field("ttl", \.timeToLive, .timeToLive, "TTL of those writes."),
         Field(
             "write_concern", \.writeConcern,
             .choice(["any": nil, "local": .local, "one": .one, "quorum": .quorum, "all": .all]),
-            "How many owners must hold a write; `any` chooses by chance. The setting of that name counts when it is given."
+            "How many owners must hold a write; `any` chooses at random. The node setting of that name "
+                + "takes precedence if given."
         ),
         Field(
             "read_level", \.readLevel, .choice(["any": nil, "one": .one, "quorum": .quorum, "all": .all]),
-            "How many owners must answer a read; `any` chooses by chance. The setting of that name counts when it is given."
+            "How many owners must answer a read; `any` chooses at random. The node setting of that name "
+                + "takes precedence if given."
         ),
         Field(
             "bounded_percent", \.boundedPercentage, .percentage,
-            "How many of a hundred reads want proof that the answer is no older than some seconds."),
+            "Percentage of reads with a staleness bound of a few seconds."),
         Field(
             "token_percent", \.tokenPercentage, .percentage,
-            "How many of a hundred other reads name the latest acknowledged write of their key, and want nothing older."
+            "Percentage of the other reads that require at least the latest acknowledged version "
+                + "of their key."
         ),
         Field(
             "embedded_percent", \.embeddedPercentage, .percentage,
-            "How many of a hundred requests are made by threads of the node's own process, as with the library."
+            "Percentage of requests made in-process, as through the library."
         ),
         Field(
             "failover", \.failsOver, .boolean,
-            "Whether the clients of a node that is down go to the next one, as a load balancer makes them; otherwise they ask nobody meanwhile."
+            "Whether the clients of a stopped node fail over to the next one, as behind a load balancer; "
+                + "otherwise they send nothing meanwhile."
         ),
         Field(
             optionalMap: "sequences", \.sequences, Sequences.fields, standard: Sequences(),
@@ -76,27 +81,28 @@ extension Workload {
         ),
         Field(
             "trace", \.trace, .trace,
-            "A file with recorded requests, which are made instead; its path begins where `gridsim` runs."),
+            "File of recorded requests to replay instead; the path is relative to the working directory."),
         Field(
             "only", \.selection, .selection,
-            "Which requests are made, as positions from 0 among those of a client; all others are left out."),
+            "Requests to keep, as zero-based positions per client; all others are skipped."),
     ]
 
     private static let keys: [Field<Workload>] = [
-        Field("count", \.keyCount, .count(in: 1...1_000_000), "How many different keys there are."),
+        Field("count", \.keyCount, .count(in: 1...1_000_000), "Number of distinct keys."),
         Field(
             "distribution", \.keyChoice.distribution, .word,
-            "Which keys are popular: all alike, a few, the n-th in proportion to 1 / n^skew, or those written last."
+            "Key popularity: uniform, a hot spot, Zipf (the n-th key in proportion to 1 / n^skew), or "
+                + "latest written."
         ),
         Field(
             "skew", \.keyChoice.skewPartsPerMillion, .fraction(upTo: 3_000_000),
             "The exponent of `zipf` and `latest`."),
         Field(
             "hot_part", \.keyChoice.hotPartsPerMillion, .fraction(),
-            "Which part of the keys is hot with `hotspot`."),
+            "Share of the keys that are hot with `hotspot`."),
         Field(
             "hot_share", \.keyChoice.hotSharePartsPerMillion, .fraction(),
-            "Which part of the requests goes to them; the others go to all keys."),
+            "Share of requests that go to the hot keys; the others go to all keys."),
     ]
 
     /// Reports what does not go together.
@@ -104,18 +110,18 @@ extension Workload {
         let sum = writePercentage + deletePercentage + conditionalPercentage
         if sum > 100 { map.report("write_percent", "the percentages of changes add up to \(sum)") }
         if let bursts, bursts.length > bursts.interval {
-            map.report("bursts", "a burst is longer than the time from one to the next")
+            map.report("bursts", "a burst is longer than the interval between bursts")
         }
         if let bursts, bursts.keyCount > keyCount {
-            map.report("bursts", "a burst has more keys than there are, \(keyCount)")
+            map.report("bursts", "a burst has more keys than the workload's \(keyCount)")
         }
         if let end, end > duration {
-            map.report("until", "the scenario ends before, at \(ScalarSpelling.duration(duration))")
+            map.report("until", "the scenario ends earlier, at \(ScalarSpelling.duration(duration))")
         } else if beginning >= end ?? duration {
-            map.report("from", "clients have to stop before, at \(ScalarSpelling.duration(end ?? duration))")
+            map.report("from", "the clients stop earlier, at \(ScalarSpelling.duration(end ?? duration))")
         }
         if rateChanges.map(\.at) != rateChanges.map(\.at).sorted() {
-            map.report("schedule", "the changes are not in the order of time")
+            map.report("schedule", "the changes must be in time order")
         }
     }
 }
@@ -124,13 +130,14 @@ extension KeyBursts {
     fileprivate static let fields: [Field<KeyBursts>] = [
         Field(
             "every", \.interval, .duration(in: .milliseconds(10) ... .seconds(86_400)),
-            "How much time there is for each burst, which comes at its end."),
+            "Interval between bursts; each burst comes at the end of its interval."),
         Field(
-            "for", \.length, .duration(in: .milliseconds(1) ... .seconds(86_400)), "How long a burst lasts."),
+            "for", \.length, .duration(in: .milliseconds(1) ... .seconds(86_400)), "Duration of a burst."),
         Field(
-            "share", \.sharePartsPerMillion, .fraction(), "Which part of the requests goes to the hot keys."),
+            "share", \.sharePartsPerMillion, .fraction(), "Share of requests that go to the hot keys."),
         Field(
-            "keys", \.keyCount, .count(in: 1...1_000_000), "How many keys are hot; every burst has others."),
+            "keys", \.keyCount, .count(in: 1...1_000_000),
+            "Number of hot keys; each burst has different ones."),
     ]
 }
 

@@ -7,38 +7,41 @@ import GridDocument
 extension Scenario {
     /// Every field of a scenario, in the order of the reference; a field may depend on those above it.
     package static let fields: [Field<Scenario>] = [
-        Field("name", \.name, .text, "The name for people; the file is called so, too."),
-        Field("description", \.summary, .text, "One sentence, which `gridsim list` shows."),
+        Field("name", \.name, .text, "Name of the scenario, and of its file."),
+        Field("description", \.summary, .text, "One sentence, shown by `gridsim list`."),
         Field(
             "seed", \.seed, .optional(.count(in: 0...UInt64(Int.max))),
-            "The seed of a run for which no other is named."),
+            "Seed to use when the command gives none."),
         Field(
             "duration", \.duration, .duration(in: .seconds(1) ... .seconds(86_400)),
-            "How long clients work and things go wrong."),
+            "Duration of the workload and the faults."),
         Field(
             "settle", \.settleTime, .duration(in: .zero ... .seconds(86_400)),
-            "How long the cluster then has at least to come to rest; a run goes on until all that must become right can be judged. 0 ends it with the faults."
+            "Minimum time for the cluster to settle afterwards; the run continues until every convergence "
+                + "rule can be checked. 0 ends the run with the faults."
         ),
         Field(
             "heal", \.healing, .word,
-            "Who is repaired when everything else ends: `everybody`, though what is down stays down; or a `core` that the seed chooses, while all others stay broken for good."
+            "Which nodes are repaired when the faults end: `everybody` (stopped nodes stay down), or a "
+                + "`core` chosen by the seed, while the others stay faulty."
         ),
         Field(map: "nodes", \.self, nodes) { map, scenario in
-            if scenario.presentNodes.isEmpty { map.report("absent", "no node is left") }
+            if scenario.presentNodes.isEmpty { map.report("absent", "all nodes are absent") }
         },
         Field(
-            "planes", \.planeCount, .count(in: 1...8), "How many data planes each node has: its threads."),
+            "planes", \.planeCount, .count(in: 1...8), "Data planes (threads) per node."),
         Field(
             "outbox_keys", \.outboxKeyCount, .optional(.count(in: 1...1_000_000)),
-            "How many changed keys a node remembers for another before it marks whole slots; as in production unless given."
+            "Changed keys that an outbox holds before it marks whole slots (default: as in production)."
         ),
         Field(
             "outbox_bytes", \.outboxByteCount, .optional(.byteCount(in: 1_000...1 << 30)),
-            "How many bytes of entries that it does not own a node keeps for an owner before it refuses further ones; as in production unless given."
+            "Bytes of hints (entries that a node does not own) kept for an owner before further ones are "
+                + "refused (default: as in production)."
         ),
         Field(
             "compare_copies", \.comparesCopies, .boolean,
-            "Whether owners regularly compare their copies, as in production; without it every change has to arrive by itself."
+            "Whether anti-entropy runs, as in production; without it, only replication delivers changes."
         ),
         .configuration,
         Field(map: "network", \.network, NetworkConditions.fields) { map, scenario in
@@ -50,7 +53,7 @@ extension Scenario {
         .timeline,
         Field(
             optionalMap: "random_faults", \.randomFaults, RandomFaults.fields, standard: RandomFaults(),
-            "Faults that the seed chooses, besides the timeline."),
+            "Faults chosen by the seed, in addition to the timeline."),
         Field(map: "expect", \.expectations, Expectations.fields),
         Field(map: "recorded", \.recording, RunRecording.fields),
     ]
@@ -58,21 +61,21 @@ extension Scenario {
     private static let nodes: [Field<Scenario>] = [
         Field(
             "count", \.nodeCount, .count(in: 1...maximumNodeCount),
-            "How many nodes there are; they are called a to z, then n26 and so on."),
+            "Number of nodes; they are named a to z, then n26 and so on."),
         Field(
             "absent", \.absentNodes, .members,
-            "Nodes that are left away, while chance treats the others as if they were there; `gridsim shrink` writes it."
+            "Nodes to omit without changing the random choices for the others; written by `gridsim shrink`."
         ),
         Field(
             "late", \.lateNodes, .members,
             "Nodes that do not start with the others; they join when the timeline restarts them."),
-        Field("zones", \.zones, .texts, "The zones of the nodes, in turn."),
+        Field("zones", \.zones, .texts, "Zones, assigned to the nodes round-robin."),
         Field(
             "start_interval", \.startInterval, .duration(in: .zero ... .seconds(60)),
-            "How much later than the one before it each node starts."),
+            "Delay between the starts of consecutive nodes."),
         Field(
             "clock_spread", \.clockSpread, .duration(in: .zero ... .seconds(60)),
-            "How far apart the wall clocks are at most."),
+            "Maximum skew between wall clocks."),
     ]
 }
 
@@ -80,34 +83,36 @@ extension NetworkConditions {
     static let fields: [Field<NetworkConditions>] = [
         Field(
             "delay_min", \.minimumDelay, .duration(in: .zero ... .seconds(60)),
-            "How long bytes are under way at least."),
+            "Minimum one-way delay."),
         Field(
             "delay_mean", \.meanDelay, .duration(in: .zero ... .seconds(60)),
-            "How long they are under way on average."),
+            "Mean one-way delay."),
         Field(
             "delay_distribution", \.delayDistribution, .word,
-            "How the time above the least varies from one packet to the next."),
+            "Distribution of the delay above the minimum."),
         Field(
             "loss", \.lossPartsPerMillion, .fraction(),
-            "Which part of the segments is lost and sent again, and which part of the datagrams is lost."),
+            "Packet loss rate; lost segments are retransmitted, lost datagrams are not."),
         Field(
             "reordering", \.reorderingPartsPerMillion, .fraction(),
-            "Which part of the segments and datagrams takes a detour of up to twenty mean delays; what follows a segment waits for it."
+            "Share of segments and datagrams delayed by up to twenty mean delays; later segments wait "
+                + "behind a delayed one."
         ),
         Field(
             "corruption", \.corruptionPartsPerMillion, .fraction(),
-            "Which part of the segments and datagrams arrives with a damaged byte."),
+            "Share of segments and datagrams that arrive with a corrupt byte."),
         Field(
             "bandwidth", \.bytesPerSecond, .optional(.byteCount(in: 1_000...1 << 40)),
             "How many bytes a second pass from one node to another, over all their connections; unlimited unless given."
         ),
         Field(
             "datagrams", \.maximumDatagramByteCount, .optional(.byteCount(in: 100...65_535)),
-            "How large datagrams may be, in which nodes then send what they say of each other; unless given, 1100B when the setting `network.type` is `quic`, and else there are none."
+            "Maximum size of the datagrams that carry membership messages (default: 1100B when "
+                + "`network.type` is `quic`, otherwise no datagrams)."
         ),
         Field(
             "duplication", \.duplicationPartsPerMillion, .fraction(),
-            "Which part of the datagrams arrives twice."),
+            "Share of datagrams that arrive twice."),
     ]
 
     /// Reads how the network behaves; what is not said stays as it is.
@@ -127,14 +132,14 @@ extension RandomFaults {
     static let fields: [Field<RandomFaults>] = [
         Field(
             "every", \.interval, .duration(in: .milliseconds(100) ... .seconds(3_600)),
-            "How much time there is for each fault."),
+            "Average interval between faults."),
         Field(
             "until", \.end, .optional(.duration(in: .zero ... .seconds(86_400))),
-            "When the faults end, if not at the end of `duration`."),
-        Field("kinds", \.kinds, .words(), "Which kinds of faults there are."),
+            "When the faults end (default: at the end of `duration`)."),
+        Field("kinds", \.kinds, .words(), "Kinds of fault to choose from."),
         Field(
             "maximum_clock_step", \.maximumClockStep, .duration(in: .zero ... .seconds(3_600)),
-            "How far a wall clock steps at most."),
+            "Maximum step of a wall clock."),
     ]
 }
 
@@ -142,7 +147,7 @@ extension Field<Scenario> {
     /// The settings of `gridcached`.
     fileprivate static let configuration = Field(
         custom: "config", expectation: "the settings of a gridcached file",
-        "How the nodes are configured, in the words of a file for `gridcached`."
+        "Node settings, in the format of a `gridcached` configuration file."
     ) { map, scenario in
         scenario.readConfiguration(map)
     } write: { scenario, standard in
@@ -154,7 +159,7 @@ extension Field<Scenario> {
     /// What goes wrong, and when.
     fileprivate static let timeline = Field(
         custom: "timeline", expectation: "a list of maps",
-        "What goes wrong when: each element has the key `at` and one of the faults below."
+        "Scheduled faults: each element has the key `at` and one of the faults below."
     ) { map, scenario in
         scenario.readTimeline(map)
     } write: { scenario, _ in
