@@ -35,7 +35,7 @@ extension GridcachedTests {
             defer { try? FileManager.default.removeItem(atPath: secret) }
             let text = "network:\n  secret_file: \(secret)\n"
             try SecretFile.write(String(repeating: "s", count: 32), to: secret)
-            #expect(try await run("check", file: text).output == "a node would start with these settings\n")
+            #expect(try await run("check", file: text).output == "configuration is valid\n")
 
             try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: secret)
 
@@ -43,7 +43,7 @@ extension GridcachedTests {
             #expect(status == 2)
             #expect(
                 output.hasPrefix(
-                    "FILE:2:16: network.secret_file: everybody on this machine can read the file"))
+                    "FILE:2:16: network.secret_file: the file '\(secret)' is world-readable"))
             #expect(try await run("check", file: text + "insecure: true\n").status == 0)
         }
 

@@ -124,7 +124,7 @@ extension GridcachedTests {
             try SecretFile.write("short\n", to: file.path)
             let refused = try ServerProcess.node("solo", "--http-token-file", file.path)
             #expect(try await refused.waitForExit() == 2)
-            #expect(refused.log.contains("does not begin with a line of 16 visible ASCII characters or more"))
+            #expect(refused.log.contains("must start with a line of at least 16 printable ASCII characters"))
         }
     }
 }

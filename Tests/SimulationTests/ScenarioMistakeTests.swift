@@ -14,7 +14,7 @@ struct ScenarioMistakeTests {
             ),
             (
                 "name: x\nconfig:\n  replica_cuont: 2\n",
-                "x.yaml:3:3: config.replica_cuont: there is no such setting; did you mean replica_count?"
+                "x.yaml:3:3: config.replica_cuont: unknown setting; did you mean replica_count?"
             ),
             (
                 "name: x\nconfig: {replica_count: 9}\n",

@@ -1,430 +1,411 @@
-# Every setting of gridcached at its default. The table of settings writes this file.
+# Every setting of gridcached at its default. Generated from the settings table.
 #
-# Each one is also a flag and an environment variable: replica_count is --replica-count and
-# GRIDCACHE_REPLICA_COUNT, bind_addr of the map resp is --resp-bind-addr and GRIDCACHE_RESP_BIND_ADDR.
-# Flags win over variables, variables over the file. A null asks for the default.
+# Each is also a flag and an environment variable: replica_count is --replica-count and
+# GRIDCACHE_REPLICA_COUNT; bind_addr under resp is --resp-bind-addr and GRIDCACHE_RESP_BIND_ADDR.
+# Flags override variables, which override the file. null selects the default.
 
 # ----- Node
 
-# The name of this node, different from that of every other member; keep it when the node restarts.
-# Permitted: a name of 1 to 255 bytes without control characters.
+# Node name, unique in the cluster; keep it across restarts.
+# Allowed: a name of 1 to 255 bytes without control characters.
 # Default: <host name>-<port>.
 local_node_id: null
 
-# Where peers reach this node.
-# Permitted: an address such as '10.0.0.1:7946' or '[::1]:7946'.
+# Address advertised to peers.
+# Allowed: an address such as '10.0.0.1:7946' or '[::1]:7946'.
 local_address: 127.0.0.1:7946
 
-# The name that all members share; nodes with another name are turned away.
-# Permitted: a name of 1 to 255 bytes without control characters.
+# Cluster name; nodes with a different name are rejected.
+# Allowed: a name of 1 to 255 bytes without control characters.
 cluster_name: gridcache
 
-# Nodes to join the cluster by; the node's own address may be among them, so that all can share one
-# list.
-# Permitted: a list of up to 256 elements, each an address such as '10.0.0.1:7946' or '[::1]:7946'.
+# Seed nodes to contact when joining; the list may include this node, so all nodes can share it.
+# Allowed: a list of up to 256 items, each an address such as '10.0.0.1:7946' or '[::1]:7946'.
 seed_addrs: []
 
-# The failure domain of this node; copies of an entry are spread over as many zones as there are.
-# Permitted: a name of at most 255 bytes without control characters.
+# Failure domain of this node; replicas are spread across zones.
+# Allowed: a name of at most 255 bytes without control characters.
 zone: ""
 
-# How large a share of the keys this node takes, compared with the other members.
-# Permitted: an integer from 1 to 100.
+# This node's share of the keys, relative to the other members.
+# Allowed: an integer from 1 to 100.
 weight: 1
 
-# Permits listening where other machines connect, for peers that have to prove nothing (see network)
-# and for clients of the Redis protocol, which never have to.
-# Permitted: true or false.
+# Allow unauthenticated listeners on non-loopback addresses, and world-readable secret files.
+# Allowed: true or false.
 insecure: false
 
-# How many threads serve connections; 0 means one for each core.
-# Permitted: an integer from 0 to 64.
+# Number of I/O threads; 0 means one per CPU core.
+# Allowed: an integer from 0 to 64.
 io_threads: 0
 
-# How long a node that is told to stop may take to leave; for half of it at most it hands over what
-# it owns, and what is left is copied by the other owners.
-# Permitted: a duration from 0 to 1h.
+# Time limit for a graceful shutdown; handoff takes at most half of it, and the other replicas copy
+# what remains.
+# Allowed: a duration from 0 to 1h.
 leave_timeout: 10s
 
 # ----- Membership
 
-# How often a node tells some others what it has learned.
-# Permitted: a duration from 10ms to 1m.
+# Interval between gossip rounds.
+# Allowed: a duration from 10ms to 1m.
 gossip_interval: 200ms
 
-# How often a node asks one other whether it is alive.
-# Permitted: a duration from 20ms to 1m.
+# Interval between failure detection probes.
+# Allowed: a duration from 20ms to 1m.
 probe_interval: 1s
 
-# How long a probe, with the help of other members, may take before its target is suspected.
-# Permitted: a duration from 10ms to 1m.
+# Time limit for a probe, including indirect probes, before its target is suspected.
+# Allowed: a duration from 10ms to 1m.
 failure_timeout: 1s
 
-# How long a member may be silent without being declared dead; large clusters wait longer.
-# Permitted: a duration from 20ms to 1h.
+# Time a suspected member has to respond before it is declared dead; it grows with cluster size.
+# Allowed: a duration from 20ms to 1h.
 suspect_timeout: 1s500ms
 
 # ----- Replication
 
-# How many members hold each entry; the same for all members.
-# Permitted: an integer from 1 to 8.
+# Number of replicas of each entry; must match on all members.
+# Allowed: an integer from 1 to 8.
 replica_count: 3
 
-# How many points of the hash ring a member of weight 1 has; the same for all members.
-# Permitted: an integer from 1 to 1024.
+# Hash ring points per unit of weight; must match on all members.
+# Allowed: an integer from 1 to 1024.
 virtual_nodes: 256
 
-# How many changes are gathered for a peer before they are sent.
-# Permitted: an integer from 1 to 65536.
+# Number of queued changes that triggers a replication batch.
+# Allowed: an integer from 1 to 65536.
 batch_threshold: 64
 
-# How long a change waits at most for others before it is sent; one that comes after a pause is sent
-# at once.
-# Permitted: a duration from 1ms to 1s.
+# Maximum time a change waits for its batch; the first change after an idle period is sent
+# immediately.
+# Allowed: a duration from 1ms to 1s.
 batch_window: 1ms
 
-# How far the clock of a peer may be ahead before its changes are refused.
-# Permitted: a duration from 1ms to 1h.
+# Maximum time a peer's clock may be ahead before its changes are rejected.
+# Allowed: a duration from 1ms to 1h.
 maximum_clock_offset: 500ms
 
-# How many mebibytes of slots and hints each I/O thread sends in a second, and how many of slots it
-# pulls from all other nodes together.
-# Permitted: an integer from 1 to 65536.
+# Handoff rate limit per I/O thread, for slots and hints sent and for slots pulled from all peers
+# combined.
+# Allowed: an integer from 1 to 65536.
 hand_over_mb_per_sec: 64
 
-# How many copies each I/O thread brings up to date in a second because a read found them behind; 0
-# leaves all to the regular comparison.
-# Permitted: an integer from 0 to 1000000.
+# Maximum read repairs per second per I/O thread; 0 leaves all repair to anti-entropy.
+# Allowed: an integer from 0 to 1000000.
 read_repair_rate_limit_per_sec: 1000
 
-# How many keys of other members the node keeps copies of, because it is asked for them again and
-# again; 0 for none.
-# Permitted: an integer from 0 to 1000000.
+# Maximum number of entries in the near cache, which holds hot keys of other members; 0 disables it.
+# Allowed: an integer from 0 to 1000000.
 hot_cache_size: 0
 
-# How long such a copy serves reads at most; usually its owner tells at once when the key has
-# changed.
-# Permitted: a duration from 1ms to 10s.
+# Maximum age of a near cache entry; the owner normally invalidates it as soon as the key changes.
+# Allowed: a duration from 1ms to 10s.
 hot_read_cache_ttl: 1s
 
 # ----- Operations
 
-# How long entries live that are stored without a life time of their own; 0 means for ever.
-# Permitted: 0 or a duration from 1ms to 3650d.
+# TTL of entries stored without one; 0 means no expiry.
+# Allowed: 0 or a duration from 1ms to 3650d.
 ttl: 0
 
-# How many owners must hold a write in memory before the client is answered.
-# Permitted: one of 'local', 'one', 'quorum' or 'all'.
+# Replicas that must hold a write in memory before it is acknowledged.
+# Allowed: one of 'local', 'one', 'quorum' or 'all'.
 write_concern: one
 
-# How many owners must answer a read.
-# Permitted: one of 'one', 'quorum' or 'all'.
+# Replicas that must answer a read.
+# Allowed: one of 'one', 'quorum' or 'all'.
 read_level: one
 
-# Whether the primary of a key answers reads of level one, so that they never lag behind a write
-# through another node; any owner answers while it is unreachable, and the hot cache is off.
-# Permitted: true or false.
+# Send reads at level one to the key's primary, so they see writes made through any node; this
+# disables the near cache, and any replica answers while the primary is unreachable.
+# Allowed: true or false.
 read_from_primary: false
 
-# How long a read may take before the client is told that it failed.
-# Permitted: a duration from 1ms to 1m.
+# Time limit for a read.
+# Allowed: a duration from 1ms to 1m.
 read_timeout: 500ms
 
-# How long a write may wait for its copies before the client is told that it failed.
-# Permitted: a duration from 1ms to 1m.
+# Time limit for a write to reach the replicas that its write concern requires.
+# Allowed: a duration from 1ms to 1m.
 write_timeout: 1s
 
 # ----- Failure detection
 
 membership:
-  # For which kind of network the membership settings are that are not set: one data centre, several
-  # regions, one machine, or a data centre where failures must be found within about a second.
-  # Permitted: one of 'lan', 'wan', 'local' or 'fast'.
+  # Preset for the membership settings: lan for one data centre, wan for several regions, local for
+  # one machine, fast for failure detection in about a second.
+  # Allowed: one of 'lan', 'wan', 'local' or 'fast'.
   profile: lan
 
-  # How long a member may take to answer a probe, however fast it usually is, before others are
-  # asked to try.
-  # Permitted: a duration from 1ms to 1m.
+  # Minimum wait for a direct probe before indirect probes start.
+  # Allowed: a duration from 1ms to 1m.
   min_probe_timeout: 100ms
 
-  # How many others are asked to try when a member does not answer.
-  # Permitted: an integer from 1 to 16.
+  # Number of members asked to probe an unresponsive member.
+  # Allowed: an integer from 1 to 16.
   indirect_probes: 3
 
-  # How many times suspect_timeout a member may be silent while nobody else confirms that it is.
-  # Permitted: an integer from 1 to 16.
+  # Multiplier of suspect_timeout while no other member confirms the suspicion.
+  # Allowed: an integer from 1 to 16.
   unconfirmed_factor: 3
 
-  # How long a suspected member has to answer when its machine refuses the connections of three
-  # members.
-  # Permitted: a duration from 10ms to 1m.
+  # Suspicion timeout for a member whose host refuses connections from three members.
+  # Allowed: a duration from 10ms to 1m.
   refusal_timeout: 200ms
 
-  # How many others a node tells what it has learned each time.
-  # Permitted: an integer from 1 to 16.
+  # Number of members contacted in each gossip round.
+  # Allowed: an integer from 1 to 16.
   gossip_fanout: 3
 
-  # How often a node tells one piece of news, as a multiple of the binary digits of the number of
-  # members.
-  # Permitted: an integer from 1 to 16.
+  # Transmissions of each gossip update, as a multiple of log2 of the cluster size.
+  # Allowed: an integer from 1 to 16.
   transmission_multiplier: 3
 
-  # About how many members a node keeps news to tell; others learn the rest by comparing what they
-  # see.
-  # Permitted: an integer from 1 to 65536.
+  # Maximum queued gossip updates; push-pull sync delivers the rest.
+  # Allowed: an integer from 1 to 65536.
   max_rumors: 512
 
-  # How large a message about members may grow by the news that is added to it.
-  # Permitted: an integer from 512 to 65536.
+  # Maximum size of a membership message with piggybacked gossip updates.
+  # Allowed: an integer from 512 to 65536.
   max_message_bytes: 1400
 
-  # How often a node asks others for the difference when they see other members than it does.
-  # Permitted: a duration from 10ms to 1h.
+  # Interval between push-pull syncs while membership views differ.
+  # Allowed: a duration from 10ms to 1h.
   comparison_interval: 1s
 
-  # How soon the seeds are asked again when none has answered; the pauses grow.
-  # Permitted: a duration from 10ms to 1h.
+  # Initial backoff between attempts to reach the seeds.
+  # Allowed: a duration from 10ms to 1h.
   join_retry_interval: 1s
 
-  # How long a node waits for an answer of its seeds before it serves as the first member.
-  # Permitted: a duration from 10ms to 1h.
+  # Bootstrap timeout: time to wait for a seed before serving as the first member.
+  # Allowed: a duration from 10ms to 1h.
   founder_grace: 3s
 
-  # How soon dead members and missing seeds are looked for again; the pauses grow.
-  # Permitted: a duration from 10ms to 1h.
+  # Initial backoff between attempts to reach dead members and missing seeds.
+  # Allowed: a duration from 10ms to 1h.
   reconnect_interval: 2s
 
-  # The longest pause in looking for dead members and missing seeds.
-  # Permitted: a duration from 10ms to 1h.
+  # Maximum backoff between attempts to reach dead members and missing seeds.
+  # Allowed: a duration from 10ms to 1h.
   max_reconnect_interval: 10s
 
-  # How long a dead member is remembered; afterwards only its address is contacted.
-  # Permitted: a duration from 1s to 365d.
+  # Time a dead member stays in the member list; afterwards only its address is retried.
+  # Allowed: a duration from 1s to 365d.
   dead_member_retention: 1d
 
-  # How long a member that keeps failing has to be well before it comes back; the time doubles with
-  # every failure.
-  # Permitted: a duration from 100ms to 1d.
+  # Time a flapping member must stay healthy before it is readmitted; it doubles with each failure.
+  # Allowed: a duration from 100ms to 1d.
   hold_down: 30s
 
-  # The longest time that such a member has to be well.
-  # Permitted: a duration from 100ms to 1d.
+  # Maximum hold-down time of a flapping member.
+  # Allowed: a duration from 100ms to 1d.
   max_hold_down: 10m
 
-  # How many members a node knows at most, dead ones included.
-  # Permitted: an integer from 1 to 16384.
+  # Maximum size of the member list, including dead members.
+  # Allowed: an integer from 1 to 16384.
   max_members: 4096
 
 # ----- Network
 
 network:
-  # What connects the nodes, the same for all members: tcp within a data centre, quic over ways that
-  # are long or lose packets.
-  # Permitted: one of 'tcp' or 'quic'.
+  # Peer transport: tcp within a data centre, quic for high-latency or lossy links; must match on
+  # all members.
+  # Allowed: one of 'tcp' or 'quic'.
   type: tcp
 
-  # Where this node listens for peers, when that is not the address at which they reach it.
-  # Permitted: an address such as '10.0.0.1:7946' or '[::1]:7946'.
+  # Listen address for peers, if it differs from the advertised address.
+  # Allowed: an address such as '10.0.0.1:7946' or '[::1]:7946'.
   # Default: <local_address>.
   bind_addr: null
 
-  # How long connecting to a peer may take.
-  # Permitted: a duration from 10ms to 1m.
+  # Connect timeout for peers.
+  # Allowed: a duration from 10ms to 1m.
   timeout: 2s
 
-  # How long the way to a peer and back is taken to be until it is measured, with quic; less than it
-  # is costs a few repeated packets, more than it is costs time when packets are lost.
-  # Permitted: a duration from 1ms to 2s.
+  # Initial RTT estimate for QUIC; too low a value causes spurious retransmissions, too high a value
+  # slows loss recovery.
+  # Allowed: a duration from 1ms to 2s.
   initial_round_trip: 20ms
 
-  # How many connections of peers one address may have; several nodes may share one, and each has
-  # one more than it has threads.
-  # Permitted: an integer from 8 to 1000000.
+  # Maximum peer connections from one IP address; each node at that address opens one per I/O
+  # thread, plus one.
+  # Allowed: an integer from 8 to 1000000.
   max_connections_per_address: 1024
 
-  # A file with a secret that all members know, of 32 characters or more; of several, one in each
-  # line, a peer may know any, and the first is the one that this node shows.
-  # Permitted: a path, from the folder in which gridcached is started.
+  # File with the cluster's shared secrets, one per line, each of at least 32 characters; this node
+  # presents the first and accepts any.
+  # Allowed: a path, absolute or relative to the working directory.
   secret_file: ""
 
   tls:
-    # The authorities that must have signed the certificates of peers, in PEM.
-    # Permitted: a path, from the folder in which gridcached is started.
+    # CA certificates (PEM) that verify peers.
+    # Allowed: a path, absolute or relative to the working directory.
     ca_file: ""
 
-    # This node's certificate, in PEM, for the URI gridcache://CLUSTER/NODE.
-    # Permitted: a path, from the folder in which gridcached is started.
+    # This node's certificate (PEM), issued for the URI gridcache://CLUSTER/NODE.
+    # Allowed: a path, absolute or relative to the working directory.
     certificate_file: ""
 
-    # The key of the certificate, in PEM and without a passphrase.
-    # Permitted: a path, from the folder in which gridcached is started.
+    # Unencrypted private key (PEM) of the node certificate.
+    # Allowed: a path, absolute or relative to the working directory.
     key_file: ""
 
 # ----- Storage
 
 storage:
-  # How much memory entries and their index may take, in units of 1,048,576 bytes, before unused
-  # entries are evicted.
-  # Permitted: an integer from 1 to 134217728.
+  # Memory limit for entries, their index and replication queues; entries are evicted to stay within
+  # it.
+  # Allowed: an integer from 1 to 134217728.
   max_memory_mb: 1024
 
-  # Into how many parts the memory is divided, each with a lock of its own.
-  # Permitted: a power of two from 1 to 16384.
-  # Default: <64, or fewer so that the largest value fits into one>.
+  # Number of store shards, each with its own lock.
+  # Allowed: a power of two from 1 to 16384.
+  # Default: <64, or fewer if the largest value would not fit in a shard>.
   shard_count: null
 
-  # The largest value, in units of 1,048,576 bytes, the same for all members; with its key it must
-  # fit into three quarters of a shard.
-  # Permitted: an integer from 1 to 512.
+  # Maximum value size; a value and its key must fit in three quarters of a shard, and the setting
+  # must match on all members.
+  # Allowed: an integer from 1 to 512.
   max_value_mb: 16
 
-  # Whether values are compressed when that saves an eighth.
-  # Permitted: true or false.
+  # Compress values when that saves at least one eighth.
+  # Allowed: true or false.
   compression: true
 
-  # Whether that includes values of 32 to 1023 bytes, with a dictionary that the node learns from
-  # the first ones.
-  # Permitted: true or false.
+  # Also compress values of 32 to 1023 bytes, with a dictionary trained on the first ones stored.
+  # Allowed: true or false.
   compression_dictionary: false
 
-  # From how many bytes on values are worth the try.
-  # Permitted: an integer from 1 to 536870912.
+  # Minimum value size for compression.
+  # Allowed: an integer from 1 to 536870912.
   compression_threshold_bytes: 512
 
-  # How long deletions are remembered while a member is missing that may not have heard of them.
-  # Permitted: a duration from 30s to 30d.
+  # Time tombstones are kept while a member that may have missed them is absent.
+  # Allowed: a duration from 30s to 30d.
   tombstone_grace: 1d
 
 # ----- Log
 
 log:
-  # The least important messages that are written.
-  # Permitted: one of 'debug', 'info', 'warn' or 'error'.
+  # Minimum level of logged events.
+  # Allowed: one of 'debug', 'info', 'warn' or 'error'.
   level: info
 
-  # How messages are written: for people or for programs.
-  # Permitted: one of 'text' or 'json'.
+  # Log format.
+  # Allowed: one of 'text' or 'json'.
   format: text
 
 # ----- Redis protocol
 
 resp:
-  # Where clients of the Redis protocol connect; off serves none, port 0 picks a free one.
-  # Permitted: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
+  # Listen address for Redis clients; off disables it, and port 0 picks a free port.
+  # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
   bind_addr: 127.0.0.1:6379
 
-  # Where clients of memcached connect; off serves none, port 0 picks a free one.
-  # Permitted: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
+  # Listen address for memcached clients; off disables it, and port 0 picks a free port.
+  # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
   memcached_addr: off
 
-  # How many clients may be connected, as far as the limit of open files permits; further ones are
-  # turned away.
-  # Permitted: an integer from 1 to 1000000.
+  # Maximum client connections, subject to the open-file limit.
+  # Allowed: an integer from 1 to 1000000.
   max_clients: 10000
 
-  # How many mebibytes of unread replies and messages, and of requests behind them, are buffered for
-  # one client of either protocol; a client that exceeds this and does not read is closed.
-  # Permitted: an integer from 1 to 65536.
+  # Maximum buffered replies, messages and pipelined requests per Redis or memcached client; a
+  # client that exceeds it without reading is disconnected.
+  # Allowed: an integer from 1 to 65536.
   max_backlog_mb: 256
 
-  # A file with a line for each user, as in the access control lists of Redis; then clients have to
-  # authenticate.
-  # Permitted: a path, from the folder in which gridcached is started.
+  # Redis ACL file, one user per line; when set, clients must authenticate.
+  # Allowed: a path, absolute or relative to the working directory.
   users_file: ""
 
-  # How long values live that are stored without an expiry after SELECT; the others live as long as
-  # ttl says.
-  # Permitted: a list of up to 15 elements, each a number from 1 to 15 and a duration, such as
-  # '1:10m', or 0 for none.
+  # Default TTL per logical database (SELECT); unlisted databases use ttl.
+  # Allowed: a list of up to 15 items, each a number from 1 to 15 and a duration, such as '1:10m',
+  # or 0 for none.
   key_space_ttls: []
 
-  # How much of this node's memory the values of a key space may take before its own are evicted;
-  # give all nodes the same.
-  # Permitted: a list of up to 16 elements, each a number from 0 to 15 and a size of 64KiB or more,
-  # such as '1:100MiB'.
+  # Memory limit per logical database on this node, above which its entries are evicted; use the
+  # same on all nodes.
+  # Allowed: a list of up to 16 items, each a number from 0 to 15 and a size of 64KiB or more, such
+  # as '1:100MiB'.
   key_space_limits: []
 
-  # Which events of keys are published, as by notify-keyspace-events of Redis; give all nodes the
-  # same.
-  # Permitted: some of the letters KEAg$xenm, such as 'Ex'.
+  # Keyspace notifications to publish, as in Redis's notify-keyspace-events; use the same on all
+  # nodes.
+  # Allowed: some of the letters KEAg$xenm, such as 'Ex'.
   key_events: ""
 
-  # Whether clients of Redis Cluster are told which node owns which keys, so that they ask it at
-  # once.
-  # Permitted: true or false.
+  # Report slot ownership to Redis Cluster clients, so they send requests directly to an owner.
+  # Allowed: true or false.
   cluster: false
 
-  # Whether such a client gets MOVED, once for each change of owners, when it reads at a node that
-  # does not own the key, so that it renews its list.
-  # Permitted: true or false.
+  # Reply MOVED, once per ownership change, when a cluster client reads from a non-owner, so it
+  # refreshes its slot map.
+  # Allowed: true or false.
   cluster_redirect: false
 
   tls:
-    # The certificate that clients are shown, in PEM, for the name by which they reach this node;
-    # then they have to speak TLS 1.3.
-    # Permitted: a path, from the folder in which gridcached is started.
+    # Server certificate (PEM) for the name that clients connect to; when set, clients must use TLS
+    # 1.3.
+    # Allowed: a path, absolute or relative to the working directory.
     certificate_file: ""
 
-    # The key of that certificate, in PEM and without a passphrase.
-    # Permitted: a path, from the folder in which gridcached is started.
+    # Unencrypted private key (PEM) of the server certificate.
+    # Allowed: a path, absolute or relative to the working directory.
     key_file: ""
 
-    # The authorities in PEM by one of which certificates of clients must be signed; without it,
-    # clients need none.
-    # Permitted: a path, from the folder in which gridcached is started.
+    # CA certificates (PEM) that verify clients; when set, clients must present a certificate.
+    # Allowed: a path, absolute or relative to the working directory.
     ca_file: ""
 
 # ----- HTTP
 
 http:
-  # Where probes, metrics, the dashboard and gridctl are served; off serves none, port 0 picks a
-  # free one.
-  # Permitted: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
+  # Listen address for health probes, metrics, the dashboard and gridctl; off disables it, and port
+  # 0 picks a free port.
+  # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
   bind_addr: 127.0.0.1:7980
 
-  # A file whose first line everybody has to show who asks for more than probes: 16 characters or
-  # more.
-  # Permitted: a path, from the folder in which gridcached is started.
+  # File whose first line is the bearer token, of at least 16 characters, required for everything
+  # but health probes.
+  # Allowed: a path, absolute or relative to the working directory.
   token_file: ""
 
-  # Names by which this node may be asked when there is no token, so that no web page can ask under
-  # a name of its own; '.example.org' stands for every name that ends so, and probes are answered in
-  # any case.
-  # Permitted: a list of up to 64 elements, each a host name without a port, such as
-  # 'cache.example.org'.
+  # Host headers accepted when no token is set, against DNS rebinding; '.example.org' matches all
+  # subdomains, and health probes are exempt.
+  # Allowed: a list of up to 64 items, each a host name without a port, such as 'cache.example.org'.
   host_names: []
 
-  # How long a node that is told to stop goes on as before once /readyz has turned to 503, so that
-  # load balancers notice; a node without peers, or without this port, ends at once.
-  # Permitted: a duration from 0 to 1m.
+  # Time a stopping node keeps serving after /readyz turns 503, so load balancers notice; skipped
+  # without peers or an HTTP listener.
+  # Allowed: a duration from 0 to 1m.
   drain_delay: 2s
 
   h3:
-    # Where the same is served over HTTP/3, at a port of UDP; off serves none, port 0 picks a free
-    # one.
-    # Permitted: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
+    # UDP listen address for HTTP/3; off disables it, and port 0 picks a free port.
+    # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
     bind_addr: off
 
-    # The certificate that clients of HTTP/3 are shown, in PEM, for the name by which they reach
-    # this node.
-    # Permitted: a path, from the folder in which gridcached is started.
+    # HTTP/3 server certificate (PEM) for the name that clients connect to.
+    # Allowed: a path, absolute or relative to the working directory.
     certificate_file: ""
 
-    # The key of that certificate, in PEM and without a passphrase.
-    # Permitted: a path, from the folder in which gridcached is started.
+    # Unencrypted private key (PEM) of the HTTP/3 certificate.
+    # Allowed: a path, absolute or relative to the working directory.
     key_file: ""
 
 # ----- OpenTelemetry
 
 otlp:
-  # A collector of OpenTelemetry to send the metrics to, by HTTP with JSON, at the path /v1/metrics.
-  # Permitted: a URL that begins with http:// or https://.
+  # Base URL of an OpenTelemetry collector; metrics are posted as JSON to /v1/metrics.
+  # Allowed: a URL that begins with http:// or https://.
   endpoint: ""
 
-  # How often they are sent; after a failure the pauses are shorter at first.
-  # Permitted: a duration from 1s to 1h.
+  # Export interval; after a failure, retries start sooner.
+  # Allowed: a duration from 1s to 1h.
   interval: 1m
 
-  # A file with lines such as 'Authorization: Bearer TOKEN', for a collector that wants to see them.
-  # Permitted: a path, from the folder in which gridcached is started.
+  # File with request headers for the collector, one per line, such as 'Authorization: Bearer
+  # TOKEN'.
+  # Allowed: a path, absolute or relative to the working directory.
   headers_file: ""

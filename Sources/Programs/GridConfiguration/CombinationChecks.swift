@@ -35,24 +35,24 @@ struct CombinationChecks {
         let bound = configuration.network.bindAddress
         if node.address.isWildcard {
             reject("local_address") {
-                "\($0[0]) is no address that peers can connect to; give this machine's address there, and listen "
-                    + "on all of them with network.bind_addr"
+                "\($0[0]) is a wildcard, which peers cannot connect to; use this host's address, and put the "
+                    + "wildcard in network.bind_addr"
             }
         }
         if (node.address.port == 0) != (bound.port == 0) {
             reject("local_address", "network.bind_addr") {
-                "\($0[0]) and \($0[1]) must both leave the port open, or neither"
+                "\($0[0]) and \($0[1]) must both use port 0, or neither"
             }
         }
         if node.address.port == 0, configuration.origin(of: "local_node_id") == .standard {
-            reject("local_address") { "\($0[0]) leaves the port open, so local_node_id must be set" }
+            reject("local_address") { "\($0[0]) uses port 0, so local_node_id must be set" }
         }
         if let seed = node.seedAddresses.first(where: \.isWildcard) {
-            reject("seed_addrs") { _ in "\(seed) in seed_addrs is no address to connect to" }
+            reject("seed_addrs") { _ in "\(seed) in seed_addrs is a wildcard; use the seed's own address" }
         }
         if node.address.isLoopback, let seed = node.seedAddresses.first(where: { !$0.isLoopback }) {
             warn("seed_addrs", "local_address") {
-                "\(seed) in seed_addrs may be another machine, from which \($0[1]) cannot be reached"
+                "\(seed) in seed_addrs may be another host, from which \($0[1]) cannot be reached"
             }
         }
         checkPorts()
@@ -66,7 +66,7 @@ struct CombinationChecks {
             ("http.bind_addr", configuration.http.bindAddress),
         ]
         if configuration.resp.memcachedAddress != nil, configuration.resp.bindAddress == nil {
-            reject("resp.memcached_addr") { "\($0[0]) is of no use while resp.bind_addr is off" }
+            reject("resp.memcached_addr") { "\($0[0]) has no effect while resp.bind_addr is off" }
         }
         for (index, port) in ports.enumerated() {
             guard let address = port.1, address.port != 0 else { continue }
@@ -81,7 +81,7 @@ struct CombinationChecks {
         configuration.origin(of: "network.bind_addr") == .standard ? "local_address" : "network.bind_addr"
     }
 
-    /// A certificate is of no use without its key and without authorities to check those of others.
+    /// A certificate requires its key, and CA certificates to verify peers.
     private mutating func checkProof() {
         let network = configuration.network
         let files = [
@@ -91,7 +91,7 @@ struct CombinationChecks {
         ]
         let missing = files.filter(\.1.isEmpty).map(\.0)
         if let present = files.first(where: { !$0.1.isEmpty }), !missing.isEmpty {
-            reject(present.0) { "\($0[0]) is of no use without \(missing.joined(separator: " and "))" }
+            reject(present.0) { "\($0[0]) requires \(missing.joined(separator: " and "))" }
         }
         if network.transport == .quic, !network.authenticatesPeers, missing.count == files.count {
             reject("network.type") {
@@ -99,7 +99,9 @@ struct CombinationChecks {
             }
         }
         if network.hasCertificate, !network.secretFile.isEmpty {
-            warn("network.secret_file") { "\($0[0]) is not used, because members show certificates" }
+            warn("network.secret_file") {
+                "\($0[0]) is ignored, because peers authenticate with certificates"
+            }
         }
     }
 
@@ -112,17 +114,17 @@ struct CombinationChecks {
         let missing = files.filter(\.1.isEmpty).map(\.0)
         let present = (files + [("resp.tls.ca_file", resp.authoritiesFile)]).first { !$0.1.isEmpty }
         guard let present, !missing.isEmpty else { return }
-        reject(present.0) { "\($0[0]) is of no use without \(missing.joined(separator: " and "))" }
+        reject(present.0) { "\($0[0]) requires \(missing.joined(separator: " and "))" }
     }
 
     /// Where everyone who can connect can read and change the cache, listening beyond this machine must be asked for.
     private mutating func checkExposure() {
         guard !configuration.network.isInsecure else { return }
-        let danger = "everyone who can connect could read and change the cache"
+        let danger = "anyone who can connect could read and modify the cache"
         if !configuration.network.bindAddress.isLoopback, !configuration.network.authenticatesPeers {
             reject(listeningSetting) {
-                "\($0[0]) is not a loopback address, and peers have to prove nothing: \(danger); set "
-                    + "network.secret_file or network.tls, or listen at 127.0.0.1, or set insecure to true if the "
+                "\($0[0]) is not a loopback address, and peers are not authenticated: \(danger); set "
+                    + "network.secret_file or network.tls, or listen on 127.0.0.1, or set insecure to true if the "
                     + "network is trusted"
             }
         }
@@ -135,8 +137,8 @@ struct CombinationChecks {
             && configuration.resp.authoritiesFile.isEmpty
         {
             reject(setting) {
-                "\($0[0]) is not a loopback address, and clients have to prove nothing: \(danger); set resp.users_file, or "
-                    + "listen at 127.0.0.1, or set insecure to true if the network is trusted"
+                "\($0[0]) is not a loopback address, and clients are not authenticated: \(danger); set resp.users_file, or "
+                    + "listen on 127.0.0.1, or set insecure to true if the network is trusted"
             }
         }
         guard configuration.http.tokenFile.isEmpty else { return }
@@ -146,8 +148,8 @@ struct CombinationChecks {
         ]
         for case (let setting, let operators?) in ports where !operators.isLoopback {
             reject(setting) {
-                "\($0[0]) is not a loopback address, and nobody has to show a token: \(danger); set http.token_file, or "
-                    + "listen at 127.0.0.1, or set insecure to true if the network is trusted"
+                "\($0[0]) is not a loopback address, and no token is required: \(danger); set http.token_file, or "
+                    + "listen on 127.0.0.1, or set insecure to true if the network is trusted"
             }
         }
     }
@@ -157,7 +159,7 @@ struct CombinationChecks {
         let http = configuration.http
         guard let address = http.http3Address else { return }
         if http.bindAddress == nil {
-            reject("http.h3.bind_addr") { "\($0[0]) is of no use while http.bind_addr is off" }
+            reject("http.h3.bind_addr") { "\($0[0]) has no effect while http.bind_addr is off" }
         }
         if http.certificateFile.isEmpty || http.keyFile.isEmpty {
             reject("http.h3.bind_addr") {
@@ -184,7 +186,7 @@ struct CombinationChecks {
         }
         if times.failureTimeout < times.minimumProbeTimeout {
             reject("failure_timeout", "membership.min_probe_timeout") {
-                "\($0[0]) is shorter than \($0[1]), for which a probe waits in any case; raise the first or lower the "
+                "\($0[0]) is shorter than \($0[1]); raise the first or lower the "
                     + "second"
             }
         }
@@ -195,17 +197,17 @@ struct CombinationChecks {
         }
         if times.gossipInterval > times.suspicionTimeout {
             reject("gossip_interval", "suspect_timeout") {
-                "\($0[0]) is longer than \($0[1]), so a suspected member would not hear of it in time"
+                "\($0[0]) is longer than \($0[1]), so a suspected member could not refute in time"
             }
         }
         if times.reconnectInterval > times.maximumReconnectInterval {
             reject("membership.reconnect_interval", "membership.max_reconnect_interval") {
-                "\($0[0]) is longer than \($0[1]), to which it grows"
+                "\($0[0]) is longer than \($0[1]), its upper limit"
             }
         }
         if times.holdDown > times.maximumHoldDown {
             reject("membership.hold_down", "membership.max_hold_down") {
-                "\($0[0]) is longer than \($0[1]), to which it grows"
+                "\($0[0]) is longer than \($0[1]), its upper limit"
             }
         }
     }

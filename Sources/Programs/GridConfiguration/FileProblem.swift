@@ -14,7 +14,7 @@ extension FileProblem: CustomStringConvertible {
     package var description: String {
         switch self {
         case .absent: "does not exist"
-        case .forbidden: "may not be read by this user"
+        case .forbidden: "is not readable by this user"
         case .notRegular: "is not a regular file"
         case .tooLarge(let maximum): "is larger than \(maximum) bytes"
         case .failed(let code): "cannot be read (error \(code))"

@@ -27,7 +27,7 @@ struct FlagScanner {
 
     private mutating func scan(_ argument: String) {
         guard argument.hasPrefix("--"), argument != "--" else {
-            let reason = "is not expected here: every argument is a flag, such as --zone, or the value of one"
+            let reason = "is not a flag or the value of one; see gridcached --help"
             report(nil, "\(argument.quotedForMessage) \(reason)")
             return
         }
@@ -62,7 +62,7 @@ struct FlagScanner {
         if let inline { return inline }
         guard let next = rest.first, !next.hasPrefix("--") else {
             if isBoolean { return "true" }
-            report(name, "a value is missing: write \(name) VALUE or \(name)=VALUE")
+            report(name, "missing value; write \(name) VALUE or \(name)=VALUE")
             return nil
         }
         return rest.removeFirst()

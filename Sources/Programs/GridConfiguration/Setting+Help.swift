@@ -2,9 +2,9 @@ extension Setting {
     /// What `--help` prints.
     static var helpText: String {
         let general = [
-            helpEntry("\(FlagScanner.fileFlag) FILE", "Reads settings from a file in YAML or JSON."),
-            helpEntry(FlagScanner.helpFlag, "Prints this text."),
-            helpEntry(FlagScanner.versionFlag, "Prints the version."),
+            helpEntry("\(FlagScanner.fileFlag) FILE", "Read settings from a YAML or JSON file."),
+            helpEntry(FlagScanner.helpFlag, "Print this help."),
+            helpEntry(FlagScanner.versionFlag, "Print the version."),
         ]
         var parts = [helpIntroduction, "General\n" + general.joined()]
         let defaults = SidecarConfiguration()
@@ -22,15 +22,17 @@ extension Setting {
                gridcached check [--config FILE] [--NAME VALUE]...
                gridcached config show [--origin] [--config FILE] [--NAME VALUE]...
 
-        Runs one node of a GridCache cluster and serves it to clients of the Redis protocol. Without
-        any arguments the node is alone and reachable from this machine only. "check" says whether a
-        node would start with these settings, and "config show" prints them all, with --origin also where
-        each comes from.
+        Run a GridCache node that serves Redis and memcached clients. With no arguments, it runs as
+        a single node on loopback.
 
-        A setting is given as a flag, as an environment variable or in a file. Flags win over
-        variables, variables over the file. --resp-bind-addr is the variable GRIDCACHE_RESP_BIND_ADDR,
-        and the key bind_addr of the map resp in a file; --config is GRIDCACHE_CONFIG. Sizes in MB are
-        multiples of 1,048,576 bytes; durations have a unit, such as 200ms, 5s, 10m or 1h.
+        Commands
+          check         Validate the configuration and print warnings, without starting a node.
+          config show   Print every setting; --origin adds where each one was set.
+
+        Flags override environment variables, which override the file. --resp-bind-addr is the
+        variable GRIDCACHE_RESP_BIND_ADDR and the key bind_addr under resp in a file; --config is
+        GRIDCACHE_CONFIG. Durations need a unit, such as 200ms, 5s, 10m or 1h. In flags named -mb,
+        1 MB is 1,048,576 bytes.
 
         """
 
@@ -42,7 +44,7 @@ extension Setting {
     func explanation(_ defaults: SidecarConfiguration) -> String {
         let standard = derivedDefault ?? text(of: defaults)
         let ending = standard.isEmpty ? "" : " Default: \(standard)."
-        return "\(documentation) Permitted: \(expectation).\(ending)"
+        return "\(documentation) Allowed: \(expectation).\(ending)"
     }
 }
 

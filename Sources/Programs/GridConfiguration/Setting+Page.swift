@@ -4,7 +4,7 @@ extension Setting {
         let defaults = SidecarConfiguration()
         return sections.reduce(into: pageIntroduction) { text, section in
             text +=
-                "\n## \(section.title)\n\n| Setting | Meaning | Permitted | Default |\n| --- | --- | --- | --- |\n"
+                "\n## \(section.title)\n\n| Setting | Description | Allowed values | Default |\n| --- | --- | --- | --- |\n"
             for setting in section.settings { text += setting.pageRow(defaults) }
         }
     }
@@ -16,10 +16,10 @@ extension Setting {
 
         ## Overview
 
-        A dot stands for a map in a file: `resp.bind_addr` is the key `bind_addr` of the map `resp`. The same setting is the flag
-        `--resp-bind-addr` and the variable `GRIDCACHE_RESP_BIND_ADDR`. Flags win over variables, variables over the file. `gridcached check`
-        says what is wrong, and `gridcached config show --origin` where each value comes from. <doc:RunningTheSidecar> tells how they belong
-        together. The table of settings writes this page, and `configs/sidecar/full-reference.yaml`.
+        A dot in a name stands for nesting: `resp.bind_addr` is the key `bind_addr` under `resp`. The same setting is the flag
+        `--resp-bind-addr` and the variable `GRIDCACHE_RESP_BIND_ADDR`. Flags override variables, which override the file.
+        `gridcached check` validates a configuration, and `gridcached config show --origin` shows where each value was set.
+        See also <doc:RunningTheSidecar>. This page and `configs/sidecar/full-reference.yaml` are generated from the settings table.
 
         """
 

@@ -3,98 +3,88 @@ extension Setting {
     static let resp = [
         Setting(
             "resp.bind_addr", \.resp.bindAddress, .optionalAddress,
-            "Where clients of the Redis protocol connect; off serves none, port 0 picks a free one."),
+            "Listen address for Redis clients; off disables it, and port 0 picks a free port."),
         Setting(
             "resp.memcached_addr", \.resp.memcachedAddress, .optionalAddress,
-            "Where clients of memcached connect; off serves none, port 0 picks a free one."
-        ),
+            "Listen address for memcached clients; off disables it, and port 0 picks a free port."),
         Setting(
             "resp.max_clients", \.resp.maximumClientCount, .count(in: 1...1_000_000),
-            "How many clients may be connected, as far as the limit of open files permits; further ones are turned away."
-        ),
+            "Maximum client connections, subject to the open-file limit."),
         Setting(
             "resp.max_backlog_mb", \.resp.maximumBacklogInMebibytes, .count(in: 1...65_536),
-            "How many mebibytes of unread replies and messages, and of requests behind them, are buffered for one "
-                + "client of either protocol; a client that exceeds this and does not read is closed."),
+            "Maximum buffered replies, messages and pipelined requests per Redis or memcached client; a "
+                + "client that exceeds it without reading is disconnected."),
         Setting(
             "resp.users_file", \.resp.usersFile, .optionalPath,
-            "A file with a line for each user, as in the access control lists of Redis; then clients have to authenticate."
-        ),
+            "Redis ACL file, one user per line; when set, clients must authenticate."),
         Setting(
             "resp.key_space_ttls", \.resp.keySpaceLifetimes, .keySpaceLifetimes,
-            "How long values live that are stored without an expiry after SELECT; the others live as long as ttl says."
-        ),
+            "Default TTL per logical database (SELECT); unlisted databases use ttl."),
         Setting(
             "resp.key_space_limits", \.resp.keySpaceLimits, .keySpaceLimits,
-            "How much of this node's memory the values of a key space may take before its own are evicted; give all nodes the same."
-        ),
+            "Memory limit per logical database on this node, above which its entries are evicted; use the "
+                + "same on all nodes."),
         Setting(
             "resp.key_events", \.resp.keyEvents, .keyEvents,
-            "Which events of keys are published, as by notify-keyspace-events of Redis; give all nodes the same."
-        ),
+            "Keyspace notifications to publish, as in Redis's notify-keyspace-events; use the same on all "
+                + "nodes."),
         Setting(
             "resp.cluster", \.resp.isCluster, .boolean,
-            "Whether clients of Redis Cluster are told which node owns which keys, so that they ask it at once."
-        ),
+            "Report slot ownership to Redis Cluster clients, so they send requests directly to an owner."),
         Setting(
             "resp.cluster_redirect", \.resp.redirects, .boolean,
-            "Whether such a client gets MOVED, once for each change of owners, when it reads at a node that does not own the key, so that it renews its list."
-        ),
+            "Reply MOVED, once per ownership change, when a cluster client reads from a non-owner, so it "
+                + "refreshes its slot map."),
         Setting(
             "resp.tls.certificate_file", \.resp.certificateFile, .optionalPath,
-            "The certificate that clients are shown, in PEM, for the name by which they reach this node; then they have to speak TLS 1.3."
-        ),
+            "Server certificate (PEM) for the name that clients connect to; when set, clients must use "
+                + "TLS 1.3."),
         Setting(
             "resp.tls.key_file", \.resp.keyFile, .optionalPath,
-            "The key of that certificate, in PEM and without a passphrase."),
+            "Unencrypted private key (PEM) of the server certificate."),
         Setting(
             "resp.tls.ca_file", \.resp.authoritiesFile, .optionalPath,
-            "The authorities in PEM by one of which certificates of clients must be signed; without it, clients need none."
-        ),
+            "CA certificates (PEM) that verify clients; when set, clients must present a certificate."),
     ]
 
     static let http = [
         Setting(
             "http.bind_addr", \.http.bindAddress, .optionalAddress,
-            "Where probes, metrics, the dashboard and gridctl are served; off serves none, port 0 picks a free one."
-        ),
+            "Listen address for health probes, metrics, the dashboard and gridctl; off disables it, and "
+                + "port 0 picks a free port."),
         Setting(
             "http.token_file", \.http.tokenFile, .optionalPath,
-            "A file whose first line everybody has to show who asks for more than probes: 16 characters or more."
-        ),
+            "File whose first line is the bearer token, of at least 16 characters, required for "
+                + "everything but health probes."),
         Setting(
             "http.host_names", \.http.hostNames, .hostNames(maximumCount: 64),
-            "Names by which this node may be asked when there is no token, so that no web page can ask under a name of its "
-                + "own; '.example.org' stands for every name that ends so, and probes are answered in any case."
-        ),
+            "Host headers accepted when no token is set, against DNS rebinding; '.example.org' matches "
+                + "all subdomains, and health probes are exempt."),
         Setting(
             "http.drain_delay", \.http.drainDelay, .duration(in: .zero ... .seconds(60)),
-            "How long a node that is told to stop goes on as before once /readyz has turned to 503, so that load "
-                + "balancers notice; a node without peers, or without this port, ends at once."),
+            "Time a stopping node keeps serving after /readyz turns 503, so load balancers notice; "
+                + "skipped without peers or an HTTP listener."),
         Setting(
             "http.h3.bind_addr", \.http.http3Address, .optionalAddress,
-            "Where the same is served over HTTP/3, at a port of UDP; off serves none, port 0 picks a free one."
-        ),
+            "UDP listen address for HTTP/3; off disables it, and port 0 picks a free port."),
         Setting(
             "http.h3.certificate_file", \.http.certificateFile, .optionalPath,
-            "The certificate that clients of HTTP/3 are shown, in PEM, for the name by which they reach this node."
-        ),
+            "HTTP/3 server certificate (PEM) for the name that clients connect to."),
         Setting(
             "http.h3.key_file", \.http.keyFile, .optionalPath,
-            "The key of that certificate, in PEM and without a passphrase."),
+            "Unencrypted private key (PEM) of the HTTP/3 certificate."),
     ]
 
     static let otlp = [
         Setting(
             "otlp.endpoint", \.otlp.endpoint, .optionalURL(withSecretsIn: "otlp.headers_file"),
-            "A collector of OpenTelemetry to send the metrics to, by HTTP with JSON, at the path /v1/metrics."
-        ),
+            "Base URL of an OpenTelemetry collector; metrics are posted as JSON to /v1/metrics."),
         Setting(
             "otlp.interval", \.otlp.interval, .duration(in: .seconds(1)...(.seconds(3_600))),
-            "How often they are sent; after a failure the pauses are shorter at first."),
+            "Export interval; after a failure, retries start sooner."),
         Setting(
             "otlp.headers_file", \.otlp.headersFile, .optionalPath,
-            "A file with lines such as 'Authorization: Bearer TOKEN', for a collector that wants to see them."
-        ),
+            "File with request headers for the collector, one per line, such as 'Authorization: Bearer "
+                + "TOKEN'."),
     ]
 }

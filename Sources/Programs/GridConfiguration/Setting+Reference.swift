@@ -20,18 +20,18 @@ extension Setting {
     }
 
     private static let referenceIntroduction = """
-        # Every setting of gridcached at its default. The table of settings writes this file.
+        # Every setting of gridcached at its default. Generated from the settings table.
         #
-        # Each one is also a flag and an environment variable: replica_count is --replica-count and
-        # GRIDCACHE_REPLICA_COUNT, bind_addr of the map resp is --resp-bind-addr and GRIDCACHE_RESP_BIND_ADDR.
-        # Flags win over variables, variables over the file. A null asks for the default.
+        # Each is also a flag and an environment variable: replica_count is --replica-count and
+        # GRIDCACHE_REPLICA_COUNT; bind_addr under resp is --resp-bind-addr and GRIDCACHE_RESP_BIND_ADDR.
+        # Flags override variables, which override the file. null selects the default.
 
         """
 
     private func referenceEntry(_ defaults: SidecarConfiguration) -> String {
         let indentation = Self.indentation(of: path)
         var entry = Self.comment(documentation, indentation: indentation)
-        entry += Self.comment("Permitted: \(expectation).", indentation: indentation)
+        entry += Self.comment("Allowed: \(expectation).", indentation: indentation)
         if let derivedDefault {
             entry += Self.comment("Default: \(derivedDefault).", indentation: indentation)
         }

@@ -33,7 +33,7 @@ extension SettingKind where Value == String {
     static var optionalPath: SettingKind {
         SettingKind(
             "FILE",
-            .matching("a path, from the folder in which gridcached is started") { !$0.utf8.contains(0) },
+            .matching("a path, absolute or relative to the working directory") { !$0.utf8.contains(0) },
             format: \.self)
     }
 }
@@ -152,15 +152,17 @@ extension ScalarKind where Value == String {
             // Settings are printed, and a password stands before this sign. Nobody needs it elsewhere.
             guard !text.contains("@") else {
                 return .mismatch(
-                    found: "one with '@', as before a password",
-                    advice: "put 'Authorization: Basic ...' into the file of \(file)")
+                    found: "a URL with credentials",
+                    advice: "put 'Authorization: Basic ...' in \(file)")
             }
             guard !text.contains("?"), !text.contains("#") else {
                 return .mismatch(
-                    found: "one with parameters", advice: "put secrets into the file of \(file)")
+                    found: "a URL with a query or fragment", advice: "put secrets in \(file)")
             }
             guard !text.hasSuffix("/v1/metrics"), !text.hasSuffix("/v1/metrics/") else {
-                return .mismatch(found: "one with /v1/metrics", advice: "that is added to it")
+                return .mismatch(
+                    found: "a URL that ends in /v1/metrics",
+                    advice: "remove that path, which is appended automatically")
             }
             let isComplete = ["http://", "https://"].contains {
                 text.hasPrefix($0) && text.utf8.count > $0.utf8.count
@@ -187,7 +189,7 @@ extension ScalarKind where Value == Int {
             guard case .success(let number) = integer.parse(text) else { return .mismatch() }
             if number.nonzeroBitCount == 1 { return .value(number) }
             let lower = 1 << (Int.bitWidth - 1 - number.leadingZeroBitCount)
-            return .mismatch(advice: "the nearest ones are \(lower) and \(lower * 2)")
+            return .mismatch(advice: "the nearest are \(lower) and \(lower * 2)")
         }
     }
 }

@@ -51,7 +51,7 @@ extension SettingKind {
         listOf placeholder: String, _ kind: @autoclosure @escaping @Sendable () -> ScalarKind<Element>,
         maximumCount: Int, format: @escaping @Sendable (Element) -> String
     ) where Value == [Element] {
-        let expectation = "a list of up to \(maximumCount) elements, each \(kind().expected)"
+        let expectation = "a list of up to \(maximumCount) items, each \(kind().expected)"
         self.init(form: .list, placeholder: "\(placeholder),...", expectation: expectation) {
             input throws(RefusedInput) in
             var values: [Element] = []

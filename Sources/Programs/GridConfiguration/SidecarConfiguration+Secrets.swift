@@ -25,7 +25,7 @@ extension SidecarConfiguration {
         else { return nil }
         return ConfigurationProblem(
             origin(of: path), path: path,
-            "everybody on this machine can read the file '\(file)': take that right away with 'chmod o= FILE'"
+            "the file '\(file)' is world-readable; run 'chmod o= FILE'"
         )
     }
 }

@@ -6,7 +6,7 @@ private import GridDocument
 func unknownName(_ name: String, of noun: String, among names: [String], prefix: String = "") -> String {
     let candidates = names.map { String($0.dropFirst(prefix.count)) }
     guard let nearest = nearestName(to: String(name.dropFirst(prefix.count)), among: candidates) else {
-        return "there is no such \(noun); --help lists all of them"
+        return "unknown \(noun); see gridcached --help"
     }
-    return "there is no such \(noun); did you mean \(prefix)\(nearest)?"
+    return "unknown \(noun); did you mean \(prefix)\(nearest)?"
 }

@@ -9,7 +9,7 @@ extension DocumentMapReader {
         var values: [Value] = []
         let items = scalars(of: node)
         guard let items else {
-            report(key, "expected a list, or words with commas between them, found \(node.spelling)")
+            report(key, "expected a list, or comma-separated values, found \(node.spelling)")
             return nil
         }
         for (index, item) in items.enumerated() {

@@ -124,7 +124,7 @@ package final class DocumentMapReader {
             return "\(message); did you mean '\(nearest)'?"
         }
         guard !askedKeys.isEmpty else { return "\(message); no keys are allowed here" }
-        return "\(message); allowed are \(alternatives(askedKeys.map { "'\($0)'" }, conjunction: "and"))"
+        return "\(message); valid keys are \(alternatives(askedKeys.map { "'\($0)'" }, conjunction: "and"))"
     }
 
     private func field(_ key: String) -> DocumentField? {

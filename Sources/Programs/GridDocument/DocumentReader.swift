@@ -36,7 +36,7 @@ package enum DocumentReader {
                 DocumentProblem(
                     file: fileName, position: DocumentPosition(ofByteAt: offset, in: text.bytes), path: "",
                     message: "a private use character cannot share a file with \\u surrogate pairs; "
-                        + "write the pairs as the characters they mean"))
+                        + "replace the pairs with literal characters"))
             return nil
         }
         guard let builder = TreeBuilder(text, fileName: fileName, problems: problems) else {

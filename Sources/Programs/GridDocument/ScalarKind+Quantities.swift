@@ -17,14 +17,14 @@ extension ScalarKind where Value == Duration {
                     return .mismatch(advice: advice)
                 }
                 guard let place = unitsLeft.firstIndex(where: { $0.name == term.unit }) else {
-                    return .mismatch(advice: "each unit stands once, the larger before the smaller")
+                    return .mismatch(advice: "use each unit once, largest first")
                 }
                 guard let amount = term.number.multiplied(by: unitsLeft[place].size) else {
-                    return .mismatch(advice: "the limits are whole nanoseconds and 292 years")
+                    return .mismatch(advice: "it must be a whole number of nanoseconds below 292 years")
                 }
                 let (sum, overflows) = nanoseconds.addingReportingOverflow(amount)
                 guard !overflows else {
-                    return .mismatch(advice: "the limits are whole nanoseconds and 292 years")
+                    return .mismatch(advice: "it must be a whole number of nanoseconds below 292 years")
                 }
                 nanoseconds = sum
                 unitsLeft = unitsLeft[(place + 1)...]
@@ -81,7 +81,7 @@ extension ScalarKind where Value == Int {
                 term.unit.isEmpty || term.unit == "%"
             else { return .mismatch() }
             guard let parts = term.number.multiplied(by: term.unit.isEmpty ? 1_000_000 : 10_000) else {
-                return .mismatch(advice: "the finest step is 0.000001")
+                return .mismatch(advice: "the resolution is 0.000001")
             }
             guard range.contains(Int(parts)) else { return .mismatch() }
             return .value(Int(parts))

@@ -34,7 +34,7 @@ package struct ScalarKind<Value> {
             .failure(
                 ScalarProblem(
                     expected: expected,
-                    found: found ?? (text.isEmpty ? "an empty text" : text.quotedForMessage),
+                    found: found ?? (text.isEmpty ? "an empty string" : text.quotedForMessage),
                     advice: advice))
         }
     }
@@ -50,7 +50,7 @@ package struct ScalarKind<Value> {
 
 extension ScalarKind where Value == String {
     /// Any text.
-    package static var text: Self { ScalarKind(expected: "a text") { .value($0) } }
+    package static var text: Self { ScalarKind(expected: "a string") { .value($0) } }
 }
 
 extension ScalarKind where Value == Bool {

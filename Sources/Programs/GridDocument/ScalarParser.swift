@@ -44,7 +44,7 @@ package enum ScalarParser {
         var values: [Value] = []
         for item in items(of: text) {
             guard !item.isEmpty else {
-                return .failure(ScalarProblem(expected: kind.expected, found: "nothing between two commas"))
+                return .failure(ScalarProblem(expected: kind.expected, found: "an empty list item"))
             }
             switch kind.parse(item) {
             case .success(let value): values.append(value)

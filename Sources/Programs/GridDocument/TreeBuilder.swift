@@ -43,7 +43,7 @@ struct TreeBuilder: ~Copyable {
         _ = try next()
         let end = try next()
         guard end.kind == .streamEnd else {
-            throw abandon(at: end.position, "a second document starts here; a file holds one")
+            throw abandon(at: end.position, "a second YAML document starts here; only one is allowed")
         }
         return root
     }
@@ -120,7 +120,7 @@ struct TreeBuilder: ~Copyable {
         let node = try node(from: event)
         path.removeLast()
         if case .alias = event.kind { return nil }
-        record(at: node.position, "a key must be a word or a text, found \(node.spelling)")
+        record(at: node.position, "a key must be a string, found \(node.spelling)")
         return nil
     }
 

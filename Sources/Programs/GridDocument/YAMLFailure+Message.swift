@@ -54,15 +54,15 @@ struct YAMLComplaint: Hashable {
     func sentence(about character: Character?, in context: YAMLFailure.Context?) -> String {
         switch text {
         case "found character that cannot start any token" where character == "\t":
-            "a tab cannot indent; use blanks"
+            "tabs cannot indent YAML; use spaces"
         case "found character that cannot start any token":
-            "a text cannot start with \(String(character ?? "?").quotedForMessage); put it in quotes"
+            "an unquoted value cannot start with \(String(character ?? "?").quotedForMessage); put it in quotes"
         case "mapping values are not allowed in this context":
-            "a ':' is not allowed here; check the indentation, or put the text in quotes"
+            "a ':' is not allowed here; check the indentation, or put the value in quotes"
         case "block sequence entries are not allowed in this context":
             "a list item is not allowed here; start it on a line of its own"
         case "could not find expected ':'":
-            "expected a ':' behind the key"
+            "expected a ':' after the key"
         case "did not find expected key":
             "expected a key of\(construct("the map", context)); check the indentation and the quotes"
         case "did not find expected '-' indicator":
@@ -72,13 +72,13 @@ struct YAMLComplaint: Hashable {
         case "did not find expected ',' or '}'":
             "expected ',' or '}' in\(construct("the map", context))"
         case "did not find expected node content":
-            "expected a value; texts with brackets or commas need quotes"
+            "expected a value; strings with brackets or commas need quotes"
         case "did not find expected <document start>":
             "nothing may follow the end of the document"
         case "found unexpected end of stream":
-            "the quotes are never closed"
+            "the closing quote is missing"
         case "found invalid Unicode character escape code":
-            "the escape is no character; a surrogate needs its other half"
+            "invalid Unicode escape; surrogates must come in pairs"
         default:
             "\(text)\(context.map { " \($0.message)" } ?? "")"
         }

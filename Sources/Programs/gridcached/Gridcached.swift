@@ -46,7 +46,7 @@ import GridRuntime
     private static func check(_ configuration: SidecarConfiguration) throws(ConfigurationProblems) {
         _ = try configuration.readFiles()
         for warning in configuration.warnings { StandardStream.output.write("warning: \(warning)\n") }
-        StandardStream.output.write("a node would start with these settings\n")
+        StandardStream.output.write("configuration is valid\n")
     }
 }
 

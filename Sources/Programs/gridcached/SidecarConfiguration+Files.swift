@@ -47,7 +47,7 @@ extension SidecarConfiguration {
         let line = try contents(of: "http.token_file").prefix { $0 != UInt8(ascii: "\n") }
         guard line.count >= 16, line.allSatisfy({ (0x21...0x7E).contains($0) }) else {
             throw unusable(
-                "http.token_file", "does not begin with a line of 16 visible ASCII characters or more")
+                "http.token_file", "must start with a line of at least 16 printable ASCII characters")
         }
         return AccessPolicy(token: Array(line))
     }
@@ -98,7 +98,7 @@ extension SidecarConfiguration {
                 $0.contains(UInt8(ascii: ":")) && $0.allSatisfy { (0x20...0x7E).contains($0) }
             })
         else {
-            throw unusable("otlp.headers_file", "has a line that is not like 'Name: value'")
+            throw unusable("otlp.headers_file", "has a line that is not of the form 'Name: value'")
         }
         return lines.map { String(decoding: $0, as: UTF8.self) }
     }

@@ -7,15 +7,15 @@ enum BrokenFile {
         ),
         (
             "zone: a\n  weight: 3",
-            "2:9: a ':' is not allowed here; check the indentation, or put the text in quotes"
+            "2:9: a ':' is not allowed here; check the indentation, or put the value in quotes"
         ),
         (
             "\tzone: a",
-            "1:1: a tab cannot indent; use blanks"
+            "1:1: tabs cannot indent YAML; use spaces"
         ),
         (
             "zone: 'a",
-            "1:7: zone: the quotes are never closed"
+            "1:7: zone: the closing quote is missing"
         ),
         (
             "{zone: a",
@@ -39,15 +39,15 @@ enum BrokenFile {
         ),
         (
             "zone: a\n---\nzone: b",
-            "2:1: a second document starts here; a file holds one"
+            "2:1: a second YAML document starts here; only one is allowed"
         ),
         (
             "replica_cuont: 3",
-            "1:1: replica_cuont: there is no such setting; did you mean replica_count?"
+            "1:1: replica_cuont: unknown setting; did you mean replica_count?"
         ),
         (
             "colour: blue",
-            "1:1: colour: there is no such setting; --help lists all of them"
+            "1:1: colour: unknown setting; see gridcached --help"
         ),
         (
             "max_memory_mb: 64",
@@ -59,11 +59,11 @@ enum BrokenFile {
         ),
         (
             "storage:\n  shard_cout: 4",
-            "2:3: storage.shard_cout: there is no such setting; did you mean shard_count?"
+            "2:3: storage.shard_cout: unknown setting; did you mean shard_count?"
         ),
         (
             "network:\n  tls:\n    certificate: a.pem",
-            "3:5: network.tls.certificate: there is no such setting; --help lists all of them"
+            "3:5: network.tls.certificate: unknown setting; see gridcached --help"
         ),
         (
             "storage: 1024",
@@ -167,11 +167,11 @@ enum BrokenFile {
         ),
         (
             "local_node_id: \"\"",
-            "1:16: local_node_id: expected a name of 1 to 255 bytes without control characters, found an empty text"
+            "1:16: local_node_id: expected a name of 1 to 255 bytes without control characters, found an empty string"
         ),
         (
             "cluster_name: \"\"",
-            "1:15: cluster_name: expected a name of 1 to 255 bytes without control characters, found an empty text"
+            "1:15: cluster_name: expected a name of 1 to 255 bytes without control characters, found an empty string"
         ),
         (
             "local_address: localhost",
@@ -187,7 +187,7 @@ enum BrokenFile {
         ),
         (
             "seed_addrs: 127.0.0.1:7946",
-            "1:13: seed_addrs: expected a list of up to 256 elements, each an address such as '10.0.0.1:7946' or '[::1]:7946', found '127.0.0.1:7946'"
+            "1:13: seed_addrs: expected a list of up to 256 items, each an address such as '10.0.0.1:7946' or '[::1]:7946', found '127.0.0.1:7946'"
         ),
         (
             "seed_addrs:\n- a:1\n- b",
@@ -195,11 +195,11 @@ enum BrokenFile {
         ),
         (
             "seed_addrs: [\"0.0.0.0:7946\"]",
-            "1:13: 0.0.0.0:7946 in seed_addrs is no address to connect to"
+            "1:13: 0.0.0.0:7946 in seed_addrs is a wildcard; use the seed's own address"
         ),
         (
             "storage:\n  shard_count: 48",
-            "2:16: storage.shard_count: expected a power of two from 1 to 16384, found '48'; the nearest ones are 32 and 64"
+            "2:16: storage.shard_count: expected a power of two from 1 to 16384, found '48'; the nearest are 32 and 64"
         ),
         (
             "storage:\n  max_value_mb: 100000",
@@ -223,23 +223,23 @@ enum BrokenFile {
         ),
         (
             "local_address: 0.0.0.0:7946\ninsecure: true",
-            "1:16: local_address (0.0.0.0:7946) is no address that peers can connect to; give this machine's address there, and listen on all of them with network.bind_addr"
+            "1:16: local_address (0.0.0.0:7946) is a wildcard, which peers cannot connect to; use this host's address, and put the wildcard in network.bind_addr"
         ),
         (
             "local_address: 127.0.0.1:0",
-            "1:16: local_address (127.0.0.1:0) leaves the port open, so local_node_id must be set"
+            "1:16: local_address (127.0.0.1:0) uses port 0, so local_node_id must be set"
         ),
         (
             "local_address: 10.0.0.1:7946",
-            "1:16: local_address (10.0.0.1:7946) is not a loopback address, and peers have to prove nothing: everyone who can connect could read and change the cache; set network.secret_file or network.tls, or listen at 127.0.0.1, or set insecure to true if the network is trusted"
+            "1:16: local_address (10.0.0.1:7946) is not a loopback address, and peers are not authenticated: anyone who can connect could read and modify the cache; set network.secret_file or network.tls, or listen on 127.0.0.1, or set insecure to true if the network is trusted"
         ),
         (
             "resp:\n  bind_addr: 0.0.0.0:6379",
-            "2:14: resp.bind_addr (0.0.0.0:6379) is not a loopback address, and clients have to prove nothing: everyone who can connect could read and change the cache; set resp.users_file, or listen at 127.0.0.1, or set insecure to true if the network is trusted"
+            "2:14: resp.bind_addr (0.0.0.0:6379) is not a loopback address, and clients are not authenticated: anyone who can connect could read and modify the cache; set resp.users_file, or listen on 127.0.0.1, or set insecure to true if the network is trusted"
         ),
         (
             "http:\n  bind_addr: \"[::]:7980\"",
-            "2:14: http.bind_addr ([::]:7980) is not a loopback address, and nobody has to show a token: everyone who can connect could read and change the cache; set http.token_file, or listen at 127.0.0.1, or set insecure to true if the network is trusted"
+            "2:14: http.bind_addr ([::]:7980) is not a loopback address, and no token is required: anyone who can connect could read and modify the cache; set http.token_file, or listen on 127.0.0.1, or set insecure to true if the network is trusted"
         ),
         (
             "resp:\n  bind_addr: 127.0.0.1:7946",
@@ -255,7 +255,7 @@ enum BrokenFile {
         ),
         (
             "failure_timeout: 80ms",
-            "1:18: failure_timeout (80ms) is shorter than membership.min_probe_timeout (100ms, default), for which a probe waits in any case; raise the first or lower the second"
+            "1:18: failure_timeout (80ms) is shorter than membership.min_probe_timeout (100ms, default); raise the first or lower the second"
         ),
         (
             "probe_interval: 5s",
@@ -263,7 +263,7 @@ enum BrokenFile {
         ),
         (
             "gossip_interval: 5s",
-            "1:18: gossip_interval (5s) is longer than suspect_timeout (1s500ms, default), so a suspected member would not hear of it in time"
+            "1:18: gossip_interval (5s) is longer than suspect_timeout (1s500ms, default), so a suspected member could not refute in time"
         ),
         (
             "batch_window: 1s",
@@ -271,7 +271,7 @@ enum BrokenFile {
         ),
         (
             "membership:\n  hold_down: 1h",
-            "2:14: membership.hold_down (1h) is longer than membership.max_hold_down (10m, default), to which it grows"
+            "2:14: membership.hold_down (1h) is longer than membership.max_hold_down (10m, default), its upper limit"
         ),
         (
             "network:\n  type: quic",
@@ -279,7 +279,7 @@ enum BrokenFile {
         ),
         (
             "network:\n  tls:\n    key_file: node.key",
-            "3:15: network.tls.key_file (node.key) is of no use without network.tls.ca_file and network.tls.certificate_file"
+            "3:15: network.tls.key_file (node.key) requires network.tls.ca_file and network.tls.certificate_file"
         ),
         (
             "storage:\n  max_memory_mb: 8",
@@ -291,7 +291,7 @@ enum BrokenFile {
         ),
         (
             "otlp:\n  endpoint: http://user:planted@collector:4318",
-            "2:13: otlp.endpoint: expected a URL that begins with http:// or https://, found one with '@', as before a password; put 'Authorization: Basic ...' into the file of otlp.headers_file"
+            "2:13: otlp.endpoint: expected a URL that begins with http:// or https://, found a URL with credentials; put 'Authorization: Basic ...' in otlp.headers_file"
         ),
         (
             "http:\n  token_file: /nowhere/token",
@@ -311,7 +311,7 @@ enum BrokenFile {
         ),
         (
             "network:\n  secret_file: /etc/hostname",
-            "2:16: network.secret_file: everybody on this machine can read the file '/etc/hostname': take that right away with 'chmod o= FILE'"
+            "2:16: network.secret_file: the file '/etc/hostname' is world-readable; run 'chmod o= FILE'"
         ),
         (
             "network:\n  tls: {ca_file: /nowhere/ca, certificate_file: /nowhere/pem, key_file: /nowhere/key}",

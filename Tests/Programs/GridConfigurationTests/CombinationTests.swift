@@ -22,19 +22,19 @@ struct CombinationTests {
             ),
             (
                 ["--failure-timeout", "80ms"],
-                "--failure-timeout: failure_timeout (80ms) is shorter than membership.min_probe_timeout (100ms, default), for which a probe waits in any case; raise the first or lower the second"
+                "--failure-timeout: failure_timeout (80ms) is shorter than membership.min_probe_timeout (100ms, default); raise the first or lower the second"
             ),
             (
                 ["--gossip-interval", "5s"],
-                "--gossip-interval: gossip_interval (5s) is longer than suspect_timeout (1s500ms, default), so a suspected member would not hear of it in time"
+                "--gossip-interval: gossip_interval (5s) is longer than suspect_timeout (1s500ms, default), so a suspected member could not refute in time"
             ),
             (
                 ["--membership-hold-down", "1h"],
-                "--membership-hold-down: membership.hold_down (1h) is longer than membership.max_hold_down (10m, default), to which it grows"
+                "--membership-hold-down: membership.hold_down (1h) is longer than membership.max_hold_down (10m, default), its upper limit"
             ),
             (
                 ["--membership-reconnect-interval", "11s"],
-                "--membership-reconnect-interval: membership.reconnect_interval (11s) is longer than membership.max_reconnect_interval (10s, default), to which it grows"
+                "--membership-reconnect-interval: membership.reconnect_interval (11s) is longer than membership.max_reconnect_interval (10s, default), its upper limit"
             ),
             (
                 ["--batch-window", "1s"],
@@ -54,7 +54,7 @@ struct CombinationTests {
             ),
             (
                 Self.http3 + ["--http-bind-addr", "off"],
-                "--http-h3-bind-addr: http.h3.bind_addr (127.0.0.1:7946) is of no use while http.bind_addr is off"
+                "--http-h3-bind-addr: http.h3.bind_addr (127.0.0.1:7946) has no effect while http.bind_addr is off"
             ),
             (
                 Self.http3 + ["--network-type", "quic", "--network-secret-file", "s"],
@@ -62,19 +62,19 @@ struct CombinationTests {
             ),
             (
                 ["--resp-tls-ca-file", "a", "--resp-tls-key-file", "b"],
-                "--resp-tls-key-file: resp.tls.key_file (b) is of no use without resp.tls.certificate_file"
+                "--resp-tls-key-file: resp.tls.key_file (b) requires resp.tls.certificate_file"
             ),
             (
                 ["--resp-memcached-addr", "127.0.0.1:11211", "--resp-bind-addr", "off"],
-                "--resp-memcached-addr: resp.memcached_addr (127.0.0.1:11211) is of no use while resp.bind_addr is off"
+                "--resp-memcached-addr: resp.memcached_addr (127.0.0.1:11211) has no effect while resp.bind_addr is off"
             ),
             (
                 ["--local-address", "127.0.0.1:0"],
-                "--local-address: local_address (127.0.0.1:0) leaves the port open, so local_node_id must be set"
+                "--local-address: local_address (127.0.0.1:0) uses port 0, so local_node_id must be set"
             ),
             (
                 ["--network-bind-addr", "127.0.0.1:0"],
-                "--network-bind-addr: local_address (127.0.0.1:7946, default) and network.bind_addr (127.0.0.1:0) must both leave the port open, or neither"
+                "--network-bind-addr: local_address (127.0.0.1:7946, default) and network.bind_addr (127.0.0.1:0) must both use port 0, or neither"
             ),
             (
                 ["--network-type", "quic"],
@@ -82,11 +82,11 @@ struct CombinationTests {
             ),
             (
                 ["--seed-addrs", "0.0.0.0:7946"],
-                "--seed-addrs: 0.0.0.0:7946 in seed_addrs is no address to connect to"
+                "--seed-addrs: 0.0.0.0:7946 in seed_addrs is a wildcard; use the seed's own address"
             ),
             (
                 ["--local-address", "0.0.0.0:7946", "--insecure"],
-                "--local-address: local_address (0.0.0.0:7946) is no address that peers can connect to; give this machine's address there, and listen on all of them with network.bind_addr"
+                "--local-address: local_address (0.0.0.0:7946) is a wildcard, which peers cannot connect to; use this host's address, and put the wildcard in network.bind_addr"
             ),
             (
                 ["--storage-max-memory-mb", "524289", "--storage-shard-count", "64"],
@@ -122,15 +122,15 @@ struct CombinationTests {
             "local_address: 10.0.0.1:7946\nresp:\n  bind_addr: \"[::]:6379\"\n"
             + "http:\n  bind_addr: 10.0.0.1:7980\n"
             + "  h3: {bind_addr: \"[::]:7980\", certificate_file: c, key_file: k}\n"
-        let danger = "everyone who can connect could read and change the cache"
+        let danger = "anyone who can connect could read and modify the cache"
         let peers =
-            "is not a loopback address, and peers have to prove nothing: \(danger); set network.secret_file or "
-            + "network.tls, or listen at 127.0.0.1, or set insecure to true if the network is trusted"
+            "is not a loopback address, and peers are not authenticated: \(danger); set network.secret_file or "
+            + "network.tls, or listen on 127.0.0.1, or set insecure to true if the network is trusted"
         let clients =
-            "is not a loopback address, and clients have to prove nothing: \(danger); set resp.users_file, or listen at "
+            "is not a loopback address, and clients are not authenticated: \(danger); set resp.users_file, or listen on "
             + "127.0.0.1, or set insecure to true if the network is trusted"
         let operators =
-            "is not a loopback address, and nobody has to show a token: \(danger); set http.token_file, or listen at "
+            "is not a loopback address, and no token is required: \(danger); set http.token_file, or listen on "
             + "127.0.0.1, or set insecure to true if the network is trusted"
 
         #expect(
@@ -178,14 +178,14 @@ struct CombinationTests {
         sources.flags = ["--network-tls-key-file", "c"]
         #expect(
             sources.problems == [
-                "--network-tls-key-file: network.tls.key_file (c) is of no use without network.tls.ca_file and network.tls.certificate_file"
+                "--network-tls-key-file: network.tls.key_file (c) requires network.tls.ca_file and network.tls.certificate_file"
             ])
 
         sources.flags += ["--network-tls-ca-file", "a", "--network-tls-certificate-file", "b"]
         sources.flags += ["--network-secret-file", "s"]
         #expect(
             try sources.configuration().warnings.map(\.description) == [
-                "--network-secret-file: network.secret_file (s) is not used, because members show certificates"
+                "--network-secret-file: network.secret_file (s) is ignored, because peers authenticate with certificates"
             ])
     }
 
@@ -239,7 +239,7 @@ struct CombinationTests {
 
         #expect(
             configuration.warnings.map(\.description) == [
-                "--seed-addrs: 10.0.0.2:7946 in seed_addrs may be another machine, from which local_address "
+                "--seed-addrs: 10.0.0.2:7946 in seed_addrs may be another host, from which local_address "
                     + "(127.0.0.1:7946, default) cannot be reached"
             ])
     }

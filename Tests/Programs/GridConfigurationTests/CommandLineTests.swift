@@ -91,7 +91,7 @@ struct CommandLineTests {
             text.contains(
                 """
                   --replica-count COUNT
-                      How many members hold each entry; the same for all members. Permitted: an integer from 1
+                      Number of replicas of each entry; must match on all members. Allowed: an integer from 1
                       to 8. Default: 3.
 
                 """))

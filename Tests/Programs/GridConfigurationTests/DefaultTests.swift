@@ -52,7 +52,7 @@ struct DefaultTests {
                 "network.tls.certificate_file ",
                 "network.tls.key_file ",
                 "storage.max_memory_mb 1024",
-                "storage.shard_count <64, or fewer so that the largest value fits into one>",
+                "storage.shard_count <64, or fewer if the largest value would not fit in a shard>",
                 "storage.max_value_mb 16",
                 "storage.compression true", "storage.compression_dictionary false",
                 "storage.compression_threshold_bytes 512",

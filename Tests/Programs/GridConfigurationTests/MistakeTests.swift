@@ -8,11 +8,11 @@ struct MistakeTests {
         arguments: [
             ("replica_count: 9", "1:16: replica_count: expected an integer from 1 to 8, found '9'"),
             ("replica_count: three", "1:16: replica_count: expected an integer from 1 to 8, found 'three'"),
-            ("replica_cuont: 3", "1:1: replica_cuont: there is no such setting; did you mean replica_count?"),
-            ("ReplicaCount: 3", "1:1: ReplicaCount: there is no such setting; did you mean replica_count?"),
+            ("replica_cuont: 3", "1:1: replica_cuont: unknown setting; did you mean replica_count?"),
+            ("ReplicaCount: 3", "1:1: ReplicaCount: unknown setting; did you mean replica_count?"),
             (
                 "prefetch_size: 3",
-                "1:1: prefetch_size: there is no such setting; --help lists all of them"
+                "1:1: prefetch_size: unknown setting; see gridcached --help"
             ),
             (
                 "max_memory_mb: 64",
@@ -25,12 +25,12 @@ struct MistakeTests {
             ),
             (
                 "storage:\n  shard_cout: 4",
-                "2:3: storage.shard_cout: there is no such setting; did you mean shard_count?"
+                "2:3: storage.shard_cout: unknown setting; did you mean shard_count?"
             ),
             (
                 "storage:\n  shard_count: 48",
                 "2:16: storage.shard_count: expected a power of two from 1 to 16384, found '48'; "
-                    + "the nearest ones are 32 and 64"
+                    + "the nearest are 32 and 64"
             ),
             (
                 "storage: 1024",
@@ -67,7 +67,7 @@ struct MistakeTests {
             ),
             (
                 "seed_addrs: 127.0.0.1:7946",
-                "1:13: seed_addrs: expected a list of up to 256 elements, each an address such as "
+                "1:13: seed_addrs: expected a list of up to 256 items, each an address such as "
                     + "'10.0.0.1:7946' or '[::1]:7946', found '127.0.0.1:7946'"
             ),
             (
@@ -77,7 +77,7 @@ struct MistakeTests {
             (
                 "local_node_id: \"\"",
                 "1:16: local_node_id: expected a name of 1 to 255 bytes without control characters, "
-                    + "found an empty text"
+                    + "found an empty string"
             ),
             ("weight:", "1:8: weight: expected an integer from 1 to 100, found nothing"),
             ("weight: [1, 2]", "1:9: weight: expected an integer from 1 to 100, found a list"),
@@ -92,26 +92,26 @@ struct MistakeTests {
         arguments: [
             (
                 ["--replica-cout", "3"],
-                "--replica-cout: there is no such flag; did you mean --replica-count?"
+                "--replica-cout: unknown flag; did you mean --replica-count?"
             ),
-            (["--replica_count=3"], "--replica_count: there is no such flag; did you mean --replica-count?"),
-            (["--verbose"], "--verbose: there is no such flag; --help lists all of them"),
+            (["--replica_count=3"], "--replica_count: unknown flag; did you mean --replica-count?"),
+            (["--verbose"], "--verbose: unknown flag; see gridcached --help"),
             (
                 ["--ttl", "5"],
                 "--ttl: expected 0 or a duration from 1ms to 3650d, found '5'; add a unit: ns, us, ms, s, m, h or d"
             ),
-            (["--ttl"], "--ttl: a value is missing: write --ttl VALUE or --ttl=VALUE"),
-            (["--zone", "--insecure"], "--zone: a value is missing: write --zone VALUE or --zone=VALUE"),
+            (["--ttl"], "--ttl: missing value; write --ttl VALUE or --ttl=VALUE"),
+            (["--zone", "--insecure"], "--zone: missing value; write --zone VALUE or --zone=VALUE"),
             (["--zone", "a", "--zone=b"], "--zone: the flag is given twice"),
             (["--insecure", "yes"], "--insecure: expected true or false, found 'yes'"),
             (["--insecure=maybe"], "--insecure: expected true or false, found 'maybe'"),
             (
                 ["start"],
-                "'start' is not expected here: every argument is a flag, such as --zone, or the value of one"
+                "'start' is not a flag or the value of one; see gridcached --help"
             ),
             (
                 ["-h"],
-                "'-h' is not expected here: every argument is a flag, such as --zone, or the value of one"
+                "'-h' is not a flag or the value of one; see gridcached --help"
             ),
             (
                 ["--seed-addrs", "a:1,b:0"],
@@ -119,18 +119,18 @@ struct MistakeTests {
             ),
             (
                 ["--otlp-endpoint", "https://user:planted@collector"],
-                "--otlp-endpoint: expected a URL that begins with http:// or https://, found one with '@', as before a password; "
-                    + "put 'Authorization: Basic ...' into the file of otlp.headers_file"
+                "--otlp-endpoint: expected a URL that begins with http:// or https://, found a URL with credentials; "
+                    + "put 'Authorization: Basic ...' in otlp.headers_file"
             ),
             (
                 ["--otlp-endpoint", "http://collector?key=planted"],
-                "--otlp-endpoint: expected a URL that begins with http:// or https://, found one with parameters; "
-                    + "put secrets into the file of otlp.headers_file"
+                "--otlp-endpoint: expected a URL that begins with http:// or https://, found a URL with a query or fragment; "
+                    + "put secrets in otlp.headers_file"
             ),
             (
                 ["--otlp-endpoint", "http://collector:4318/v1/metrics"],
-                "--otlp-endpoint: expected a URL that begins with http:// or https://, found one with /v1/metrics; "
-                    + "that is added to it"
+                "--otlp-endpoint: expected a URL that begins with http:// or https://, found a URL that ends in /v1/metrics; "
+                    + "remove that path, which is appended automatically"
             ),
             (["--config", "none.yaml"], "--config: the file 'none.yaml' does not exist"),
         ])
@@ -146,7 +146,7 @@ struct MistakeTests {
         arguments: [
             (
                 "GRIDCACHE_WEIGHT", "",
-                "GRIDCACHE_WEIGHT: expected an integer from 1 to 100, found an empty text"
+                "GRIDCACHE_WEIGHT: expected an integer from 1 to 100, found an empty string"
             ),
             (
                 "GRIDCACHE_LOG_LEVEL", "trace",
@@ -154,15 +154,15 @@ struct MistakeTests {
             ),
             (
                 "GRIDCACHE_REPLICACOUNT", "2",
-                "GRIDCACHE_REPLICACOUNT: there is no such variable; did you mean GRIDCACHE_REPLICA_COUNT?"
+                "GRIDCACHE_REPLICACOUNT: unknown variable; did you mean GRIDCACHE_REPLICA_COUNT?"
             ),
             (
                 "GRIDCACHE_UNRELATED_NAME", "2",
-                "GRIDCACHE_UNRELATED_NAME: there is no such variable; --help lists all of them"
+                "GRIDCACHE_UNRELATED_NAME: unknown variable; see gridcached --help"
             ),
             (
                 "GRIDCACHE_RESP_PORT", "6380",
-                "GRIDCACHE_RESP_PORT: there is no such variable; --help lists all of them"
+                "GRIDCACHE_RESP_PORT: unknown variable; see gridcached --help"
             ),
             ("GRIDCACHE_CONFIG", "none.yaml", "GRIDCACHE_CONFIG: the file 'none.yaml' does not exist"),
         ])

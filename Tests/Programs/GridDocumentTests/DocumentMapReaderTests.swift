@@ -75,7 +75,9 @@ struct DocumentMapReaderTests {
     func allowed() {
         #expect(problems(of: "a: 1\nb: 2\n") { $0.allow("a", "b") } == [])
         #expect(
-            problems(of: "a: 1\nb: 2\n") { $0.allow("a") } == ["a.yaml:2:1: unknown key 'b'; allowed are 'a'"]
+            problems(of: "a: 1\nb: 2\n") { $0.allow("a") } == [
+                "a.yaml:2:1: unknown key 'b'; valid keys are 'a'"
+            ]
         )
         #expect(problems(of: "b: 2\n") { _ in } == ["a.yaml:1:1: unknown key 'b'; no keys are allowed here"])
     }

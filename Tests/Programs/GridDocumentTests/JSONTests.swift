@@ -82,7 +82,7 @@ struct JSONTests {
     func halfPair(escaped: String) {
         #expect(
             problems(of: "{\"a\": \"\(escaped)\"}") == [
-                "a.yaml:1:10: the escape is no character; a surrogate needs its other half"
+                "a.yaml:1:10: invalid Unicode escape; surrogates must come in pairs"
             ])
     }
 
@@ -93,7 +93,7 @@ struct JSONTests {
         #expect(
             problems(of: "{\"a\": \"\\ud83d\\ude00\",\n\"b\": \"\(text)\"}") == [
                 "a.yaml:2:7: a private use character cannot share a file with \\u surrogate pairs; "
-                    + "write the pairs as the characters they mean"
+                    + "replace the pairs with literal characters"
             ])
         #expect(problems(of: "{\"b\": \"\(text)\"}") == [])
     }

@@ -29,11 +29,11 @@ struct ScalarTests {
             (".5s", "found '.5s'; the units are ns, us, ms, s, m, h and d"),
             ("1..5s", "found '1..5s'; the units are ns, us, ms, s, m, h and d"),
             ("m", "found 'm'; the units are ns, us, ms, s, m, h and d"),
-            ("", "found an empty text; the units are ns, us, ms, s, m, h and d"),
-            ("30m1h", "found '30m1h'; each unit stands once, the larger before the smaller"),
-            ("1s1s", "found '1s1s'; each unit stands once, the larger before the smaller"),
-            ("0.5ns", "found '0.5ns'; the limits are whole nanoseconds and 292 years"),
-            ("999999d", "found '999999d'; the limits are whole nanoseconds and 292 years"),
+            ("", "found an empty string; the units are ns, us, ms, s, m, h and d"),
+            ("30m1h", "found '30m1h'; use each unit once, largest first"),
+            ("1s1s", "found '1s1s'; use each unit once, largest first"),
+            ("0.5ns", "found '0.5ns'; it must be a whole number of nanoseconds below 292 years"),
+            ("999999d", "found '999999d'; it must be a whole number of nanoseconds below 292 years"),
         ])
     func durationProblem(text: String, expected: String) {
         #expect(
@@ -98,7 +98,7 @@ struct ScalarTests {
         #expect(ScalarParser.fraction("-0.1").problem == "\(expected) '-0.1'")
         #expect(
             ScalarParser.fraction("0.0000001").problem
-                == "\(expected) '0.0000001'; the finest step is 0.000001")
+                == "\(expected) '0.0000001'; the resolution is 0.000001")
     }
 
     @Test("An integer is decimal, without ornament, and in its range")
@@ -139,15 +139,15 @@ struct ScalarTests {
             ScalarParser.address("a:0", allowsAnyPort: true) == .success(NodeAddress(host: "a", port: 0)!))
     }
 
-    @Test("A list is split at commas, and nothing between two commas is a mistake")
+    @Test("A list is split at commas, and an empty list item is a mistake")
     func list() {
         #expect(ScalarParser.list(" 1, 2 ,3", of: .integer(in: 1...9)) == .success([1, 2, 3]))
         #expect(ScalarParser.list(" ", of: .text) == .success([]))
         #expect(
             ScalarParser.list("a,,b", of: .text).problem
-                == "expected a text, found nothing between two commas")
+                == "expected a string, found an empty list item")
         #expect(
-            ScalarParser.list("a,", of: .text).problem == "expected a text, found nothing between two commas")
+            ScalarParser.list("a,", of: .text).problem == "expected a string, found an empty list item")
         #expect(
             ScalarParser.list("1,x", of: .integer(in: 1...9)).problem
                 == "expected an integer from 1 to 9, found 'x'")

@@ -28,8 +28,8 @@ struct SettingProblemTests {
     @Test(
         "A mistake is told with its place, what was found and what is allowed",
         arguments: [
-            ("name: [a]\n", "1:7: name: expected a text, found a list"),
-            ("name:\n", "1:6: name: expected a text, found nothing"),
+            ("name: [a]\n", "1:7: name: expected a string, found a list"),
+            ("name:\n", "1:6: name: expected a string, found nothing"),
             ("replica_count: abc\n", "1:16: replica_count: expected an integer from 1 to 7, found 'abc'"),
             ("replica_count: 9\n", "1:16: replica_count: expected an integer from 1 to 7, found '9'"),
             ("replica_count: 3.0\n", "1:16: replica_count: expected an integer from 1 to 7, found '3.0'"),
@@ -80,7 +80,7 @@ struct SettingProblemTests {
             ("ports: 1,,2\n", "1:8: ports[1]: expected an integer from 1 to 65535, found nothing"),
             (
                 "ports: {a: 1}\n",
-                "1:8: ports: expected a list, or words with commas between them, found a map"
+                "1:8: ports: expected a list, or comma-separated values, found a map"
             ),
             ("ports: [1, [2]]\n", "1:12: ports[1]: expected an integer from 1 to 65535, found a list"),
             ("ports: [1, null]\n", "1:12: ports[1]: expected an integer from 1 to 65535, found 'null'"),
@@ -92,7 +92,7 @@ struct SettingProblemTests {
             ),
             ("log: debug\n", "1:6: log: expected a map of settings, found 'debug'"),
             ("log:\n  format: xml\n", "2:11: log.format: expected one of 'json' or 'text', found 'xml'"),
-            ("log: {level: 1}\n", "1:7: log: unknown key 'level'; allowed are 'format'"),
+            ("log: {level: 1}\n", "1:7: log: unknown key 'level'; valid keys are 'format'"),
             ("replca_count: 3\n", "1:1: unknown key 'replca_count'; did you mean 'replica_count'?"),
             ("[1, 2]\n", "1:1: expected a map of settings, found a list"),
             ("just words\n", "1:1: expected a map of settings, found 'just words'"),

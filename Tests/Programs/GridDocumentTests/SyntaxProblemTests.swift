@@ -6,12 +6,15 @@ struct SyntaxProblemTests {
     @Test(
         "A mistake is told with its place and its cure",
         arguments: [
-            ("a:\n\t- 1\n", "2:1: a: a tab cannot indent; use blanks"),
-            ("a: @x\n", "1:4: a: a text cannot start with '@'; put it in quotes"),
-            ("a: b: c\n", "1:5: a ':' is not allowed here; check the indentation, or put the text in quotes"),
+            ("a:\n\t- 1\n", "2:1: a: tabs cannot indent YAML; use spaces"),
+            ("a: @x\n", "1:4: a: an unquoted value cannot start with '@'; put it in quotes"),
+            (
+                "a: b: c\n",
+                "1:5: a ':' is not allowed here; check the indentation, or put the value in quotes"
+            ),
             (
                 "a: 1\n  b: 2\n",
-                "2:4: a ':' is not allowed here; check the indentation, or put the text in quotes"
+                "2:4: a ':' is not allowed here; check the indentation, or put the value in quotes"
             ),
             (
                 "a:\n  b: 1\n c: 2\n",
@@ -22,22 +25,22 @@ struct SyntaxProblemTests {
                 "2:1: expected the next '-' of the list that starts on line 1; check the indentation"
             ),
             ("a: - 1\n", "1:4: a: a list item is not allowed here; start it on a line of its own"),
-            ("a: 1\nport\nb: 2\n", "2:1: expected a ':' behind the key"),
+            ("a: 1\nport\nb: 2\n", "2:1: expected a ':' after the key"),
             ("a: [1, 2\nb: 3\n", "2:2: a: expected ',' or ']' in the list that starts on line 1"),
             ("{\"a\" 1}", "1:6: expected ',' or '}' in the map that starts on line 1"),
-            ("a:\n  b: \"x\nc: 1\n", "2:6: a.b: the quotes are never closed"),
-            ("a: [::1]:7946\n", "1:5: a: expected a value; texts with brackets or commas need quotes"),
+            ("a:\n  b: \"x\nc: 1\n", "2:6: a.b: the closing quote is missing"),
+            ("a: [::1]:7946\n", "1:5: a: expected a value; strings with brackets or commas need quotes"),
             ("{\"a\": 1}}", "1:9: nothing may follow the end of the document"),
             ("a: \"\\q\"\n", "1:5: a: found unknown escape character while parsing a quoted scalar"),
             ("a: 1\nb: \u{7}\n", "2:4: the control character U+0007 is not allowed"),
-            ("a: 1\n---\nb: 2\n", "2:1: a second document starts here; a file holds one"),
+            ("a: 1\n---\nb: 2\n", "2:1: a second YAML document starts here; only one is allowed"),
             ("a: 1\nb: {c: 2, c: 3}\n", "2:11: b: duplicate key 'c', first set on line 2"),
             ("a: &base 1\n", "1:4: a: anchors such as '&base' are not supported"),
             ("a: [x, *base]\n", "1:8: a[1]: aliases such as '*base' are not supported"),
             ("a: !!int 3\n", "1:4: a: tags such as '!!int' are not supported"),
             ("a: !secret 3\n", "1:4: a: tags such as '!secret' are not supported"),
-            ("a:\n  ? [b]\n  : c\n", "2:5: a: a key must be a word or a text, found a list"),
-            ("? {b: 1}\n: c\n", "1:3: a key must be a word or a text, found a map"),
+            ("a:\n  ? [b]\n  : c\n", "2:5: a: a key must be a string, found a list"),
+            ("? {b: 1}\n: c\n", "1:3: a key must be a string, found a map"),
         ])
     func mistake(text: String, expected: String) {
         #expect(problems(of: text) == ["a.yaml:\(expected)"])
@@ -65,8 +68,8 @@ struct SyntaxProblemTests {
                 "a.yaml:3:8: b.c: anchors such as '&x' are not supported",
                 "a.yaml:3:14: b: duplicate key 'c', first set on line 3",
                 "a.yaml:3:17: b.c: aliases such as '*x' are not supported",
-                "a.yaml:4:3: a key must be a word or a text, found a list",
-                "a.yaml:7:1: f: expected a value; texts with brackets or commas need quotes",
+                "a.yaml:4:3: a key must be a string, found a list",
+                "a.yaml:7:1: f: expected a value; strings with brackets or commas need quotes",
             ])
     }
 
