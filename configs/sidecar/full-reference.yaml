@@ -87,7 +87,7 @@ maximum_clock_offset: 500ms
 
 # Handoff rate limit per I/O thread, for slots and hints sent and for slots pulled from all peers
 # combined.
-# Allowed: an integer from 1 to 65536.
+# Allowed: a size from 1 to 65536 MiB.
 hand_over_mb_per_sec: 64
 
 # Maximum read repairs per second per I/O thread; 0 leaves all repair to anti-entropy.
@@ -166,7 +166,7 @@ membership:
   max_rumors: 512
 
   # Maximum size of a membership message with piggybacked gossip updates.
-  # Allowed: an integer from 512 to 65536.
+  # Allowed: a size from 512B to 64KiB.
   max_message_bytes: 1400
 
   # Interval between push-pull syncs while membership views differ.
@@ -255,7 +255,7 @@ network:
 storage:
   # Memory limit for entries, their index and replication queues; entries are evicted to stay within
   # it.
-  # Allowed: an integer from 1 to 134217728.
+  # Allowed: a size from 1 to 134217728 MiB.
   max_memory_mb: 1024
 
   # Number of store shards, each with its own lock.
@@ -265,7 +265,7 @@ storage:
 
   # Maximum value size; a value and its key must fit in three quarters of a shard, and the setting
   # must match on all members.
-  # Allowed: an integer from 1 to 512.
+  # Allowed: a size from 1 to 512 MiB.
   max_value_mb: 16
 
   # Compress values when that saves at least one eighth.
@@ -277,7 +277,7 @@ storage:
   compression_dictionary: false
 
   # Minimum value size for compression.
-  # Allowed: an integer from 1 to 536870912.
+  # Allowed: a size from 1B to 512MiB.
   compression_threshold_bytes: 512
 
   # Time tombstones are kept while a member that may have missed them is absent.
@@ -312,7 +312,7 @@ resp:
 
   # Maximum buffered replies, messages and pipelined requests per Redis or memcached client; a
   # client that exceeds it without reading is disconnected.
-  # Allowed: an integer from 1 to 65536.
+  # Allowed: a size from 1 to 65536 MiB.
   max_backlog_mb: 256
 
   # Redis ACL file, one user per line; when set, clients must authenticate.

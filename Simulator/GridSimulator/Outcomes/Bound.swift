@@ -31,7 +31,7 @@ extension ScalarKind where Value == Bound {
     /// `at least 95%`, `at most 95%`, `90% to 95%`, or `95%`.
     static func bound(_ number: ScalarKind<Int>, example: String) -> ScalarKind {
         ScalarKind(expected: "'at least', 'at most' or nothing, and \(number.expected); \(example)") { text in
-            var words = text.split(separator: " ").map(String.init)
+            var words = ScalarParser.words(of: text)
             var joiner = ""
             if words.count == 3, words[1] == "to" {
                 joiner = words.remove(at: 1)

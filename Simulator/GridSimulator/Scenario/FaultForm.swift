@@ -71,7 +71,7 @@ extension FaultForm {
             FaultForm(
                 key: "heal", example: "true",
                 documentation: "All partitions end, and nothing flaps any more.",
-                read: { $0.entry.choice("heal", ["true": Fault.heal]) },
+                read: { $0.entry.value("heal", as: .heal) },
                 write: { $0 == .heal ? .boolean(true) : nil }),
             FaultForm(
                 key: "clog", example: "b for 5s",
@@ -213,5 +213,14 @@ extension FaultForm {
 
     private static func sentence(_ members: [Int], _ words: String...) -> DocumentValue {
         .text((members.map(Scenario.memberName) + words).joined(separator: " "))
+    }
+}
+
+extension ScalarKind where Value == Fault {
+    /// `true`, in any of its spellings.
+    fileprivate static var heal: ScalarKind {
+        ScalarKind(expected: "'true'") {
+            ScalarParser.boolean($0) == .success(true) ? .value(.heal) : .mismatch()
+        }
     }
 }

@@ -33,7 +33,7 @@ struct FaultReader {
         return ScalarKind(
             expected: "a node from \(names[0]) to \(names[names.count - 1]), or a zone such as 'zone:north'"
         ) { text in
-            if let index = names.firstIndex(of: text) { return .value([index]) }
+            if let index = names.firstIndex(of: text.lowercased()) { return .value([index]) }
             guard text.hasPrefix("zone:") else { return .mismatch() }
             let zone = text.dropFirst("zone:".count)
             let members = zones.indices.filter { zones[$0] == zone }
@@ -132,7 +132,7 @@ struct FaultReader {
         let pair = ScalarKind<(Duration, Duration)>(
             expected: "a step from 1us to 1s and a length, such as '5ms for 20s'"
         ) { text in
-            let words = text.split(separator: " ").map(String.init)
+            let words = ScalarParser.words(of: text)
             guard words.count == 3, words[1] == "for", case .success(let step) = steps.parse(words[0]),
                 case .success(let length) = Self.lengths.parse(words[2])
             else { return .mismatch() }
@@ -181,6 +181,18 @@ struct FaultReader {
         }
     }
 
+    /// The words between spaces and commas.
+    ///
+    /// A zone is taken as it is, because its name may contain other white space.
+    private static func words(ofSentence text: String) -> [String] {
+        let parts = text.split { $0 == " " || $0 == "," }
+        let end = parts.lastIndex { $0.hasPrefix("zone:") }.map { $0 + 1 } ?? 0
+        return parts[..<end].flatMap {
+            $0.hasPrefix("zone:") ? [String($0)] : ScalarParser.words(of: String($0))
+        }
+            + ScalarParser.words(of: parts[end...].joined(separator: " "))
+    }
+
     /// Members, a word that joins, and a value: `b c for 3s`.
     private func sentence<Value>(
         _ key: String, _ joiner: String, _ kind: ScalarKind<Value>
@@ -189,7 +201,7 @@ struct FaultReader {
         let sentence = ScalarKind<([Int], Value)>(
             expected: "a sentence such as '\(FaultForm.all.first { $0.key == key }?.example ?? "")'"
         ) { text in
-            let words = text.split { $0 == " " || $0 == "," }.map(String.init)
+            let words = Self.words(ofSentence: text)
             guard let middle = words.firstIndex(of: joiner), middle > 0, middle + 1 < words.count else {
                 return .mismatch()
             }

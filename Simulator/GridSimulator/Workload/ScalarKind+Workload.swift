@@ -5,7 +5,7 @@ extension ScalarKind {
     static func span<Bound: Comparable>(_ bound: ScalarKind<Bound>) -> ScalarKind
     where Value == ClosedRange<Bound> {
         ScalarKind(expected: "\(bound.expected), or two of them with 'to' between them") { text in
-            let words = text.split(separator: " ").map(String.init)
+            let words = ScalarParser.words(of: text)
             guard words.count == 1 || (words.count == 3 && words[1] == "to") else { return .mismatch() }
             switch (bound.parse(words[0]), bound.parse(words[words.count - 1])) {
             case (.success(let lower), .success(let upper)):
@@ -31,12 +31,12 @@ extension ScalarKind where Value == ValueSizes.Choice {
         let sizes = ScalarKind<ClosedRange<Int>>.span(.byteCount(in: Workload.valueByteCounts))
         return ScalarKind(expected: "a share and a size such as '90% of 100B' or '10% of 4KiB to 64KiB'") {
             text in
-            let words = text.split(separator: " ", maxSplits: 2).map(String.init)
-            guard words.count == 3, words[1] == "of", words[0].hasSuffix("%"),
+            let words = ScalarParser.words(of: text)
+            guard words.count >= 3, words[1] == "of", words[0].hasSuffix("%"),
                 case .success(let share) = ScalarKind<Int>.integer(in: 1...100).parse(
                     String(words[0].dropLast()))
             else { return .mismatch() }
-            switch sizes.parse(words[2]) {
+            switch sizes.parse(words[2...].joined(separator: " ")) {
             case .success(let byteCounts):
                 return .value(ValueSizes.Choice(percentage: share, byteCounts: byteCounts))
             case .failure(let problem): return .mismatch(advice: problem.message)
@@ -49,7 +49,7 @@ extension ScalarKind where Value == RateChange {
     /// `50 from 10s`.
     static var rateChange: ScalarKind {
         ScalarKind(expected: "a rate and a time such as '50 from 10s'") { text in
-            let words = text.split(separator: " ").map(String.init)
+            let words = ScalarParser.words(of: text)
             guard words.count == 3, words[1] == "from" else { return .mismatch() }
             let rate = ScalarKind<Int>.integer(in: 1...1_000_000).parse(words[0])
             let time = ScalarKind<Duration>.duration(in: .zero ... .seconds(86_400)).parse(words[2])

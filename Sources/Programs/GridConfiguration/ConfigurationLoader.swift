@@ -99,7 +99,7 @@ extension SettingAssignment {
 extension SidecarConfiguration {
     /// Where the value of the setting `path` comes from.
     package func origin(of path: String) -> SettingOrigin {
-        guard let index = Setting.all.firstIndex(where: { $0.path == path }) else {
+        guard let index = Setting.index(of: path) else {
             preconditionFailure("there is no setting \(path)")
         }
         return origins[index]

@@ -25,7 +25,8 @@ struct EnvironmentScanner {
         if name == Self.fileVariable {
             filePath = text
         } else if let index = Setting.all.firstIndex(where: { $0.environmentVariable == name }) {
-            layer.assignments.append(SettingAssignment(index: index, input: .text(text), origin: origin))
+            layer.assignments.append(
+                SettingAssignment(index: index, input: DocumentNode(argument: text), origin: origin))
         } else if !Self.isServiceLink(name, text) {
             let all = [Self.fileVariable] + Setting.all.map(\.environmentVariable)
             let message = unknownName(name, of: "variable", among: all, prefix: Self.prefix)

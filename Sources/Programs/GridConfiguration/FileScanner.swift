@@ -44,19 +44,32 @@ struct FileScanner {
         }
         for field in fields {
             let path = mapName.map { "\($0).\(field.key)" } ?? field.key
-            if Self.keysOfMaps(in: mapName).contains(field.key) {
+            // A key may be a dotted path, as the reference spells settings.
+            if Self.mapNames.contains(path) {
                 scan(field.value, in: path)
-            } else if let index = Setting.all.firstIndex(where: { $0.path == path && $0.mapName == mapName })
-            {
-                // A null asks for the default.
-                if field.value.isNull { continue }
-                let origin = SettingOrigin.file(name: fileName, position: field.value.position)
-                layer.assignments.append(
-                    SettingAssignment(index: index, input: .node(field.value), origin: origin))
+            } else if let index = Setting.index(of: path) {
+                assign(field, to: index)
             } else {
                 reportUnknown(field, path, in: mapName)
             }
         }
+    }
+
+    private mutating func assign(_ field: DocumentField, to index: Int) {
+        let setting = Setting.all[index]
+        if let first = layer.assignments.first(where: { $0.index == index }) {
+            report(
+                field.keyPosition, setting.path,
+                "duplicate setting, first set on line \(first.input.position.line)")
+            return
+        }
+        // `Null` and `NULL` are valid names, so they select the default only where they are no value.
+        let isOtherNull = ["Null", "NULL"].contains { field.value.content == .scalar($0, isQuoted: false) }
+        if field.value.isNull || isOtherNull && (setting.form == .list || !setting.accepts(field.value)) {
+            return
+        }
+        let origin = SettingOrigin.file(name: fileName, position: field.value.position)
+        layer.assignments.append(SettingAssignment(index: index, input: field.value, origin: origin))
     }
 
     /// Reports a key that means nothing here, and where it would mean something.

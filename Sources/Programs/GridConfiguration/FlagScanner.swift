@@ -54,7 +54,8 @@ struct FlagScanner {
         }
         let form = Setting.all[index].form
         guard let text = value(of: name, inline: inlineValue, isBoolean: form == .boolean) else { return }
-        layer.assignments.append(SettingAssignment(index: index, input: .text(text), origin: .flag(name)))
+        layer.assignments.append(
+            SettingAssignment(index: index, input: DocumentNode(argument: text), origin: .flag(name)))
     }
 
     /// The value of the flag `name`, which is part of the same argument or the next one.

@@ -11,7 +11,7 @@ extension Setting {
             "resp.max_clients", \.resp.maximumClientCount, .count(in: 1...1_000_000),
             "Maximum client connections, subject to the open-file limit."),
         Setting(
-            "resp.max_backlog_mb", \.resp.maximumBacklogInMebibytes, .count(in: 1...65_536),
+            "resp.max_backlog_mb", \.resp.maximumBacklogInMebibytes, .mebibytes(in: 1...65_536),
             "Maximum buffered replies, messages and pipelined requests per Redis or memcached client; a "
                 + "client that exceeds it without reading is disconnected."),
         Setting(

@@ -104,7 +104,8 @@ extension Setting {
             .duration(in: .milliseconds(1)...(.seconds(3_600))),
             "Maximum time a peer's clock may be ahead before its changes are rejected."),
         Setting(
-            "hand_over_mb_per_sec", \.replication.handOverMebibytesPerSecond, .count(in: 1...65_536),
+            "hand_over_mb_per_sec", \.replication.handOverMebibytesPerSecond,
+            .mebibytesPerSecond(in: 1...65_536),
             "Handoff rate limit per I/O thread, for slots and hints sent and for slots pulled from all "
                 + "peers combined."),
         Setting(
@@ -179,7 +180,7 @@ extension Setting {
             "Maximum queued gossip updates; push-pull sync delivers the rest."),
         Setting(
             "membership.max_message_bytes", \.membership.parameters.maximumMessageByteCount,
-            .count(in: 512...65_536),
+            .bytes(in: 512...65_536),
             "Maximum size of a membership message with piggybacked gossip updates."),
         Setting(
             "membership.comparison_interval", \.membership.parameters.comparisonInterval,
@@ -262,7 +263,8 @@ extension Setting {
 
     private static let storage = [
         Setting(
-            "storage.max_memory_mb", \.storage.memoryLimitInMebibytes, .count(in: memoryLimitsInMebibytes),
+            "storage.max_memory_mb", \.storage.memoryLimitInMebibytes,
+            .mebibytes(in: memoryLimitsInMebibytes),
             "Memory limit for entries, their index and replication queues; entries are evicted to stay "
                 + "within it."),
         Setting(
@@ -272,7 +274,7 @@ extension Setting {
             "Number of store shards, each with its own lock."),
         Setting(
             "storage.max_value_mb", \.storage.maximumValueInMebibytes,
-            .count(in: 1...StoreConfiguration.maximumValueByteCountLimit >> 20),
+            .mebibytes(in: 1...StoreConfiguration.maximumValueByteCountLimit >> 20),
             "Maximum value size; a value and its key must fit in three quarters of a shard, and the "
                 + "setting must match on all members."),
         Setting(
@@ -284,7 +286,7 @@ extension Setting {
                 + "stored."),
         Setting(
             "storage.compression_threshold_bytes", \.storage.compressionThresholdInBytes,
-            .count(in: 1...StoreConfiguration.maximumValueByteCountLimit),
+            .bytes(in: 1...StoreConfiguration.maximumValueByteCountLimit),
             "Minimum value size for compression."),
         Setting(
             "storage.tombstone_grace", \.storage.tombstoneGracePeriod,
@@ -295,7 +297,9 @@ extension Setting {
     private static let log = [
         Setting(
             "log.level", \.log.level,
-            .choice(["debug": .debug, "info": .info, "warn": .warn, "error": .error]),
+            .choice(
+                ["debug": .debug, "info": .info, "warn": .warn, "error": .error], synonyms: ["warning": .warn]
+            ),
             "Minimum level of logged events."),
         Setting(
             "log.format", \.log.format, .choice(["text": .text, "json": .json]),

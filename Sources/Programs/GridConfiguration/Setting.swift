@@ -1,3 +1,5 @@
+import GridDocument
+
 /// One row of the table of settings: what the flags, the environment, the files, the help and the reference share.
 ///
 /// The default is the value that a new ``SidecarConfiguration`` has, so it is written once.
@@ -13,7 +15,7 @@ package struct Setting: Sendable {
     let form: SettingForm
     /// What the help writes for a value.
     let placeholder: String
-    private let write: @Sendable (SettingInput, inout SidecarConfiguration) throws(RefusedInput) -> Void
+    private let write: @Sendable (DocumentNode, inout SidecarConfiguration) throws(RefusedInput) -> Void
     private let read: @Sendable (SidecarConfiguration) -> String
 
     /// Describes the setting whose value is kept at `place`.
@@ -34,9 +36,18 @@ package struct Setting: Sendable {
     }
 
     /// Keeps the value that `input` means in `configuration`.
-    func set(_ input: SettingInput, in configuration: inout SidecarConfiguration) throws(RefusedInput) {
+    func set(_ input: DocumentNode, in configuration: inout SidecarConfiguration) throws(RefusedInput) {
         try write(input, &configuration)
     }
+
+    /// Whether `input` is a value of this setting.
+    func accepts(_ input: DocumentNode) -> Bool {
+        var configuration = SidecarConfiguration()
+        return (try? set(input, in: &configuration)) != nil
+    }
+
+    /// The position of the setting called `path` in ``all``.
+    static func index(of path: String) -> Int? { all.firstIndex { $0.path == path } }
 
     /// The value in `configuration`, written as a flag would take it.
     package func text(of configuration: SidecarConfiguration) -> String { read(configuration) }

@@ -1,26 +1,25 @@
 import GridDocument
 
-/// What somebody wrote for a setting, before it is understood.
-enum SettingInput {
-    /// The value of a flag or of an environment variable; elements of a list are separated by commas.
-    case text(String)
-    /// The value of a key in a file.
-    case node(DocumentNode)
-}
-
 /// Why an input is no value of its setting.
 struct RefusedInput: Error {
     let problem: ScalarProblem
-    /// The place of the offending node in its file; `nil` for a text.
-    let position: DocumentPosition?
+    /// The position of the offending node in its file.
+    let position: DocumentPosition
 }
 
 /// A setting that somebody set, not yet understood.
 struct SettingAssignment {
     /// The index into ``Setting/all``.
     let index: Int
-    let input: SettingInput
+    let input: DocumentNode
     let origin: SettingOrigin
+}
+
+extension DocumentNode {
+    /// The value of a flag or an environment variable, whose position is never shown.
+    init(argument text: String) {
+        self.init(.scalar(text, isQuoted: true), at: DocumentPosition(line: 1, column: 1))
+    }
 }
 
 /// What one source of settings says, and what is wrong with it.

@@ -63,6 +63,21 @@ extension SettingKind where Value == Int {
         SettingKind("COUNT", .integer(in: range), format: \.description)
     }
 
+    /// A size in mebibytes, which may be written with a unit.
+    static func mebibytes(in range: ClosedRange<Int>) -> SettingKind {
+        SettingKind("SIZE", .mebibytes(in: range), format: \.description)
+    }
+
+    /// A rate in mebibytes per second, which may be written with a unit.
+    static func mebibytesPerSecond(in range: ClosedRange<Int>) -> SettingKind {
+        SettingKind("SIZE", .mebibytes(in: range).allowing(suffix: "/s"), format: \.description)
+    }
+
+    /// A size in bytes, which may be written with a unit.
+    static func bytes(in range: ClosedRange<Int>) -> SettingKind {
+        SettingKind("SIZE", .byteCount(in: range), format: \.description)
+    }
+
     /// A count that is a power of two.
     static func powerOfTwo(in range: ClosedRange<Int>) -> SettingKind {
         SettingKind("COUNT", .powerOfTwo(in: range), format: \.description)
@@ -86,7 +101,7 @@ extension SettingKind where Value == Duration? {
 extension SettingKind where Value == NodeAddress {
     /// An address to connect to or to listen at; port 0 leaves the port open.
     static var address: SettingKind {
-        SettingKind("HOST:PORT", .address(allowsAnyPort: true), format: \.description)
+        SettingKind("HOST:PORT", .listenAddress, format: \.description)
     }
 }
 
@@ -126,9 +141,10 @@ extension SettingKind where Value == [String] {
 }
 
 extension SettingKind where Value: Equatable & Sendable {
-    /// One of a few words.
-    static func choice(_ words: KeyValuePairs<String, Value>) -> SettingKind {
-        SettingKind(words.map(\.key).joined(separator: "|"), .choice(words)) { value in
+    /// One of a few words, or of other names for them.
+    static func choice(_ words: KeyValuePairs<String, Value>, synonyms: [String: Value] = [:]) -> SettingKind
+    {
+        SettingKind(words.map(\.key).joined(separator: "|"), .choice(words).accepting(synonyms)) { value in
             guard let word = words.first(where: { $0.value == value })?.key else {
                 preconditionFailure("\(value) has no word")
             }
@@ -138,6 +154,14 @@ extension SettingKind where Value: Equatable & Sendable {
 }
 
 // MARK: Scalars
+
+extension ScalarKind {
+    fileprivate func accepting(_ synonyms: [String: Value]) -> ScalarKind {
+        ScalarKind(expected: expected) { text in
+            synonyms[text.lowercased()].map { .value($0) } ?? reading(text)
+        }
+    }
+}
 
 extension ScalarKind where Value == String {
     /// A text that meets a condition.
@@ -207,11 +231,22 @@ extension ScalarKind where Value == Duration? {
     }
 }
 
+extension ScalarKind where Value == NodeAddress {
+    /// An address with any port; `:7946` means all IPv4 interfaces.
+    fileprivate static var listenAddress: ScalarKind {
+        let address = ScalarKind.address(allowsAnyPort: true)
+        return ScalarKind(expected: address.expected) { text in
+            address.reading(text.hasPrefix(":") ? "0.0.0.0" + text : text)
+        }
+    }
+}
+
 extension ScalarKind where Value == NodeAddress? {
     fileprivate static var optionalAddress: ScalarKind {
-        let address = ScalarKind<NodeAddress>.address(allowsAnyPort: true)
+        let address = ScalarKind<NodeAddress>.listenAddress
         return ScalarKind(expected: "'off' or \(address.expected)") { text in
-            if text == "off" { return .value(nil) }
+            // YAML 1.1 tools rewrite an unquoted `off` as `false`.
+            if ["off", "false"].contains(text.lowercased()) { return .value(nil) }
             return switch address.parse(text) {
             case .success(let address): .value(address)
             case .failure(let problem): .mismatch(advice: problem.advice)

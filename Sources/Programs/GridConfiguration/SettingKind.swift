@@ -5,7 +5,7 @@ enum SettingForm {
     case scalar
     /// `true` or `false`; the flag needs no value.
     case boolean
-    /// A list in a file, commas elsewhere.
+    /// A list, or comma-separated values.
     case list
 }
 
@@ -16,11 +16,11 @@ struct SettingKind<Value>: Sendable {
     let placeholder: String
     /// What is permitted, as it follows the word "expected".
     let expectation: String
-    private let parse: @Sendable (SettingInput) throws(RefusedInput) -> Value
+    private let parse: @Sendable (DocumentNode) throws(RefusedInput) -> Value
     private let format: @Sendable (Value) -> String
 
     /// The value that `input` means.
-    func value(of input: SettingInput) throws(RefusedInput) -> Value { try parse(input) }
+    func value(of input: DocumentNode) throws(RefusedInput) -> Value { try parse(input) }
 
     /// What means `value`, written as a flag would take it.
     func text(of value: Value) -> String { format(value) }
@@ -37,10 +37,7 @@ extension SettingKind {
         precondition(form != .list, "a scalar is no list")
         self.init(form: form, placeholder: placeholder, expectation: kind().expected) {
             input throws(RefusedInput) in
-            switch input {
-            case .text(let text): try kind().parse(text).accepted(at: nil)
-            case .node(let node): try kind().parse(node).accepted(at: node.position)
-            }
+            try kind().parse(input).accepted(at: input.position)
         } format: {
             format($0)
         }
@@ -54,26 +51,14 @@ extension SettingKind {
         let expectation = "a list of up to \(maximumCount) items, each \(kind().expected)"
         self.init(form: .list, placeholder: "\(placeholder),...", expectation: expectation) {
             input throws(RefusedInput) in
-            var values: [Element] = []
-            var position: DocumentPosition?
-            switch input {
-            case .text(let text):
-                values = try ScalarParser.list(text, of: kind()).accepted(at: nil)
-            case .node(let node):
-                position = node.position
-                guard case .list(let elements) = node.content else {
-                    let problem = ScalarProblem(expected: expectation, found: node.spelling)
-                    throw RefusedInput(problem: problem, position: position)
-                }
-                for element in elements {
-                    values.append(try kind().parse(element).accepted(at: element.position))
-                }
+            guard let items = input.items, items.count <= maximumCount else {
+                let found = input.items.map { "\($0.count)" } ?? input.spelling
+                throw RefusedInput(
+                    problem: ScalarProblem(expected: expectation, found: found), position: input.position)
             }
-            guard values.count <= maximumCount else {
-                let problem = ScalarProblem(expected: expectation, found: "\(values.count)")
-                throw RefusedInput(problem: problem, position: position)
+            return try items.map { item throws(RefusedInput) in
+                try kind().parse(item: item).accepted(at: item.position)
             }
-            return values
         } format: {
             $0.map(format).joined(separator: ",")
         }
@@ -82,7 +67,7 @@ extension SettingKind {
 
 extension Result where Failure == ScalarProblem {
     /// The value, or the problem together with its place.
-    fileprivate func accepted(at position: DocumentPosition?) throws(RefusedInput) -> Success {
+    fileprivate func accepted(at position: DocumentPosition) throws(RefusedInput) -> Success {
         switch self {
         case .success(let value): return value
         case .failure(let problem): throw RefusedInput(problem: problem, position: position)

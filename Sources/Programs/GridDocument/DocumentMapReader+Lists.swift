@@ -7,13 +7,12 @@ extension DocumentMapReader {
     package func values<Value>(_ key: String, of kind: ScalarKind<Value>) -> [Value]? {
         guard let node = node(key) else { return nil }
         var values: [Value] = []
-        let items = scalars(of: node)
-        guard let items else {
+        guard let items = node.items else {
             report(key, "expected a list, or comma-separated values, found \(node.spelling)")
             return nil
         }
         for (index, item) in items.enumerated() {
-            switch kind.parse(item) {
+            switch kind.parse(item: item) {
             case .success(let value): values.append(value)
             case .failure(let problem): report(key, item: index, at: item.position, problem.message)
             }
@@ -37,15 +36,5 @@ extension DocumentMapReader {
 
     package func choices<Value>(_ key: String, _ words: KeyValuePairs<String, Value>) -> [Value]? {
         values(key, of: .choice(words))
-    }
-
-    /// The items of a list, or of a comma-separated scalar, which all stand where the scalar does.
-    private func scalars(of node: DocumentNode) -> [DocumentNode]? {
-        switch node.content {
-        case .list(let items): items
-        case .scalar(let text, isQuoted: _):
-            ScalarParser.items(of: text).map { DocumentNode(.scalar($0, isQuoted: false), at: node.position) }
-        case .map: nil
-        }
     }
 }

@@ -53,3 +53,21 @@ extension DocumentNode {
         }
     }
 }
+
+extension DocumentNode {
+    /// The items of a list, or of a comma-separated scalar, which all stand where the scalar does; `nil` for a map.
+    ///
+    /// A key without a value has no items.
+    package var items: [DocumentNode]? {
+        switch content {
+        case .list(let items): return items
+        case .map: return nil
+        case .scalar(let text, isQuoted: _):
+            guard text.contains(where: { $0 != " " }) else { return [] }
+            return text.split(separator: ",", omittingEmptySubsequences: false).map { item in
+                let trimmed = item.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed()
+                return DocumentNode(.scalar(String(trimmed), isQuoted: false), at: position)
+            }
+        }
+    }
+}

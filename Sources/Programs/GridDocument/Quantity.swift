@@ -28,57 +28,69 @@ struct QuantityUnit {
     ]
 }
 
-/// A number and the unit behind it, which may be missing.
+extension QuantityUnit {
+    /// Other names of the units of time, in lower case; each word may also end in `s`.
+    private static let durationWords: KeyValuePairs = [
+        "day": "d", "hour": "h", "hr": "h", "minute": "m", "min": "m", "second": "s", "sec": "s",
+        "millisecond": "ms", "msec": "ms", "microsecond": "us", "usec": "us", "nanosecond": "ns",
+        "nsec": "ns",
+    ]
+
+    /// The unit of time that `text` names, in any case; `M` is none, because it may mean months.
+    static func duration(named text: Substring) -> QuantityUnit? {
+        guard text != "M" else { return nil }
+        // The micro sign and the Greek letter look the same.
+        let word = ["\u{B5}s", "\u{3BC}s"].contains(text) ? "us" : text.lowercased()
+        let name = durationWords.first { word == $0.key || word == $0.key + "s" }?.value ?? word
+        return durations.first { $0.name == name }
+    }
+
+    /// The unit of size that `text` names, in any case and with or without its `B`.
+    ///
+    /// With `isBinary`, `KB`, `MB`, `GB` and `TB` are powers of 1,024 too.
+    static func size(named text: Substring, isBinary: Bool = false) -> QuantityUnit? {
+        var prefix = ["byte", "bytes"].contains(text.lowercased()) ? "" : text.lowercased()
+        if prefix.hasSuffix("b") { prefix.removeLast() }
+        if isBinary, prefix.count == 1 { prefix += "i" }
+        return sizes.first { $0.name.lowercased() == prefix + "b" }
+    }
+}
+
+/// A number and the unit after it, which may be missing.
 struct QuantityTerm {
     let number: DecimalNumber
     let unit: Substring
 
-    /// Splits `1h30m` into its terms; `nil` when the text is not numbers with units between them.
+    /// Splits `1h30m` or `1 h 30 m` into its terms; `nil` when the text is not numbers with units between them.
     static func terms(of text: String) -> [QuantityTerm]? {
         var terms: [QuantityTerm] = []
         var rest = text[...]
         while !rest.isEmpty {
-            let digits = rest.prefix { $0.isASCII && $0.isNumber || $0 == "." }
-            rest = rest[digits.endIndex...]
-            let unit = rest.prefix { $0.isASCII && $0.isLetter || $0 == "%" }
-            rest = rest[unit.endIndex...]
+            let digits = rest[..<endOfNumber(in: rest)]
+            rest = rest[digits.endIndex...].drop(while: \.isWhitespace)
+            let unit = rest.prefix { $0.isLetter || $0 == "%" }
+            rest = rest[unit.endIndex...].drop(while: \.isWhitespace)
             guard let number = DecimalNumber(digits) else { return nil }
             terms.append(QuantityTerm(number: number, unit: unit))
         }
         return terms.isEmpty ? nil : terms
     }
+
+    /// The term that `text` is, if it is exactly one.
+    static func single(_ text: String) -> QuantityTerm? {
+        terms(of: text).flatMap { $0.count == 1 ? $0[0] : nil }
+    }
+
+    private static func endOfNumber(in text: Substring) -> Substring.Index {
+        let mantissa = text.prefix { $0.isASCIIDigit || $0 == "." || $0 == "_" }
+        var rest = text[mantissa.endIndex...]
+        guard let mark = rest.popFirst(), mark == "e" || mark == "E" else { return mantissa.endIndex }
+        if rest.first == "-" || rest.first == "+" { rest.removeFirst() }
+        let exponent = rest.prefix(while: \.isASCIIDigit)
+        return exponent.isEmpty ? mantissa.endIndex : exponent.endIndex
+    }
 }
 
-/// A number that is not negative, exactly as it was written.
-///
-/// Binary floating point would turn `0.1s` into something beside a hundred milliseconds.
-struct DecimalNumber {
-    private let whole: UInt64
-    private let fraction: UInt64
-    /// The power of ten by which `fraction` is divided.
-    private let scale: UInt64
-
-    /// Reads `12` or `1.5`; `nil` without a digit on both sides of the point, or beyond 18 digits on one side.
-    init?(_ text: Substring) {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count <= 2, parts.allSatisfy({ (1...18).contains($0.utf8.count) }),
-            let first = parts.first,
-            let whole = UInt64(first), let fraction = UInt64(parts.count == 2 ? parts[1] : "0")
-        else { return nil }
-        self.whole = whole
-        self.fraction = fraction
-        scale = (0..<(parts.count == 2 ? parts[1].utf8.count : 0)).reduce(1) { power, _ in power * 10 }
-    }
-
-    /// The product, when it is a whole number that fits.
-    func multiplied(by unit: Int64) -> Int64? {
-        precondition(unit > 0, "a unit of \(unit)")
-        // The fraction is below the scale, so its product with the unit, over the scale, is below the unit.
-        let part = scale.dividingFullWidth(fraction.multipliedFullWidth(by: UInt64(unit)))
-        let (product, overflows) = whole.multipliedReportingOverflow(by: UInt64(unit))
-        guard part.remainder == 0, !overflows, product <= UInt64(Int64.max) - part.quotient else {
-            return nil
-        }
-        return Int64(product + part.quotient)
-    }
+extension Character {
+    var isASCIIDigit: Bool { isASCII && isNumber }
 }

@@ -25,9 +25,23 @@ package struct ScalarKind<Value> {
         self.read = read
     }
 
-    /// Reads `text`, which nobody has trimmed.
+    /// Reads `text`; white space around it counts only where it makes a valid value, as in a name.
+    package func reading(_ text: String) -> Reading {
+        let reading = read(text)
+        guard case .mismatch = reading, let first = text.firstIndex(where: { !$0.isWhitespace }),
+            let last = text.lastIndex(where: { !$0.isWhitespace }), text[first...last] != text
+        else { return reading }
+        return read(String(text[first...last]))
+    }
+
+    /// The same kind, with `unit` allowed after the value: `20%`, `64MB/s`.
+    package func allowing(suffix unit: String) -> Self {
+        ScalarKind(expected: expected) { reading($0.hasSuffix(unit) ? String($0.dropLast(unit.count)) : $0) }
+    }
+
+    /// Reads `text`, or says what is wrong with it.
     package func parse(_ text: String) -> Result<Value, ScalarProblem> {
-        switch read(text) {
+        switch reading(text) {
         case .value(let value):
             .success(value)
         case .mismatch(let found, let advice):
@@ -39,12 +53,22 @@ package struct ScalarKind<Value> {
         }
     }
 
-    /// Reads a node of a document.
+    /// Reads a node of a document; a key without a value is the empty string, where that is valid.
     package func parse(_ node: DocumentNode) -> Result<Value, ScalarProblem> {
-        guard case .scalar(let text, isQuoted: _) = node.content, !node.isEmpty, !node.isNull else {
+        guard case .scalar(let text, isQuoted: _) = node.content, !node.isNull else {
             return .failure(ScalarProblem(expected: expected, found: node.spelling))
         }
+        if node.isEmpty, case .mismatch = reading("") {
+            return .failure(
+                ScalarProblem(
+                    expected: expected, found: node.spelling, advice: "add a value or remove the key"))
+        }
         return parse(text)
+    }
+
+    /// Reads an item of a list, which may not be left empty.
+    package func parse(item: DocumentNode) -> Result<Value, ScalarProblem> {
+        item.isEmpty ? .failure(ScalarProblem(expected: expected, found: "an empty list item")) : parse(item)
     }
 }
 
@@ -54,12 +78,12 @@ extension ScalarKind where Value == String {
 }
 
 extension ScalarKind where Value == Bool {
-    /// `true` or `false`, and no other word for them.
+    /// `true` or `false` in any case; also `yes`, `no`, `on` and `off` of YAML 1.1, and `1` and `0`.
     package static var boolean: Self {
         ScalarKind(expected: "true or false") { text in
-            switch text {
-            case "true": .value(true)
-            case "false": .value(false)
+            switch text.lowercased() {
+            case "true", "yes", "on", "1": .value(true)
+            case "false", "no", "off", "0": .value(false)
             default: .mismatch()
             }
         }
@@ -67,9 +91,9 @@ extension ScalarKind where Value == Bool {
 }
 
 extension ScalarKind where Value: FixedWidthInteger {
-    /// A decimal integer in `range`, without leading zeros, plus sign or separators.
+    /// A whole decimal number in `range`: `512`, `512.0`, `1e6`, `10_000`.
     ///
-    /// YAML 1.1 would read `010` as eight, so it is refused instead of guessed.
+    /// Two forms are ambiguous and refused: `010` is eight in YAML 1.1, and `1.000` is a thousand in many countries.
     package static func integer(in range: ClosedRange<Value>) -> Self {
         let expected =
             switch (Value.isSigned && range.lowerBound == .min, range.upperBound == .max) {
@@ -79,27 +103,41 @@ extension ScalarKind where Value: FixedWidthInteger {
             case (false, false): "an integer from \(range.lowerBound) to \(range.upperBound)"
             }
         return ScalarKind(expected: expected) { text in
-            let digits = text.utf8.first == UInt8(ascii: "-") ? text.utf8.dropFirst() : text.utf8[...]
-            guard !digits.isEmpty, digits.allSatisfy({ (0x30...0x39).contains($0) }) else {
-                return .mismatch()
-            }
-            guard digits.count == 1 || digits.first != UInt8(ascii: "0") else {
-                return .mismatch(advice: "write it without leading zeros")
-            }
-            guard let value = Value(text), range.contains(value) else { return .mismatch() }
+            let digits = text.hasPrefix("-") || text.hasPrefix("+") ? text.dropFirst() : text[...]
+            if let advice = ambiguity(ofInteger: digits) { return .mismatch(advice: advice) }
+            guard let magnitude = DecimalNumber(digits)?.integer,
+                let value = Value((text.hasPrefix("-") ? "-" : "") + String(magnitude)), range.contains(value)
+            else { return .mismatch() }
             return .value(value)
         }
+    }
+
+    /// How to write `digits` instead, if they have two readings.
+    private static func ambiguity(ofInteger digits: Substring) -> String? {
+        if digits.first == "0" {
+            return digits.dropFirst().first?.isASCIIDigit == true ? "write it without leading zeros" : nil
+        }
+        let groups = digits.split(omittingEmptySubsequences: false) { $0 == "." || $0 == "," }
+        let isGrouped =
+            groups.count > 1 && (1...3).contains(groups[0].count)
+            && groups.dropFirst().allSatisfy { $0.count == 3 } && groups.joined().allSatisfy(\.isASCIIDigit)
+        return isGrouped ? "write it without a point or comma" : nil
     }
 }
 
 extension ScalarKind {
-    /// One of `words`, spelled exactly so.
+    /// One of `words`, in any case.
     package static func choice(_ words: KeyValuePairs<String, Value>) -> Self {
-        let names = words.map(\.key)
+        choice(among: words.map { ($0.key, $0.value) })
+    }
+
+    private static func choice(among words: [(name: String, value: Value)]) -> Self {
+        let names = words.map(\.name)
         precondition(!names.isEmpty, "a choice without words")
         let quoted = alternatives(names.map { "'\($0)'" })
         return ScalarKind(expected: names.count == 1 ? quoted : "one of \(quoted)") { text in
-            if let word = words.first(where: { $0.key == text }) { return .value(word.value) }
+            let text = text.lowercased()
+            if let word = words.first(where: { $0.name.lowercased() == text }) { return .value(word.value) }
             return .mismatch(advice: nearestName(to: text, among: names).map { "did you mean '\($0)'?" })
         }
     }
@@ -107,11 +145,5 @@ extension ScalarKind {
 
 extension ScalarKind where Value: CaseIterable & RawRepresentable, Value.RawValue == String {
     /// One of the cases, by its raw value.
-    package static var word: Self {
-        let names = Value.allCases.map(\.rawValue)
-        return ScalarKind(expected: "one of \(alternatives(names.map { "'\($0)'" }))") { text in
-            if let value = Value(rawValue: text) { return .value(value) }
-            return .mismatch(advice: nearestName(to: text, among: names).map { "did you mean '\($0)'?" })
-        }
-    }
+    package static var word: Self { choice(among: Value.allCases.map { ($0.rawValue, $0) }) }
 }

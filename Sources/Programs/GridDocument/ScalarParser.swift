@@ -37,30 +37,19 @@ package enum ScalarParser {
         ScalarKind.address(allowsAnyPort: allowsAnyPort).parse(text)
     }
 
-    /// Reads a comma-separated text; an empty one has no items.
-    package static func list<Value>(
-        _ text: String, of kind: ScalarKind<Value>
-    ) -> Result<[Value], ScalarProblem> {
-        var values: [Value] = []
-        for item in items(of: text) {
-            guard !item.isEmpty else {
-                return .failure(ScalarProblem(expected: kind.expected, found: "an empty list item"))
+    /// The words of a phrase such as `At most 500 ms`, with each unit joined to its number.
+    ///
+    /// Words of letters only are in lower case; anything else, such as `zone:North`, keeps its case.
+    package static func words(of text: String) -> [String] {
+        text.split(whereSeparator: \.isWhitespace).reduce(into: []) { words, word in
+            let isUnit =
+                word == "%" || QuantityUnit.duration(named: word) != nil
+                || QuantityUnit.size(named: word) != nil
+            if isUnit, let last = words.last, DecimalNumber(last.drop { $0 == "-" }) != nil {
+                words[words.count - 1] += word
+            } else {
+                words.append(word.allSatisfy(\.isLetter) ? word.lowercased() : String(word))
             }
-            switch kind.parse(item) {
-            case .success(let value): values.append(value)
-            case .failure(let problem): return .failure(problem)
-            }
-        }
-        return .success(values)
-    }
-
-    /// The parts between the commas, without the blanks around them.
-    static func items(of text: String) -> [String] {
-        guard text.contains(where: { $0 != " " }) else { return [] }
-        return text.split(separator: ",", omittingEmptySubsequences: false).map { item in
-            let start = item.firstIndex { $0 != " " } ?? item.endIndex
-            let end = item.lastIndex { $0 != " " }.map(item.index(after:)) ?? item.endIndex
-            return String(item[start..<max(start, end)])
         }
     }
 }

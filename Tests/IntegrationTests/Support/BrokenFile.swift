@@ -23,7 +23,7 @@ enum BrokenFile {
         ),
         (
             "{\"zone\": \"a\", \"weight\": }",
-            "1:25: weight: expected an integer from 1 to 100, found nothing"
+            "1:25: weight: expected an integer from 1 to 100, found nothing; add a value or remove the key"
         ),
         (
             "zone: a\nzone: b",
@@ -91,7 +91,7 @@ enum BrokenFile {
         ),
         (
             "weight:",
-            "1:8: weight: expected an integer from 1 to 100, found nothing"
+            "1:8: weight: expected an integer from 1 to 100, found nothing; add a value or remove the key"
         ),
         (
             "weight: [1, 2]",
@@ -114,8 +114,8 @@ enum BrokenFile {
             "1:13: io_threads: expected an integer from 0 to 64, found '65'"
         ),
         (
-            "batch_threshold: 1_000",
-            "1:18: batch_threshold: expected an integer from 1 to 65536, found '1_000'"
+            "batch_threshold: 1,000",
+            "1:18: batch_threshold: expected an integer from 1 to 65536, found '1,000'; write it without a point or comma"
         ),
         (
             "gossip_interval: 200",
@@ -126,8 +126,8 @@ enum BrokenFile {
             "1:17: probe_interval: expected a duration from 20ms to 1m, found '1ms'"
         ),
         (
-            "suspect_timeout: 5 minutes",
-            "1:18: suspect_timeout: expected a duration from 20ms to 1h, found '5 minutes'; the units are ns, us, ms, s, m, h and d"
+            "suspect_timeout: 5 weeks",
+            "1:18: suspect_timeout: expected a duration from 20ms to 1h, found '5 weeks'; the units are ns, us, ms, s, m, h and d"
         ),
         (
             "ttl: 5",
@@ -146,8 +146,8 @@ enum BrokenFile {
             "1:13: read_level: expected one of 'one', 'quorum' or 'all', found 'local'"
         ),
         (
-            "insecure: yes",
-            "1:11: insecure: expected true or false, found 'yes'"
+            "insecure: maybe",
+            "1:11: insecure: expected true or false, found 'maybe'"
         ),
         (
             "network: {type: udp}",
@@ -182,14 +182,6 @@ enum BrokenFile {
             "1:16: local_address: expected an address such as '10.0.0.1:7946' or '[::1]:7946', found 'localhost:70000'"
         ),
         (
-            "local_address: :7946",
-            "1:16: local_address: expected an address such as '10.0.0.1:7946' or '[::1]:7946', found ':7946'"
-        ),
-        (
-            "seed_addrs: 127.0.0.1:7946",
-            "1:13: seed_addrs: expected a list of up to 256 items, each an address such as '10.0.0.1:7946' or '[::1]:7946', found '127.0.0.1:7946'"
-        ),
-        (
             "seed_addrs:\n- a:1\n- b",
             "3:3: seed_addrs: expected an address such as '10.0.0.1:7946' or '[::1]:7946', found 'b'; add a port"
         ),
@@ -203,7 +195,7 @@ enum BrokenFile {
         ),
         (
             "storage:\n  max_value_mb: 100000",
-            "2:17: storage.max_value_mb: expected an integer from 1 to 512, found '100000'"
+            "2:17: storage.max_value_mb: expected a size from 1 to 512 MiB, found '100000'"
         ),
         (
             "resp:\n  bind_addr: 6379",

@@ -20,10 +20,6 @@ struct MistakeTests {
             ),
             ("resp:\n  zone: a", "2:3: resp.zone: this setting belongs at the top level, as zone"),
             (
-                "storage.shard_count: 4",
-                "1:1: storage.shard_count: this setting belongs in the map storage, as shard_count"
-            ),
-            (
                 "storage:\n  shard_cout: 4",
                 "2:3: storage.shard_cout: unknown setting; did you mean shard_count?"
             ),
@@ -50,7 +46,7 @@ struct MistakeTests {
                 "write_concern: most",
                 "1:16: write_concern: expected one of 'local', 'one', 'quorum' or 'all', found 'most'"
             ),
-            ("insecure: yes", "1:11: insecure: expected true or false, found 'yes'"),
+            ("insecure: maybe", "1:11: insecure: expected true or false, found 'maybe'"),
             (
                 "network: {type: udp}",
                 "1:17: network.type: expected one of 'tcp' or 'quic', found 'udp'"
@@ -66,11 +62,6 @@ struct MistakeTests {
                     + "none, found '16:5m'"
             ),
             (
-                "seed_addrs: 127.0.0.1:7946",
-                "1:13: seed_addrs: expected a list of up to 256 items, each an address such as "
-                    + "'10.0.0.1:7946' or '[::1]:7946', found '127.0.0.1:7946'"
-            ),
-            (
                 "seed_addrs:\n- a:1\n- b",
                 "3:3: seed_addrs: expected an address such as '10.0.0.1:7946' or '[::1]:7946', found 'b'; add a port"
             ),
@@ -79,8 +70,19 @@ struct MistakeTests {
                 "1:16: local_node_id: expected a name of 1 to 255 bytes without control characters, "
                     + "found an empty string"
             ),
-            ("weight:", "1:8: weight: expected an integer from 1 to 100, found nothing"),
+            (
+                "weight:",
+                "1:8: weight: expected an integer from 1 to 100, found nothing; add a value or remove the key"
+            ),
             ("weight: [1, 2]", "1:9: weight: expected an integer from 1 to 100, found a list"),
+            (
+                "storage: {shard_count: 4}\nstorage.shard_count: 8",
+                "2:1: storage.shard_count: duplicate setting, first set on line 1"
+            ),
+            (
+                "storage: {max_value_mb: 512KB}",
+                "1:25: storage.max_value_mb: expected a size from 1 to 512 MiB, found '512KB'; it must be a whole number of MiB"
+            ),
             ("zone: a\nzone: b", "2:1: duplicate key 'zone', first set on line 1"),
         ])
     func inFile(text: String, expected: String) {
@@ -103,7 +105,7 @@ struct MistakeTests {
             (["--ttl"], "--ttl: missing value; write --ttl VALUE or --ttl=VALUE"),
             (["--zone", "--insecure"], "--zone: missing value; write --zone VALUE or --zone=VALUE"),
             (["--zone", "a", "--zone=b"], "--zone: the flag is given twice"),
-            (["--insecure", "yes"], "--insecure: expected true or false, found 'yes'"),
+            (["--insecure", "2"], "--insecure: expected true or false, found '2'"),
             (["--insecure=maybe"], "--insecure: expected true or false, found 'maybe'"),
             (
                 ["start"],

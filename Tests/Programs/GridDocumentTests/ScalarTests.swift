@@ -11,8 +11,12 @@ struct ScalarTests {
             ("10us", .microseconds(10)), ("7ns", .nanoseconds(7)), ("2d", .seconds(172_800)), ("0s", .zero),
             ("1.5s", .milliseconds(1_500)), ("0.1s", .milliseconds(100)), ("0.000000001s", .nanoseconds(1)),
             ("1d2h3m4s5ms6us7ns", .nanoseconds(93_784_005_006_007)), ("90m", .seconds(5_400)),
-            ("9223372036854775807ns", nil), ("106751d", .seconds(9_223_286_400)),
-            ("1.5h1.5s", .milliseconds(5_401_500)),
+            ("9223372036854775808ns", nil), ("106751d", .seconds(9_223_286_400)),
+            ("1.5h1.5s", .milliseconds(5_401_500)), ("5 m", .seconds(300)), ("5min", .seconds(300)),
+            ("1 hour 30 Minutes", .seconds(5_400)), (".5s", .milliseconds(500)),
+            ("250MS", .milliseconds(250)),
+            ("10\u{B5}s", .microseconds(10)), ("10\u{3BC}s", .microseconds(10)), ("0.0", .zero),
+            (" 2s\r", .seconds(2)), ("2\u{A0}s", .seconds(2)), ("1e3ms", .seconds(1)),
         ] as [(String, Duration?)])
     func duration(text: String, expected: Duration?) {
         #expect((try? ScalarParser.duration(text).get()) == expected)
@@ -23,11 +27,9 @@ struct ScalarTests {
         arguments: [
             ("5", "found '5'; add a unit: ns, us, ms, s, m, h or d"),
             ("1h30", "found '1h30'; add a unit: ns, us, ms, s, m, h or d"),
-            ("5 m", "found '5 m'; the units are ns, us, ms, s, m, h and d"),
-            ("5min", "found '5min'; the units are ns, us, ms, s, m, h and d"),
             ("-5s", "found '-5s'; the units are ns, us, ms, s, m, h and d"),
-            (".5s", "found '.5s'; the units are ns, us, ms, s, m, h and d"),
             ("1..5s", "found '1..5s'; the units are ns, us, ms, s, m, h and d"),
+            ("5M", "found '5M'; the units are ns, us, ms, s, m, h and d"),
             ("m", "found 'm'; the units are ns, us, ms, s, m, h and d"),
             ("", "found an empty string; the units are ns, us, ms, s, m, h and d"),
             ("30m1h", "found '30m1h'; use each unit once, largest first"),
@@ -60,6 +62,8 @@ struct ScalarTests {
             ("64MiB", 67_108_864), ("512KB", 512_000), ("1GB", 1_000_000_000), ("1GiB", 1_073_741_824),
             ("7", 7),
             ("7B", 7), ("0", 0), ("1.5KiB", 1_536), ("2TB", 2_000_000_000_000), ("1TiB", 1_099_511_627_776),
+            ("512Mi", 536_870_912), ("64mb", 64_000_000), ("64M", 64_000_000), ("2 GiB", 2_147_483_648),
+            ("1kB", 1_000), ("100 bytes", 100), ("512.0", 512),
         ])
     func byteCount(text: String, expected: Int) {
         #expect(ScalarParser.byteCount(text) == .success(expected))
@@ -68,8 +72,7 @@ struct ScalarTests {
     @Test(
         "A text that is no size is told why",
         arguments: [
-            ("64mb", "the units are B, KB, MB, GB, TB, KiB, MiB, GiB and TiB"),
-            ("64M", "the units are B, KB, MB, GB, TB, KiB, MiB, GiB and TiB"),
+            ("100Mb", "Mb may mean bits; give bytes, with MB"),
             ("1MB2KB", "the units are B, KB, MB, GB, TB, KiB, MiB, GiB and TiB"),
             ("-1", "the units are B, KB, MB, GB, TB, KiB, MiB, GiB and TiB"),
             ("1.5B", "it must be a whole number of bytes below 8EiB"),
@@ -85,6 +88,7 @@ struct ScalarTests {
         "A fraction is exact to a millionth",
         arguments: [
             ("0.25", 250_000), ("25%", 250_000), ("0", 0), ("1", 1_000_000), ("0.1%", 1_000), ("0.000001", 1),
+            ("1.53e-04", 153), ("1E-6", 1), (".5", 500_000), ("5 %", 50_000), ("1.0", 1_000_000),
         ])
     func fraction(text: String, partsPerMillion: Int) {
         #expect(ScalarParser.fraction(text) == .success(partsPerMillion))
@@ -101,7 +105,7 @@ struct ScalarTests {
                 == "\(expected) '0.0000001'; the resolution is 0.000001")
     }
 
-    @Test("An integer is decimal, without ornament, and in its range")
+    @Test("An integer is decimal and in its range")
     func integer() {
         #expect(ScalarParser.integer("-3", in: -5...5) == .success(-3))
         #expect(ScalarParser.integer("0", in: 0...5) == .success(0))
@@ -112,18 +116,66 @@ struct ScalarTests {
         #expect(
             ScalarParser.integer("-1", in: 0...UInt64.max).problem
                 == "expected an integer of at least 0, found '-1'")
-        for text in ["", "+1", "1_0", "1.0", "0x1", "1e1", " 1", "٣", "-", "99999999999999999999", "10"] {
+        for text in [
+            "", "1_0", "1.5", "1.", "0x1", "1e1", "1e-1", "1e99", "1e", "NaN", "+-1", "٣", "-",
+            "99999999999999999999", "10",
+        ] {
             #expect(
                 ScalarParser.integer(text, in: 0...9).problem?.hasPrefix(
                     "expected an integer from 0 to 9, found ") == true)
         }
     }
 
-    @Test("Only true and false are booleans", arguments: ["yes", "no", "on", "True", "1", ""])
-    func boolean(text: String) {
-        #expect(ScalarParser.boolean("true") == .success(true))
-        #expect(ScalarParser.boolean("false") == .success(false))
-        #expect(ScalarParser.boolean(text).problem?.hasPrefix("expected true or false, found ") == true)
+    @Test(
+        "A whole number may be written as a decimal number is",
+        arguments: [
+            ("512.0", 512), ("512.00", 512), ("+5", 5), ("1e6", 1_000_000), ("1.5E+3", 1_500),
+            ("10_000", 10_000),
+            (" 7 ", 7), ("-3.0", -3), ("1000.000", 1_000), ("0.000", 0),
+        ])
+    func integerSpelling(text: String, expected: Int) {
+        #expect(ScalarParser.integer(text, in: Int.min...Int.max) == .success(expected))
+    }
+
+    @Test(
+        "A point or comma that may separate thousands is not guessed at",
+        arguments: ["1.000", "10,000", "1.024"])
+    func groupedInteger(text: String) {
+        #expect(
+            ScalarParser.integer(text, in: Int.min...Int.max).problem
+                == "expected an integer, found '\(text)'; write it without a point or comma")
+    }
+
+    @Test(
+        "Every unit of a size in mebibytes is binary",
+        arguments: [
+            ("512", 512), ("512.0", 512), ("512MB", 512), ("512Mi", 512), ("512m", 512), ("2GB", 2_048),
+            ("2 Gb", 2_048), ("1.5GiB", 1_536), ("2048KB", 2), ("1048576B", 1), ("512KB", nil), ("0.5", nil),
+            ("1TB", nil), ("2GX", nil),
+        ] as [(String, Int?)])
+    func mebibytes(text: String, expected: Int?) {
+        #expect((try? ScalarKind.mebibytes(in: 1...4_096).parse(text).get()) == expected)
+    }
+
+    @Test(
+        "A boolean is a word of YAML 1.1 in any case, or a digit",
+        arguments: [
+            ("true", true), ("True", true), ("YES", true), ("on", true), ("1", true), ("false", false),
+            ("FALSE", false), ("no", false), ("Off", false), ("0", false), ("", nil), ("2", nil),
+            ("maybe", nil),
+        ] as [(String, Bool?)])
+    func boolean(text: String, expected: Bool?) {
+        #expect((try? ScalarParser.boolean(text).get()) == expected)
+    }
+
+    @Test(
+        "The words of a phrase keep each unit with its number",
+        arguments: [
+            ("At Most 500 ms", ["at", "most", "500ms"]), ("90 % of 1 KiB", ["90%", "of", "1KiB"]),
+            ("n26 b by -3 s", ["n26", "b", "by", "-3s"]), ("50\u{A0}from 10s", ["50", "from", "10s"]),
+        ])
+    func words(text: String, expected: [String]) {
+        #expect(ScalarParser.words(of: text) == expected)
     }
 
     @Test("An address has a host and a port")
@@ -139,18 +191,14 @@ struct ScalarTests {
             ScalarParser.address("a:0", allowsAnyPort: true) == .success(NodeAddress(host: "a", port: 0)!))
     }
 
-    @Test("A list is split at commas, and an empty list item is a mistake")
-    func list() {
-        #expect(ScalarParser.list(" 1, 2 ,3", of: .integer(in: 1...9)) == .success([1, 2, 3]))
-        #expect(ScalarParser.list(" ", of: .text) == .success([]))
+    @Test("A list is split at commas, and an empty item is a mistake")
+    func list() throws {
+        #expect(try reader(of: "a: ' 1, 2 ,3'").integers("a", in: 1...9) == [1, 2, 3])
+        #expect(try reader(of: "a: ' '").texts("a") == [])
         #expect(
-            ScalarParser.list("a,,b", of: .text).problem
-                == "expected a string, found an empty list item")
-        #expect(
-            ScalarParser.list("a,", of: .text).problem == "expected a string, found an empty list item")
-        #expect(
-            ScalarParser.list("1,x", of: .integer(in: 1...9)).problem
-                == "expected an integer from 1 to 9, found 'x'")
+            problems(of: "a: x,,y") { _ = $0.texts("a") } == [
+                "a.yaml:1:4: a[1]: expected a string, found an empty list item"
+            ])
     }
 
     @Test(

@@ -29,15 +29,15 @@ struct SettingProblemTests {
         "A mistake is told with its place, what was found and what is allowed",
         arguments: [
             ("name: [a]\n", "1:7: name: expected a string, found a list"),
-            ("name:\n", "1:6: name: expected a string, found nothing"),
+            ("tls:\n", "1:5: tls: expected true or false, found nothing; add a value or remove the key"),
             ("replica_count: abc\n", "1:16: replica_count: expected an integer from 1 to 7, found 'abc'"),
             ("replica_count: 9\n", "1:16: replica_count: expected an integer from 1 to 7, found '9'"),
-            ("replica_count: 3.0\n", "1:16: replica_count: expected an integer from 1 to 7, found '3.0'"),
+            ("replica_count: 3.5\n", "1:16: replica_count: expected an integer from 1 to 7, found '3.5'"),
             (
                 "replica_count: 03\n",
                 "1:16: replica_count: expected an integer from 1 to 7, found '03'; write it without leading zeros"
             ),
-            ("tls: yes\n", "1:6: tls: expected true or false, found 'yes'"),
+            ("tls: maybe\n", "1:6: tls: expected true or false, found 'maybe'"),
             ("tls: {a: 1}\n", "1:6: tls: expected true or false, found a map"),
             (
                 "timeout: 5\n",
@@ -77,7 +77,7 @@ struct SettingProblemTests {
                 "3:5: seeds[1]: expected an address such as '10.0.0.1:7946' or '[::1]:7946', found 'b'; add a port"
             ),
             ("ports: 1, x\n", "1:8: ports[1]: expected an integer from 1 to 65535, found 'x'"),
-            ("ports: 1,,2\n", "1:8: ports[1]: expected an integer from 1 to 65535, found nothing"),
+            ("ports: 1,,2\n", "1:8: ports[1]: expected an integer from 1 to 65535, found an empty list item"),
             (
                 "ports: {a: 1}\n",
                 "1:8: ports: expected a list, or comma-separated values, found a map"
@@ -104,14 +104,14 @@ struct SettingProblemTests {
     @Test("All mistakes of a file are told together, in its order, whatever order the program asks in")
     func together() {
         let text =
-            "seeds: [a]\nlevle: one\ntls: 1\ntls: true\nlog:\n  fromat: json\nreplica_count: x\nname: &n b\n"
+            "seeds: [a]\nlevle: one\ntls: 2\ntls: true\nlog:\n  fromat: json\nreplica_count: x\nname: &n b\n"
 
         #expect(
             problems(of: text, reading: read) == [
                 "a.yaml:1:9: seeds[0]: expected an address such as '10.0.0.1:7946' or '[::1]:7946', found 'a'; "
                     + "add a port",
                 "a.yaml:2:1: unknown key 'levle'; did you mean 'level'?",
-                "a.yaml:3:6: tls: expected true or false, found '1'",
+                "a.yaml:3:6: tls: expected true or false, found '2'",
                 "a.yaml:4:1: duplicate key 'tls', first set on line 3",
                 "a.yaml:6:3: log: unknown key 'fromat'; did you mean 'format'?",
                 "a.yaml:7:16: replica_count: expected an integer from 1 to 7, found 'x'",

@@ -9,7 +9,9 @@ extension ScalarKind where Value == Int {
     /// One member by its name.
     fileprivate static var member: ScalarKind {
         ScalarKind(expected: "the name of a node such as 'b'") { text in
-            (0..<Scenario.maximumNodeCount).first { Scenario.memberName($0) == text }.map { .value($0) }
+            (0..<Scenario.maximumNodeCount).first { Scenario.memberName($0) == text.lowercased() }.map {
+                .value($0)
+            }
                 ?? .mismatch()
         }
     }

@@ -21,11 +21,18 @@ extension FieldKind where Value: FixedWidthInteger & Sendable {
 
 extension FieldKind where Value == Int {
     /// How many of a hundred.
-    static var percentage: FieldKind { .count(in: 0...100) }
+    static var percentage: FieldKind {
+        FieldKind(.integer(in: 0...100).allowing(suffix: "%")) { .number($0) }
+    }
 
     /// A number of bytes.
     static func byteCount(in range: ClosedRange<Int>) -> FieldKind {
         FieldKind(.byteCount(in: range)) { .text(ScalarSpelling.byteCount($0)) }
+    }
+
+    /// A number of bytes per second.
+    static func byteRate(in range: ClosedRange<Int>) -> FieldKind {
+        FieldKind(.byteCount(in: range).allowing(suffix: "/s")) { .text(ScalarSpelling.byteCount($0)) }
     }
 
     /// A part of a whole, in parts per million.

@@ -98,7 +98,7 @@ extension NetworkConditions {
             "corruption", \.corruptionPartsPerMillion, .fraction(),
             "Which part of the segments and datagrams arrives with a damaged byte."),
         Field(
-            "bandwidth", \.bytesPerSecond, .optional(.byteCount(in: 1_000...1 << 40)),
+            "bandwidth", \.bytesPerSecond, .optional(.byteRate(in: 1_000...1 << 40)),
             "How many bytes a second pass from one node to another, over all their connections; unlimited unless given."
         ),
         Field(
