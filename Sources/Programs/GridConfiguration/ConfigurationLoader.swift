@@ -59,7 +59,7 @@ package struct ConfigurationLoader: Sendable {
         var checks = CombinationChecks(configuration)
         checks.run()
         guard checks.problems.isEmpty else { throw ConfigurationProblems(problems: checks.problems) }
-        configuration.warnings = checks.warnings
+        configuration.warnings = layers.flatMap(\.warnings) + configuration.nameWarnings + checks.warnings
         return .run(configuration)
     }
 

@@ -24,6 +24,10 @@ struct FileScanner {
             report(problem.position, problem.path.isEmpty ? nil : problem.path, problem.message)
         }
         if let document { scan(document, in: nil) }
+        if bytes.allSatisfy(" \t\r\n".utf8.contains) {
+            let origin = SettingOrigin.file(name: fileName, position: nil)
+            layer.warnings.append(ConfigurationProblem(origin, "the file is empty, so it sets nothing"))
+        }
     }
 
     /// Reads the settings in `document`, a part of the file of that name.
@@ -39,7 +43,7 @@ struct FileScanner {
             let keys = Self.keys(in: mapName).prefix(3).joined(separator: ", ")
             report(
                 node.position, mapName,
-                "expected a map of settings such as \(keys), found \(node.spelling)")
+                "expected a map of settings such as \(keys), found \(node.spellingWithCause)")
             return
         }
         for field in fields {

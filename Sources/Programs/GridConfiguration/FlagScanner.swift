@@ -27,8 +27,8 @@ struct FlagScanner {
 
     private mutating func scan(_ argument: String) {
         guard argument.hasPrefix("--"), argument != "--" else {
-            let reason = "is not a flag or the value of one; see gridcached --help"
-            report(nil, "\(argument.quotedForMessage) \(reason)")
+            let advice = argument.strayCharacterAdvice ?? "see gridcached --help"
+            report(nil, "\(argument.quotedForMessage) is not a flag or the value of one; \(advice)")
             return
         }
         let name = String(argument.prefix { $0 != "=" })

@@ -26,4 +26,5 @@ extension DocumentNode {
 struct SettingLayer {
     var assignments: [SettingAssignment] = []
     var problems: [ConfigurationProblem] = []
+    var warnings: [ConfigurationProblem] = []
 }

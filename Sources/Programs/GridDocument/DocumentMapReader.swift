@@ -39,7 +39,7 @@ package final class DocumentMapReader {
                 problems.record(
                     DocumentProblem(
                         file: fileName, position: node.position, path: path,
-                        message: "expected a map of settings, found \(node.spelling)"))
+                        message: "expected a map of settings, found \(node.spellingWithCause)"))
             }
         }
         self.fields = fields
@@ -68,7 +68,7 @@ package final class DocumentMapReader {
     package func list(_ key: String) -> [DocumentNode] {
         guard let node = node(key), !node.isEmpty else { return [] }
         guard case .list(let items) = node.content else {
-            report(key, "expected a list, found \(node.spelling)")
+            report(key, "expected a list, found \(node.spellingWithCause)")
             return []
         }
         return items
@@ -120,7 +120,8 @@ package final class DocumentMapReader {
 
     private func unknownKeyMessage(_ key: String) -> String {
         let message = "unknown key \(key.quotedForMessage)"
-        if let nearest = nearestName(to: key, among: askedKeys) {
+        if let advice = key.strayCharacterAdvice { return "\(message); \(advice)" }
+        if let nearest = nearestName(to: key.lowercased(), among: askedKeys) {
             return "\(message); did you mean '\(nearest)'?"
         }
         guard !askedKeys.isEmpty else { return "\(message); no keys are allowed here" }

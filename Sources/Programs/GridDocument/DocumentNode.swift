@@ -52,6 +52,14 @@ extension DocumentNode {
         case .map: "a map"
         }
     }
+
+    /// ``spelling`` for a node that should be a map or list, with the stray character that made it a scalar.
+    package var spellingWithCause: String {
+        guard case .scalar(let text, isQuoted: _) = content, let advice = text.strayCharacterAdvice else {
+            return spelling
+        }
+        return "\(spelling); \(advice)"
+    }
 }
 
 extension DocumentNode {

@@ -28,9 +28,8 @@ package enum DocumentReader {
             problems.record(DocumentProblem(file: fileName, position: nil, path: "", message: message))
             return nil
         }
-        let content = bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? bytes.dropFirst(3) : bytes[...]
-        let text = SurrogateEscapes.masking(
-            fileName.hasSuffix(".json") ? JSONComments.blanked(in: content) : content)
+        let isJSON = [".json", ".jsonc"].contains(where: fileName.lowercased().hasSuffix)
+        let text = SurrogateEscapes.masking(isJSON ? JSONComments.blanked(in: bytes.asUTF8) : bytes.asUTF8)
         if let offset = text.ambiguityOffset {
             problems.record(
                 DocumentProblem(
@@ -53,8 +52,8 @@ extension DocumentPosition {
     /// The place of the byte at `offset` from the start of `bytes`, which are UTF-8 up to there.
     init(ofByteAt offset: Int, in bytes: ArraySlice<UInt8>) {
         let before = bytes.prefix(offset)
-        let line = before.reduce(1) { $1 == UInt8(ascii: "\n") ? $0 + 1 : $0 }
-        let lineStart = before.lastIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? before.startIndex
+        let line = 1 + before.indices.count(where: bytes.endsLine)
+        let lineStart = before.indices.last(where: bytes.endsLine).map { $0 + 1 } ?? before.startIndex
         // A continuation byte, 10xxxxxx, belongs to the character before it.
         let column = before[lineStart...].reduce(1) { $1 & 0xC0 == 0x80 ? $0 : $0 + 1 }
         self.init(line: line, column: column)

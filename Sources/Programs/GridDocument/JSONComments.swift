@@ -25,11 +25,11 @@ enum JSONComments {
     }
 
     private static func blank(_ range: Range<Int>, in bytes: inout ArraySlice<UInt8>) {
-        for index in range where bytes[index] != UInt8(ascii: "\n") { bytes[index] = UInt8(ascii: " ") }
+        for index in range where !bytes.endsLine(at: index) { bytes[index] = UInt8(ascii: " ") }
     }
 
     private static func end(ofLineAt start: Int, in bytes: ArraySlice<UInt8>) -> Int {
-        bytes[start...].firstIndex(of: UInt8(ascii: "\n")) ?? bytes.endIndex
+        bytes[start...].indices.first(where: bytes.endsLine) ?? bytes.endIndex
     }
 
     /// Behind the closing quotation mark.

@@ -49,7 +49,7 @@ package struct ScalarKind<Value> {
                 ScalarProblem(
                     expected: expected,
                     found: found ?? (text.isEmpty ? "an empty string" : text.quotedForMessage),
-                    advice: advice))
+                    advice: (found == nil ? text.strayCharacterAdvice : nil) ?? advice))
         }
     }
 

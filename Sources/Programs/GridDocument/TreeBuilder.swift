@@ -42,10 +42,18 @@ struct TreeBuilder: ~Copyable {
         if root.isEmpty { root = DocumentNode(.map([]), at: root.position) }
         _ = try next()
         let end = try next()
-        guard end.kind == .streamEnd else {
+        if end.kind != .streamEnd, try !endsAfterEmptyDocument() {
             throw abandon(at: end.position, "a second YAML document starts here; only one is allowed")
         }
         return root
+    }
+
+    /// Whether the document that has just started is empty and the last, as after a trailing `---`.
+    private mutating func endsAfterEmptyDocument() throws(Abandonment) -> Bool {
+        for kind in [YAMLEvent.Kind.scalar("", .plain), .documentEnd, .streamEnd] {
+            guard try next().kind == kind else { return false }
+        }
+        return true
     }
 
     /// Reads the node that starts with `event`.
@@ -60,7 +68,8 @@ struct TreeBuilder: ~Copyable {
             return DocumentNode(
                 .scalar(text.unmasking(masked, style), isQuoted: style != .plain), at: event.position)
         case .alias(let name):
-            record(at: event.position, "aliases such as \(("*" + name).quotedForMessage) are not supported")
+            let alias = ("*" + name).quotedForMessage
+            record(at: event.position, "aliases such as \(alias) are not supported; repeat the value")
             return DocumentNode(.scalar("null", isQuoted: false), at: event.position)
         case .listStart:
             return DocumentNode(.list(try items(of: event)), at: event.position)
@@ -151,6 +160,9 @@ struct TreeBuilder: ~Copyable {
         do {
             return try parser.next()
         } catch {
+            if let (position, advice) = error.strayCause(in: text.bytes) {
+                throw abandon(at: position, "invalid syntax; \(advice)")
+            }
             throw abandon(at: error.position(in: text.bytes), error.message(in: text.bytes))
         }
     }

@@ -5,11 +5,11 @@ extension YAMLFailure {
     func message(in bytes: ArraySlice<UInt8>) -> String {
         switch self {
         case .invalidUTF8:
-            "the text is not valid UTF-8"
+            "the file is not valid UTF-8; save it as UTF-8"
         case .forbiddenCharacter(let value, offset: _):
-            "the control character U+\(Self.hexadecimal(value)) is not allowed"
+            "the control character \(Unicode.Scalar(value)?.codePointName ?? "here") is not allowed; remove it"
         case .syntax(let complaint, _, let context):
-            complaint.sentence(about: character(in: bytes), in: context)
+            complaint.sentence(about: rest(of: bytes), in: context)
         case .outOfMemory:
             Self.outOfMemoryMessage
         }
@@ -28,16 +28,16 @@ extension YAMLFailure {
         }
     }
 
-    /// The character at which the parser stopped.
-    private func character(in bytes: ArraySlice<UInt8>) -> Character? {
-        guard case .syntax(_, let place, _) = self else { return nil }
-        return String(decoding: bytes, as: UTF8.self).unicodeScalars.dropFirst(place.index).first.map(
-            Character.init)
+    /// The stray character that probably caused a syntax error, with its own position.
+    func strayCause(in bytes: ArraySlice<UInt8>) -> (position: DocumentPosition, advice: String)? {
+        guard case .syntax = self, let line = position(in: bytes)?.line else { return nil }
+        return StrayCharacter.cause(ofErrorInLine: line, of: bytes)
     }
 
-    private static func hexadecimal(_ value: UInt32) -> String {
-        let digits = String(value, radix: 16, uppercase: true)
-        return String(repeating: "0", count: max(0, 4 - digits.count)) + digits
+    /// The first few characters from where the parser stopped.
+    private func rest(of bytes: ArraySlice<UInt8>) -> String {
+        guard case .syntax(_, let place, _) = self else { return "" }
+        return String(String(decoding: bytes, as: UTF8.self).unicodeScalars.dropFirst(place.index).prefix(3))
     }
 }
 
@@ -51,12 +51,15 @@ struct YAMLComplaint: Hashable {
     }
 
     /// What to tell the user; complaints that are clear or rare keep their words.
-    func sentence(about character: Character?, in context: YAMLFailure.Context?) -> String {
+    func sentence(about rest: String, in context: YAMLFailure.Context?) -> String {
         switch text {
-        case "found character that cannot start any token" where character == "\t":
+        case "found character that cannot start any token" where rest == "```":
+            "a Markdown code fence is not YAML or JSON; remove the lines that start with ```"
+        case "found character that cannot start any token" where rest.first == "\t",
+            "found a tab character that violates indentation":
             "tabs cannot indent YAML; use spaces"
         case "found character that cannot start any token":
-            "an unquoted value cannot start with \(String(character ?? "?").quotedForMessage); put it in quotes"
+            "an unquoted value cannot start with \(String(rest.prefix(1)).quotedForMessage); put it in quotes"
         case "mapping values are not allowed in this context":
             "a ':' is not allowed here; check the indentation, or put the value in quotes"
         case "block sequence entries are not allowed in this context":

@@ -35,7 +35,7 @@ enum BrokenFile {
         ),
         (
             "zone: *other",
-            "1:7: zone: aliases such as '*other' are not supported"
+            "1:7: zone: aliases such as '*other' are not supported; repeat the value"
         ),
         (
             "zone: a\n---\nzone: b",

@@ -32,11 +32,11 @@ struct SyntaxProblemTests {
             ("a: [::1]:7946\n", "1:5: a: expected a value; strings with brackets or commas need quotes"),
             ("{\"a\": 1}}", "1:9: nothing may follow the end of the document"),
             ("a: \"\\q\"\n", "1:5: a: found unknown escape character while parsing a quoted scalar"),
-            ("a: 1\nb: \u{7}\n", "2:4: the control character U+0007 is not allowed"),
+            ("a: 1\nb: \u{7}\n", "2:4: the control character U+0007 is not allowed; remove it"),
             ("a: 1\n---\nb: 2\n", "2:1: a second YAML document starts here; only one is allowed"),
             ("a: 1\nb: {c: 2, c: 3}\n", "2:11: b: duplicate key 'c', first set on line 2"),
             ("a: &base 1\n", "1:4: a: anchors such as '&base' are not supported"),
-            ("a: [x, *base]\n", "1:8: a[1]: aliases such as '*base' are not supported"),
+            ("a: [x, *base]\n", "1:8: a[1]: aliases such as '*base' are not supported; repeat the value"),
             ("a: !!int 3\n", "1:4: a: tags such as '!!int' are not supported"),
             ("a: !secret 3\n", "1:4: a: tags such as '!secret' are not supported"),
             ("a:\n  ? [b]\n  : c\n", "2:5: a: a key must be a string, found a list"),
@@ -52,10 +52,10 @@ struct SyntaxProblemTests {
             ([0x61, 0x3A, 0x20, 0xFF], "1:4"), ([0x61, 0x0A, 0xC3, 0xA9, 0xC3], "2:2"),
             ([0xC0, 0x80], "1:1"),
             ([0xED, 0xA0, 0x80], "1:1"), ([0xF4, 0x90, 0x80, 0x80], "1:1"),
-            ([0xFF, 0xFE, 0x61, 0x00], "1:1"),
+            ([0xFF, 0xFE, 0x00, 0xD8], "1:1"),
         ] as [([UInt8], String)])
     func invalidUTF8(bytes: [UInt8], place: String) {
-        #expect(problems(of: bytes) == ["a.yaml:\(place): the text is not valid UTF-8"])
+        #expect(problems(of: bytes) == ["a.yaml:\(place): the file is not valid UTF-8; save it as UTF-8"])
     }
 
     @Test("Mistakes that leave the rest readable are told together, in the order of the file")
@@ -67,7 +67,7 @@ struct SyntaxProblemTests {
                 "a.yaml:2:1: duplicate key 'a', first set on line 1",
                 "a.yaml:3:8: b.c: anchors such as '&x' are not supported",
                 "a.yaml:3:14: b: duplicate key 'c', first set on line 3",
-                "a.yaml:3:17: b.c: aliases such as '*x' are not supported",
+                "a.yaml:3:17: b.c: aliases such as '*x' are not supported; repeat the value",
                 "a.yaml:4:3: a key must be a string, found a list",
                 "a.yaml:7:1: f: expected a value; strings with brackets or commas need quotes",
             ])
