@@ -13,6 +13,9 @@ extension Scenario {
         if configured.readLevel != usual.readLevel { standard.workload.readLevel = configured.readLevel }
         let fields = Self.fields.written(self, comparedWith: standard)
         let isNamed = fields.contains { $0.key == "name" }
-        return .map(isNamed ? fields : [DocumentValue.Field("name", .text(name))] + fields)
+        let document = DocumentValue.map(
+            isNamed ? fields : [DocumentValue.Field("name", .text(name))] + fields)
+        // Variables are not expanded in a recording.
+        return recording.digest == nil ? document.escapingReferences : document
     }
 }

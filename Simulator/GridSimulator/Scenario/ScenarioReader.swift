@@ -6,14 +6,16 @@ package struct ScenarioReader {
     /// Reads the scenario in `bytes`.
     ///
     /// `fileName`: what messages call the text. `readFile`: gives the bytes of a file that the scenario names.
+    /// `environment`: what `${NAME}` refers to. A recording is not expanded, so that it replays the same anywhere.
     package static func read(
-        _ bytes: [UInt8], fileName: String,
+        _ bytes: [UInt8], fileName: String, environment: [(String, String)] = environmentVariables(),
         readFile: (String) -> Result<[UInt8], FileProblem> = { _ in .failure(.absent) }
     ) throws(DocumentProblems) -> Scenario {
         let problems = DocumentProblemSink()
         var scenario = Scenario(name: "")
         if let node = DocumentReader.read(bytes, fileName: fileName, problems: problems) {
-            let root = DocumentMapReader(node, fileName: fileName, problems: problems)
+            let expanded = node.isRecording ? node : VariableExpansion(environment).expanding(node)
+            let root = DocumentMapReader(expanded, fileName: fileName, problems: problems)
             root.require("name")
             Scenario.fields.read(root, into: &scenario)
             scenario.readTrace(root, readFile)
@@ -29,11 +31,14 @@ extension Scenario {
     ///
     /// `fileName`: what messages call the text.
     package mutating func configure(
-        with bytes: [UInt8], fileName: String
+        with bytes: [UInt8], fileName: String, environment: [(String, String)] = environmentVariables()
     ) throws(DocumentProblems) {
         let problems = DocumentProblemSink()
         if let node = DocumentReader.read(bytes, fileName: fileName, problems: problems) {
-            for problem in configure(with: node, fileName: fileName, path: "") { problems.record(problem) }
+            let expanded = VariableExpansion(environment).expanding(node)
+            for problem in configure(with: expanded, fileName: fileName, path: "") {
+                problems.record(problem)
+            }
         }
         try problems.throwIfNotEmpty()
     }
@@ -76,5 +81,13 @@ extension Scenario {
             }
             if let fault = reader.fault { timeline.append(TimedFault(at: at, fault)) }
         }
+    }
+}
+
+extension DocumentNode {
+    /// Whether this scenario has the digest of a recorded run.
+    fileprivate var isRecording: Bool {
+        DocumentMapReader(self, fileName: "", problems: DocumentProblemSink()).map("recorded").contains(
+            "digest")
     }
 }

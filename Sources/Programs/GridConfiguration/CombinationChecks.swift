@@ -278,7 +278,7 @@ struct CombinationChecks {
         let origins = paths.map(configuration.origin)
         let origin = origins.first { $0 != .standard } ?? .standard
         let citations = zip(paths, origins).map { path, itsOrigin in
-            let value = Setting.all.first { $0.path == path }?.text(of: configuration) ?? ""
+            let value = configuration.shownText(of: path)
             return itsOrigin == origin ? "\(path) (\(value))" : "\(path) (\(value), \(itsOrigin))"
         }
         return ConfigurationProblem(origin, message(citations))

@@ -6,7 +6,7 @@ private import GridStore
 /// Turns flags, environment variables and a file into the configuration of one node.
 ///
 /// Flags win over variables, variables over the file, the file over the defaults; a value that loses is checked
-/// all the same. The loader itself touches neither files nor the process:
+/// all the same. `${NAME}` is expanded in the values of all three. The loader itself touches neither files nor the process:
 ///
 ///     let loader = ConfigurationLoader(
 ///         arguments: Array(CommandLine.arguments.dropFirst()), environment: environmentVariables(),
@@ -44,6 +44,9 @@ package struct ConfigurationLoader: Sendable {
             let variable = EnvironmentScanner.fileVariable
             layers.insert(layer(of: path, namedBy: .environment(variable: variable)), at: 0)
         }
+
+        let expansion = VariableExpansion(environment)
+        layers = layers.map { $0.expanded(by: expansion) }
 
         var configuration = SidecarConfiguration()
         for layer in layers { configuration.adoptProfile(of: layer) }
@@ -89,6 +92,7 @@ extension SettingAssignment {
         do throws(RefusedInput) {
             try setting.set(input, in: &configuration)
             configuration.origins[index] = origin
+            configuration.templates[index] = input.template?.text
         } catch {
             let place = origin.moved(to: error.position)
             problems.append(ConfigurationProblem(place, path: setting.path, error.problem.message))

@@ -11,7 +11,7 @@ struct RefusedInput: Error {
 struct SettingAssignment {
     /// The index into ``Setting/all``.
     let index: Int
-    let input: DocumentNode
+    var input: DocumentNode
     let origin: SettingOrigin
 }
 
@@ -27,4 +27,13 @@ struct SettingLayer {
     var assignments: [SettingAssignment] = []
     var problems: [ConfigurationProblem] = []
     var warnings: [ConfigurationProblem] = []
+
+    /// The layer with the variables in its values expanded.
+    func expanded(by expansion: VariableExpansion) -> SettingLayer {
+        var layer = self
+        for index in assignments.indices {
+            layer.assignments[index].input = expansion.expanding(assignments[index].input)
+        }
+        return layer
+    }
 }

@@ -21,6 +21,9 @@ extension SidecarConfiguration {
         if name.count > 1, name.first == name.last, ["\"", "'"].contains(name.first) {
             return "remove the quotes that are part of it"
         }
-        return nil
+        let isShellReference = zip(name, name.dropFirst()).contains {
+            $0 == "$" && ($1.isLetter || $1 == "(")
+        }
+        return isShellReference ? "to insert an environment variable, write ${NAME}" : nil
     }
 }

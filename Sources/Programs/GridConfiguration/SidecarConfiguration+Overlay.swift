@@ -16,9 +16,11 @@ extension SidecarConfiguration {
     /// The combination of values is checked as `gridcached` does, except for what concerns the machine: addresses and who
     /// may listen. Unless it is set, the number of shards is fitted to the memory.
     ///
-    /// `node`: the file, or the part of it at `path`.
+    /// `node`: the file, or the part of it at `path`, with its variables expanded. A machine's setting that refers to a
+    /// variable is left out: the variable need not be set here, and its value must not end up in a recording.
     package func overlaid(with node: DocumentNode, fileName: String, path: String = "") -> SettingOverlay {
-        let layer = FileScanner(node, fileName: fileName).layer
+        var layer = FileScanner(node, fileName: fileName).layer
+        layer.assignments.removeAll { Setting.all[$0.index].concernsMachine && $0.input.refersToVariable }
         var overlay = SettingOverlay(configuration: self)
         overlay.configuration.adoptProfile(of: layer)
         var problems = layer.problems
@@ -33,6 +35,7 @@ extension SidecarConfiguration {
             problems = checks.problems
         }
         overlay.configuration.origins = SidecarConfiguration().origins
+        overlay.configuration.templates = SidecarConfiguration().templates
         overlay.problems = problems.map { problem in
             let keys = [path, problem.path ?? ""].filter { !$0.isEmpty }
             return DocumentProblem(
@@ -88,7 +91,23 @@ extension [DocumentValue.Field] {
     }
 }
 
+extension DocumentNode {
+    fileprivate var refersToVariable: Bool {
+        template != nil || items?.contains { $0.template != nil } == true
+    }
+}
+
 extension Setting {
+    /// Whether the setting is about one node's identity, listeners, files or log.
+    fileprivate var concernsMachine: Bool {
+        let paths = [
+            "local_node_id", "local_address", "cluster_name", "seed_addrs", "zone", "insecure", "io_threads",
+            "network.bind_addr", "network.secret_file",
+        ]
+        return paths.contains(path)
+            || ["network.tls.", "log.", "resp.", "http.", "otlp."].contains(where: path.hasPrefix)
+    }
+
     /// The value in `configuration`, as a document has it.
     fileprivate func value(in configuration: SidecarConfiguration) -> DocumentValue {
         let text = text(of: configuration)

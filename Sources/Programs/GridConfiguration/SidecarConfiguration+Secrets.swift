@@ -1,4 +1,5 @@
 private import Glibc
+private import GridDocument
 
 extension SidecarConfiguration {
     /// Settings that name a file which nobody else may read.
@@ -7,13 +8,39 @@ extension SidecarConfiguration {
         "otlp.headers_file", "resp.users_file", "resp.tls.key_file",
     ]
 
-    /// Makes sure that not everybody on this machine can read a secret; `insecure` permits it.
+    /// The value of the setting `path`, for output.
     ///
-    /// - Throws: a problem for each file that everybody can read.
+    /// The path of a secret is shown unexpanded, because the variable may hold the secret itself by mistake.
+    package func shownText(of path: String) -> String {
+        secretTemplate(of: path) ?? Setting.text(of: path, in: self)
+    }
+
+    /// Makes sure that no secret is world-readable, unless `insecure` is set, and that none is taken for a path.
+    ///
+    /// Call it before the files are read: messages about them repeat their paths.
+    ///
+    /// - Throws: a problem for each such file.
     package func requireHiddenSecrets() throws(ConfigurationProblems) {
-        guard !network.isInsecure else { return }
-        let problems = Self.secretFiles.compactMap(exposure)
+        let problems = Self.secretFiles.compactMap { path in
+            absence(of: path) ?? (network.isInsecure ? nil : exposure(of: path))
+        }
         guard problems.isEmpty else { throw ConfigurationProblems(problems: problems) }
+    }
+
+    private func secretTemplate(of path: String) -> String? {
+        Self.secretFiles.contains(path) ? Setting.index(of: path).flatMap { templates[$0] } : nil
+    }
+
+    private func absence(of path: String) -> ConfigurationProblem? {
+        let file = Setting.text(of: path, in: self)
+        // The path is lent for the call.
+        guard let template = secretTemplate(of: path), !file.isEmpty, unsafe access(file, F_OK) != 0 else {
+            return nil
+        }
+        return ConfigurationProblem(
+            origin(of: path), path: path,
+            "there is no accessible file at \(template.quotedForMessage); this setting takes a path, not the secret itself"
+        )
     }
 
     private func exposure(of path: String) -> ConfigurationProblem? {

@@ -18,6 +18,8 @@ package struct SidecarConfiguration: Hashable, Sendable {
 
     /// Where each value comes from, in the order of ``Setting/all``.
     package internal(set) var origins = [SettingOrigin](repeating: .standard, count: Setting.all.count)
+    /// How each value that refers to a variable was written, in the same order.
+    var templates = [String?](repeating: nil, count: Setting.all.count)
     /// What is permitted but probably not meant, for the program to log when it starts.
     package internal(set) var warnings: [ConfigurationProblem] = []
 
@@ -207,7 +209,7 @@ extension SidecarConfiguration {
     /// Secrets are in files, of which only the paths are settings.
     package func listing(withOrigins: Bool) -> [String] {
         zip(Setting.all, origins).map { setting, origin in
-            "\(setting.path) = \(setting.text(of: self))" + (withOrigins ? " (\(origin))" : "")
+            "\(setting.path) = \(shownText(of: setting.path))" + (withOrigins ? " (\(origin))" : "")
         }
     }
 

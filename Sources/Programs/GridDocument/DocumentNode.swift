@@ -12,12 +12,24 @@ package struct DocumentNode: Hashable, Sendable {
         case map([DocumentField])
     }
 
+    /// A value as it was written, with its references to environment variables.
+    ///
+    /// Messages show it in place of the expanded value, which may be a secret.
+    package struct Template: Hashable, Sendable {
+        package let text: String
+        /// Why it could not be expanded.
+        package let problem: ScalarProblem?
+    }
+
     package let content: Content
     package let position: DocumentPosition
+    /// `nil` unless the value refers to a variable.
+    package let template: Template?
 
-    package init(_ content: Content, at position: DocumentPosition) {
+    package init(_ content: Content, at position: DocumentPosition, template: Template? = nil) {
         self.content = content
         self.position = position
+        self.template = template
     }
 }
 
@@ -45,7 +57,8 @@ extension DocumentNode {
 
     /// What an error message says was found here.
     package var spelling: String {
-        switch content {
+        if let template { return "the value of \(template.text.quotedForMessage)" }
+        return switch content {
         case .scalar(let text, isQuoted: false) where text.isEmpty: "nothing"
         case .scalar(let text, isQuoted: _): text.quotedForMessage
         case .list: "a list"
@@ -71,10 +84,13 @@ extension DocumentNode {
         case .list(let items): return items
         case .map: return nil
         case .scalar(let text, isQuoted: _):
+            guard template?.problem == nil else { return [self] }
             guard text.contains(where: { $0 != " " }) else { return [] }
             return text.split(separator: ",", omittingEmptySubsequences: false).map { item in
                 let trimmed = item.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed()
-                return DocumentNode(.scalar(String(trimmed), isQuoted: false), at: position)
+                return DocumentNode(
+                    .scalar(String(trimmed), isQuoted: !trimmed.isEmpty), at: position,
+                    template: template)
             }
         }
     }

@@ -29,7 +29,8 @@ package enum DocumentReader {
             return nil
         }
         let isJSON = [".json", ".jsonc"].contains(where: fileName.lowercased().hasSuffix)
-        let text = SurrogateEscapes.masking(isJSON ? JSONComments.blanked(in: bytes.asUTF8) : bytes.asUTF8)
+        let references = ReferenceMask(isJSON ? JSONComments.blanked(in: bytes.asUTF8) : bytes.asUTF8)
+        let text = SurrogateEscapes.masking(references.bytes)
         if let offset = text.ambiguityOffset {
             problems.record(
                 DocumentProblem(
@@ -38,7 +39,7 @@ package enum DocumentReader {
                         + "replace the pairs with literal characters"))
             return nil
         }
-        guard let builder = TreeBuilder(text, fileName: fileName, problems: problems) else {
+        guard let builder = TreeBuilder(text, references, fileName: fileName, problems: problems) else {
             problems.record(
                 DocumentProblem(
                     file: fileName, position: nil, path: "", message: YAMLFailure.outOfMemoryMessage))

@@ -55,6 +55,7 @@ package struct ScalarKind<Value> {
 
     /// Reads a node of a document; a key without a value is the empty string, where that is valid.
     package func parse(_ node: DocumentNode) -> Result<Value, ScalarProblem> {
+        if let problem = node.template?.problem { return .failure(problem) }
         guard case .scalar(let text, isQuoted: _) = node.content, !node.isNull else {
             return .failure(ScalarProblem(expected: expected, found: node.spelling))
         }
@@ -63,7 +64,12 @@ package struct ScalarKind<Value> {
                 ScalarProblem(
                     expected: expected, found: node.spelling, advice: "add a value or remove the key"))
         }
-        return parse(text)
+        guard node.template != nil, case .mismatch(found: nil, let advice) = reading(text) else {
+            return parse(text)
+        }
+        // A kind that is made of others may quote a part of the value in its advice.
+        let safeAdvice = text.isEmpty ? "it is empty" : advice.flatMap { $0.contains("found '") ? nil : $0 }
+        return .failure(ScalarProblem(expected: expected, found: node.spelling, advice: safeAdvice))
     }
 
     /// Reads an item of a list, which may not be left empty.

@@ -7,6 +7,7 @@ struct TreeBuilder: ~Copyable {
 
     private var parser: YAMLParser
     private let text: SurrogateEscapes
+    private let references: ReferenceMask
     private let fileName: String
     private let problems: DocumentProblemSink
     private var nodeCount = 0
@@ -15,10 +16,13 @@ struct TreeBuilder: ~Copyable {
     private var depth = 0
 
     /// Makes a builder for `text`; `nil` when memory is short.
-    init?(_ text: SurrogateEscapes, fileName: String, problems: DocumentProblemSink) {
+    init?(
+        _ text: SurrogateEscapes, _ references: ReferenceMask, fileName: String, problems: DocumentProblemSink
+    ) {
         guard let parser = YAMLParser(text.bytes) else { return nil }
         self.parser = parser
         self.text = text
+        self.references = references
         self.fileName = fileName
         self.problems = problems
     }
@@ -66,7 +70,8 @@ struct TreeBuilder: ~Copyable {
         switch event.kind {
         case .scalar(let masked, let style):
             return DocumentNode(
-                .scalar(text.unmasking(masked, style), isQuoted: style != .plain), at: event.position)
+                .scalar(references.unmasking(text.unmasking(masked, style)), isQuoted: style != .plain),
+                at: event.position)
         case .alias(let name):
             let alias = ("*" + name).quotedForMessage
             record(at: event.position, "aliases such as \(alias) are not supported; repeat the value")
@@ -123,7 +128,7 @@ struct TreeBuilder: ~Copyable {
     private mutating func key(from event: YAMLEvent) throws(Abandonment) -> String? {
         if case .scalar(let masked, let style) = event.kind {
             refuseProperties(of: event)
-            return text.unmasking(masked, style)
+            return references.unmasking(text.unmasking(masked, style))
         }
         path.append(".?")
         let node = try node(from: event)

@@ -48,7 +48,7 @@ extension Daemon {
         for setting in waiting {
             log.write(
                 LogEvent(.warn, "configuration.waits").with("setting", setting)
-                    .with("value", Setting.text(of: setting, in: latest)).with("remedy", "restart the node"))
+                    .with("value", latest.shownText(of: setting)).with("remedy", "restart the node"))
         }
         log.write(LogEvent(.info, "configuration.reloaded"))
     }
