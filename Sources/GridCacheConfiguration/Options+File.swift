@@ -2,16 +2,23 @@ public import GridCache
 private import GridConfiguration
 
 extension GridCache.Options {
-    /// Reads the options from the file that `gridcached` takes, in YAML or JSON.
+    /// Reads the options from a `gridcached` configuration file, in YAML or JSON.
     ///
     ///     let cache = try GridCache(options: GridCache.Options(contentsOf: "gridcache.yaml"))
     ///
-    /// Environment variables such as `GRIDCACHE_SEED_ADDRS` win over the file, as they do there. What the file says of ports
-    /// for clients, of HTTP, of collectors and of the log is checked and has no effect. A secret that everybody on the machine can
-    /// read is refused, unless `insecure` is set.
+    /// Environment variables such as `GRIDCACHE_SEED_ADDRS` override the file, and `${NAME}` is expanded, as in
+    /// `gridcached`. The `resp`, `http`, `otlp` and `log` settings are validated and have no effect. A world-readable
+    /// secret file is refused unless `insecure` is set. Warnings are discarded; `init(contentsOf:onWarning:)` reports them.
     ///
-    /// - Throws: ``GridCache/GridCacheError/invalidOptions(_:)`` with everything that is wrong, each with its place in the file.
+    /// - Throws: ``GridCache/GridCacheError/invalidOptions(_:)`` with every problem and its position.
     public init(contentsOf path: String) throws(GridCacheError) {
+        try self.init(contentsOf: path) { _ in }
+    }
+
+    /// Reads the options as `init(contentsOf:)` does, and calls `onWarning` with each warning of `gridcached check`.
+    ///
+    /// - Throws: ``GridCache/GridCacheError/invalidOptions(_:)`` with every problem and its position.
+    public init(contentsOf path: String, onWarning: (String) -> Void) throws(GridCacheError) {
         let loader = ConfigurationLoader(
             arguments: ["--config", path], environment: environmentVariables(), hostName: hostName(),
             readFile: readWholeFile)
@@ -20,6 +27,7 @@ extension GridCache.Options {
                 preconditionFailure("there is no flag that asks for a text")
             }
             try configuration.requireHiddenSecrets()
+            for warning in configuration.warnings { onWarning(warning.description) }
             self.init(configuration)
         } catch {
             throw .invalidOptions(error.problems.map(\.description))

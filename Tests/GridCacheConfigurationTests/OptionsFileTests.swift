@@ -54,6 +54,20 @@ struct OptionsFileTests {
         #expect(problems.contains { $0.contains(".yaml:3:16: replica_count") })
     }
 
+    @Test("Units and variables are read as by the sidecar, and warnings reach the caller")
+    func warnings() throws {
+        let file = FileManager.default.temporaryDirectory.appending(path: "\(UUID()).yaml")
+        try Data("zone: “a”\nstorage: {max_memory_mb: ${UNSET_IN_TESTS:-2GB}}\n".utf8).write(to: file)
+        defer { try? FileManager.default.removeItem(at: file) }
+        var warnings: [String] = []
+
+        let options = try GridCache.Options(contentsOf: file.path) { warnings.append($0) }
+
+        #expect(options.memoryLimitInBytes == 2 << 30)
+        #expect(
+            warnings.contains { $0.hasPrefix("\(file.path):1:7: zone: the name '“a”' is used as written") })
+    }
+
     @Test("A file that is not there is named")
     func absence() {
         let error = #expect(throws: GridCacheError.self) {

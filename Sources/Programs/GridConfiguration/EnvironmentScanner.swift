@@ -1,6 +1,9 @@
 private import GridDocument
 
 /// Reads the environment variables whose names begin with `GRIDCACHE_`.
+///
+/// Images, scripts and Kubernetes use the prefix too, so an unknown name is only a warning, unless it is close to a
+/// setting's. The values of unknown variables are never repeated.
 struct EnvironmentScanner {
     static let prefix = "GRIDCACHE_"
     static let fileVariable = "GRIDCACHE_CONFIG"
@@ -8,6 +11,7 @@ struct EnvironmentScanner {
     private(set) var layer = SettingLayer()
     /// The file that `GRIDCACHE_CONFIG` names.
     private(set) var filePath: String?
+    private var serviceLinks: [String] = []
 
     /// Reads the variables of `environment`, in the order of their names; of two with one name, the first counts.
     init(_ environment: [(String, String)]) {
@@ -18,6 +22,7 @@ struct EnvironmentScanner {
             previous = name
             scan(name, text)
         }
+        warnOfServiceLinks()
     }
 
     private mutating func scan(_ name: String, _ text: String) {
@@ -27,11 +32,36 @@ struct EnvironmentScanner {
         } else if let index = Setting.all.firstIndex(where: { $0.environmentVariable == name }) {
             layer.assignments.append(
                 SettingAssignment(index: index, input: DocumentNode(argument: text), origin: origin))
-        } else if !Self.isServiceLink(name, text) {
-            let all = [Self.fileVariable] + Setting.all.map(\.environmentVariable)
-            let message = unknownName(name, of: "variable", among: all, prefix: Self.prefix)
-            layer.problems.append(ConfigurationProblem(origin, message))
+        } else if Self.isServiceLink(name, text) {
+            serviceLinks.append(name.clippedForMessage)
+        } else if let meant = Self.variable(closeTo: name) {
+            layer.problems.append(ConfigurationProblem(origin, "unknown variable; did you mean \(meant)?"))
+        } else {
+            layer.warnings.append(
+                ConfigurationProblem(origin, "ignored: not a setting; see gridcached --help"))
         }
+    }
+
+    /// One warning for all, because each service brings seven or more.
+    private mutating func warnOfServiceLinks() {
+        guard let first = serviceLinks.first else { return }
+        let others = serviceLinks.count > 1 ? ", with \(serviceLinks.count - 1) more" : ""
+        let message =
+            "ignored\(others): a Kubernetes service link, not a setting; enableServiceLinks: false removes them"
+        layer.warnings.append(ConfigurationProblem(.environment(variable: first), message))
+    }
+
+    /// The variable that `name` misspells, or names without its leading words.
+    private static func variable(closeTo name: String) -> String? {
+        let known = ([fileVariable] + Setting.all.map(\.environmentVariable)).map {
+            String($0.dropFirst(prefix.count))
+        }
+        let name = name.dropFirst(prefix.count).uppercased()
+        // Two edits would turn HOME and MODE into ZONE.
+        let meant =
+            nearestName(to: name, among: known, maximumEditCount: max(1, name.count / 3))
+            ?? known.first { name.contains("_") && $0.hasSuffix("_" + name) }
+        return meant.map { prefix + $0 }
     }
 
     /// Whether Kubernetes sets a variable of this form in every pod, for a service called `gridcache…`.

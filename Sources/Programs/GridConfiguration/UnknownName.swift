@@ -6,12 +6,7 @@ private import GridDocument
 func unknownName(_ name: String, of noun: String, among names: [String], prefix: String = "") -> String {
     if let advice = name.strayCharacterAdvice { return "unknown \(noun); \(advice)" }
     let candidates = names.map { String($0.dropFirst(prefix.count)) }
-    guard
-        let nearest = nearestName(
-            to: prefix == EnvironmentScanner.prefix
-                ? String(name.dropFirst(prefix.count)) : name.dropFirst(prefix.count).lowercased(),
-            among: candidates)
-    else {
+    guard let nearest = nearestName(to: name.dropFirst(prefix.count).lowercased(), among: candidates) else {
         return "unknown \(noun); see gridcached --help"
     }
     return "unknown \(noun); did you mean \(prefix)\(nearest)?"

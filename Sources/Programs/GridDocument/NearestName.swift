@@ -2,11 +2,12 @@
 ///
 /// A candidate is close when at most two edits, or one per three letters, lead to it; of a short name, at most half of
 /// the letters may be edited. An edit inserts, removes or replaces a letter, or swaps two neighbours. The earlier of
-/// two equally close candidates wins.
-package func nearestName(to name: String, among candidates: [String]) -> String? {
+/// two equally close candidates wins. `maximumEditCount` narrows that further.
+package func nearestName(to name: String, among candidates: [String], maximumEditCount: Int = .max) -> String?
+{
     let letters = Array(name.unicodeScalars)
     // Otherwise two edits would lead from every short name to every other.
-    let limit = min(max(2, letters.count / 3), letters.count / 2)
+    let limit = min(max(2, letters.count / 3), letters.count / 2, maximumEditCount)
     var nearest: (candidate: String, distance: Int)?
     for candidate in candidates {
         let target = Array(candidate.unicodeScalars)

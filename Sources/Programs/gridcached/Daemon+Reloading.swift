@@ -45,6 +45,9 @@ extension Daemon {
         if memoryLimit != cache.memoryLimitInBytes, (try? cache.setMemoryLimit(memoryLimit)) == nil {
             waiting.append("storage.max_memory_mb")
         }
+        for warning in latest.warnings {
+            log.write(LogEvent(.warn, "configuration.doubtful").with("reason", warning))
+        }
         for setting in waiting {
             log.write(
                 LogEvent(.warn, "configuration.waits").with("setting", setting)

@@ -39,7 +39,7 @@ struct CommandLineTests {
         }
     }
 
-    @Test("Variables that Kubernetes makes for a service called gridcache are ignored")
+    @Test("Variables that Kubernetes makes for a service called gridcache get one warning")
     func serviceLinks() throws {
         let configuration = try ConfigurationSources(
             environment: ("GRIDCACHE_SERVICE_HOST", "10.96.0.7"), ("GRIDCACHE_SERVICE_PORT", "6379"),
@@ -50,6 +50,24 @@ struct CommandLineTests {
         ).configuration()
 
         #expect(configuration.explicitSettings.isEmpty)
+        #expect(
+            configuration.warnings.map(\.description) == [
+                "GRIDCACHE_NODES_PORT_7946_UDP: ignored, with 9 more: a Kubernetes service link, not a setting; "
+                    + "enableServiceLinks: false removes them"
+            ])
+    }
+
+    @Test(
+        "A foreign variable is a warning that does not show its value",
+        arguments: ["VERSION", "HOME", "MODE", "HOST", "PORT", "URL", "PASSWORD", "IMAGE_TAG", "LOG_DIR", ""])
+    func foreignVariable(name: String) throws {
+        let configuration = try ConfigurationSources(environment: ("GRIDCACHE_" + name, "${planted"))
+            .configuration()
+
+        #expect(
+            configuration.warnings.map(\.description) == [
+                "GRIDCACHE_\(name): ignored: not a setting; see gridcached --help"
+            ])
     }
 
     @Test("Of two variables with one name the first counts, as in the C library")
@@ -61,8 +79,8 @@ struct CommandLineTests {
 
     @Test("Problems do not depend on the order of the environment")
     func environmentOrder() {
-        let forward = ConfigurationSources(environment: ("GRIDCACHE_A1", ""), ("GRIDCACHE_B1", ""))
-        let backward = ConfigurationSources(environment: ("GRIDCACHE_B1", ""), ("GRIDCACHE_A1", ""))
+        let forward = ConfigurationSources(environment: ("GRIDCACHE_ZOEN", ""), ("GRIDCACHE_WIEGHT", ""))
+        let backward = ConfigurationSources(environment: ("GRIDCACHE_WIEGHT", ""), ("GRIDCACHE_ZOEN", ""))
 
         #expect(forward.problems.count == 2)
         #expect(forward.problems == backward.problems)

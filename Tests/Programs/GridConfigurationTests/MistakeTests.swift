@@ -159,13 +159,14 @@ struct MistakeTests {
                 "GRIDCACHE_REPLICACOUNT: unknown variable; did you mean GRIDCACHE_REPLICA_COUNT?"
             ),
             (
-                "GRIDCACHE_UNRELATED_NAME", "2",
-                "GRIDCACHE_UNRELATED_NAME: unknown variable; see gridcached --help"
+                "GRIDCACHE_MAX_MEMORY_MB", "64",
+                "GRIDCACHE_MAX_MEMORY_MB: unknown variable; did you mean GRIDCACHE_STORAGE_MAX_MEMORY_MB?"
             ),
             (
-                "GRIDCACHE_RESP_PORT", "6380",
-                "GRIDCACHE_RESP_PORT: unknown variable; see gridcached --help"
+                "GRIDCACHE_SEED_ADDRESSES", "a:1",
+                "GRIDCACHE_SEED_ADDRESSES: unknown variable; did you mean GRIDCACHE_SEED_ADDRS?"
             ),
+            ("GRIDCACHE_zone", "a", "GRIDCACHE_zone: unknown variable; did you mean GRIDCACHE_ZONE?"),
             ("GRIDCACHE_CONFIG", "none.yaml", "GRIDCACHE_CONFIG: the file 'none.yaml' does not exist"),
         ])
     func inEnvironment(name: String, value: String, expected: String) {
