@@ -47,6 +47,33 @@ extension GridcachedTests {
             #expect(try await run("check", file: text + "insecure: true\n").status == 0)
         }
 
+        @Test("Warnings are printed by check, and logged at startup and on reload")
+        func warnings() async throws {
+            let file = folder.path + ".yaml"
+            defer { try? FileManager.default.removeItem(atPath: file) }
+            let text =
+                "local_node_id: ${POD}\nlocal_address: 127.0.0.1:0\nresp.bind_addr: 127.0.0.1:0\nhttp.bind_addr: off\n"
+            try SecretFile.write(text, to: file)
+            let environment = ["POD": "web-1", "GRIDCACHE_VERSION": "1.2"]
+
+            let check = try ServerProcess(["check", "--config", file], environment: environment)
+            #expect(try await check.waitForExit() == 0)
+            #expect(
+                check.log
+                    == "warning: GRIDCACHE_VERSION: ignored: not a setting; see gridcached --help\nconfiguration is valid\n"
+            )
+
+            let node = try ServerProcess(["--config", file], environment: environment)
+            try await node.waitFor("node.started", "node=web-1")
+            try await node.waitFor("resp.listening")
+            #expect(node.log.contains("configuration.doubtful reason=\"GRIDCACHE_VERSION: ignored"))
+
+            try SecretFile.write(text + "log: {level: INFO, no_time: true}\n", to: file)
+            node.send(SIGHUP)
+            try await node.waitFor("configuration.reloaded")
+            #expect(node.log.contains(":5:29: log.no_time: GridKV field with no effect"))
+        }
+
         @Test("Every setting is printed, with its place if that is wanted")
         func show() async throws {
             let text = "weight: 7\nlog: {level: warn}\n"

@@ -23,6 +23,10 @@ struct ScenarioSpellingTests {
             ("timeline: [{at: 1 s, pause: 'A, b For 3 s'}]", "timeline: [{at: 1s, pause: a b for 3s}]"),
             ("timeline: [{at: 1s, slow: b by 5 ms for 2 s}]", "timeline: [{at: 1s, slow: b by 5ms for 2s}]"),
             ("timeline: [{at: 1s, heal: Yes}]", "timeline: [{at: 1s, heal: true}]"),
+            (
+                "config: {replication_timeout: 3s, failure_timeout: 5s, network: {max_idle: 8}}",
+                "config: {write_timeout: 3s}"
+            ),
             ("config: {storage: {max_memory_mb: 1GB}}", "config: {storage: {max_memory_mb: 1024}}"),
         ])
     func spelling(written: String, canonical: String) throws {

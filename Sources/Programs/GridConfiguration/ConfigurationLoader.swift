@@ -37,16 +37,12 @@ package struct ConfigurationLoader: Sendable {
         if flags.asksForVersion { return .print("gridcached \(programVersion)\n") }
         let variables = EnvironmentScanner(environment)
 
-        var layers = [variables.layer, flags.layer]
-        if let path = flags.filePath {
-            layers.insert(layer(of: path, namedBy: .flag(FlagScanner.fileFlag)), at: 0)
-        } else if let path = variables.filePath {
-            let variable = EnvironmentScanner.fileVariable
-            layers.insert(layer(of: path, namedBy: .environment(variable: variable)), at: 0)
-        }
-
         let expansion = VariableExpansion(environment)
-        layers = layers.map { $0.expanded(by: expansion) }
+        let file = fileLayer(flags, variables).expanded(by: expansion)
+        let layers = [
+            file.translatedFromGridKV, variables.layer.expanded(by: expansion),
+            flags.layer.expanded(by: expansion),
+        ]
 
         var configuration = SidecarConfiguration()
         for layer in layers { configuration.adoptProfile(of: layer) }
@@ -59,11 +55,20 @@ package struct ConfigurationLoader: Sendable {
         guard problems.isEmpty else { throw ConfigurationProblems(problems: problems) }
 
         configuration.derive(hostName: hostName)
+        let fitted = file.mayBeGridKV ? configuration.fitGridKVValues() : []
         var checks = CombinationChecks(configuration)
         checks.run()
         guard checks.problems.isEmpty else { throw ConfigurationProblems(problems: checks.problems) }
-        configuration.warnings = layers.flatMap(\.warnings) + configuration.nameWarnings + checks.warnings
+        configuration.warnings =
+            (layers[0].warnings + fitted).inOrderOfPosition + variables.layer.warnings
+            + configuration.nameWarnings + checks.warnings
         return .run(configuration)
+    }
+
+    private func fileLayer(_ flags: FlagScanner, _ variables: EnvironmentScanner) -> SettingLayer {
+        if let path = flags.filePath { return layer(of: path, namedBy: .flag(FlagScanner.fileFlag)) }
+        guard let path = variables.filePath else { return SettingLayer() }
+        return layer(of: path, namedBy: .environment(variable: EnvironmentScanner.fileVariable))
     }
 
     private func layer(of path: String, namedBy origin: SettingOrigin) -> SettingLayer {

@@ -53,6 +53,11 @@ struct FileScanner {
                 scan(field.value, in: path)
             } else if let index = Setting.index(of: path) {
                 assign(field, to: index)
+            } else if let known = GridKVField.all.first(where: { $0.path == path }) {
+                if field.value.isNull { continue }
+                let origin = SettingOrigin.file(name: fileName, position: field.value.position)
+                layer.gridKVAssignments.append(
+                    GridKVAssignment(field: known, input: field.value, origin: origin))
             } else {
                 reportUnknown(field, path, in: mapName)
             }

@@ -25,6 +25,7 @@ extension DocumentNode {
 /// What one source of settings says, and what is wrong with it.
 struct SettingLayer {
     var assignments: [SettingAssignment] = []
+    var gridKVAssignments: [GridKVAssignment] = []
     var problems: [ConfigurationProblem] = []
     var warnings: [ConfigurationProblem] = []
 
@@ -33,6 +34,9 @@ struct SettingLayer {
         var layer = self
         for index in assignments.indices {
             layer.assignments[index].input = expansion.expanding(assignments[index].input)
+        }
+        for index in gridKVAssignments.indices {
+            layer.gridKVAssignments[index].input = expansion.expanding(gridKVAssignments[index].input)
         }
         return layer
     }

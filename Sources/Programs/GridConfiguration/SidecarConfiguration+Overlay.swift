@@ -19,7 +19,8 @@ extension SidecarConfiguration {
     /// `node`: the file, or the part of it at `path`, with its variables expanded. A machine's setting that refers to a
     /// variable is left out: the variable need not be set here, and its value must not end up in a recording.
     package func overlaid(with node: DocumentNode, fileName: String, path: String = "") -> SettingOverlay {
-        var layer = FileScanner(node, fileName: fileName).layer
+        let file = FileScanner(node, fileName: fileName).layer
+        var layer = file.translatedFromGridKV
         layer.assignments.removeAll { Setting.all[$0.index].concernsMachine && $0.input.refersToVariable }
         var overlay = SettingOverlay(configuration: self)
         overlay.configuration.adoptProfile(of: layer)
@@ -30,6 +31,7 @@ extension SidecarConfiguration {
         }
         if problems.isEmpty {
             overlay.configuration.fitShardCount()
+            if file.mayBeGridKV { _ = overlay.configuration.fitGridKVValues() }
             var checks = CombinationChecks(overlay.configuration)
             checks.runShared()
             problems = checks.problems
