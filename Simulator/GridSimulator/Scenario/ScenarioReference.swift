@@ -13,9 +13,8 @@ extension Scenario {
                 sections.append((title, [entry]))
             }
         }
-        return
-            ([introduction] + sections.map { Self.section($0.title, $0.entries) } + [timelineText, ending])
-            .joined(separator: "\n")
+        let tables = sections.map { Self.section($0.title, $0.entries) }
+        return ([introduction] + tables + [timelineText, valuesText, ending]).joined(separator: "\n")
     }
 
     private static func section(_ title: String, _ entries: [FieldEntry]) -> String {
@@ -42,6 +41,15 @@ extension Scenario {
 
         `gridsim explain SCENARIO` says in plain words what a scenario means. <doc:Simulation> tells what is simulated and
         what is checked. The table of fields in the simulator's code writes this article.
+
+        """
+
+    private static let valuesText = """
+        ## Values and variables
+
+        Values take the forms in <doc:ConfigurationReference>, including `${NAME}` and `${NAME:-default}`. Variables
+        are not expanded in a recording, which is a file with `recorded.digest`: it holds the values that the run used,
+        and replays the same anywhere. Per-machine node settings need not have their variables set.
 
         """
 

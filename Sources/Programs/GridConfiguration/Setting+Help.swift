@@ -31,8 +31,9 @@ extension Setting {
 
         Flags override environment variables, which override the file. --resp-bind-addr is the
         variable GRIDCACHE_RESP_BIND_ADDR and the key bind_addr under resp in a file; --config is
-        GRIDCACHE_CONFIG. Durations need a unit, such as 200ms, 5s, 10m or 1h. In flags named -mb,
-        1 MB is 1,048,576 bytes.
+        GRIDCACHE_CONFIG. Durations need a unit, such as 200ms, 5s, 10m or 1h. Sizes may have one,
+        such as 512MB or 2Gi; in flags with -mb in their name, all units are powers of 1,024.
+        Values may contain ${NAME} or ${NAME:-default}; write $${ for a literal ${.
 
         """
 
