@@ -74,6 +74,25 @@ extension GridcachedTests {
             #expect(node.log.contains(":5:29: log.no_time: GridKV field with no effect"))
         }
 
+        @Test("Users, token and header files may have a byte order mark and Windows line ends")
+        func windowsFiles() async throws {
+            let texts = [
+                "# users\r\nuser app on >first ~* +@all\r\nuser ops on >second ~* +@all\r\n",
+                "0123456789abcdef\r\n", "X-Team: cache\r\n\r\n",
+            ]
+            let files = texts.indices.map { "\(folder.path)-\($0)" }
+            defer { for file in files { try? FileManager.default.removeItem(atPath: file) } }
+            for (file, text) in zip(files, texts) { try SecretFile.write("\u{FEFF}" + text, to: file) }
+
+            let node = try ServerProcess.node(
+                "solo", "--resp-users-file", files[0], "--http-token-file", files[1], "--otlp-headers-file",
+                files[2])
+            let client = try await node.connect()
+
+            #expect(try client.call("AUTH", "app", "first") == .status("OK"))
+            #expect(try client.call("AUTH", "ops", "second") == .status("OK"))
+        }
+
         @Test("Every setting is printed, with its place if that is wanted")
         func show() async throws {
             let text = "weight: 7\nlog: {level: warn}\n"

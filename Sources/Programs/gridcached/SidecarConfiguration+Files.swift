@@ -44,7 +44,7 @@ extension SidecarConfiguration {
     /// Who may ask what at the HTTP port.
     private func accessPolicy() throws(ConfigurationProblems) -> AccessPolicy {
         guard !http.tokenFile.isEmpty else { return AccessPolicy(hostNames: http.hostNames) }
-        let line = try contents(of: "http.token_file").prefix { $0 != UInt8(ascii: "\n") }
+        let line = try lines(of: "http.token_file")[0]
         guard line.count >= 16, line.allSatisfy({ (0x21...0x7E).contains($0) }) else {
             throw unusable(
                 "http.token_file", "must start with a line of at least 16 printable ASCII characters")
@@ -82,7 +82,8 @@ extension SidecarConfiguration {
 
     private func userDirectory() throws(ConfigurationProblems) -> UserDirectory? {
         guard !resp.usersFile.isEmpty else { return nil }
-        let text = String(decoding: try contents(of: "resp.users_file"), as: UTF8.self)
+        let text = try lines(of: "resp.users_file").map { String(decoding: $0, as: UTF8.self) }
+            .joined(separator: "\n")
         do throws(UserDirectory.Problem) {
             return try UserDirectory(text)
         } catch {
@@ -92,7 +93,7 @@ extension SidecarConfiguration {
 
     private func collectorFields() throws(ConfigurationProblems) -> [String] {
         guard !otlp.headersFile.isEmpty else { return [] }
-        let lines = try contents(of: "otlp.headers_file").split(separator: UInt8(ascii: "\n"))
+        let lines = try lines(of: "otlp.headers_file").filter { !$0.isEmpty }
         guard
             lines.allSatisfy({
                 $0.contains(UInt8(ascii: ":")) && $0.allSatisfy { (0x20...0x7E).contains($0) }
@@ -101,6 +102,14 @@ extension SidecarConfiguration {
             throw unusable("otlp.headers_file", "has a line that is not of the form 'Name: value'")
         }
         return lines.map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// The lines of the file that a setting names, without a byte order mark or CRLF line ends; at least one.
+    private func lines(of path: String) throws(ConfigurationProblems) -> [ArraySlice<UInt8>] {
+        let bytes = try contents(of: path)
+        return bytes.dropFirst(bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
+            .split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+            .map { $0.last == UInt8(ascii: "\r") ? $0.dropLast() : $0 }
     }
 
     /// What the file holds that a setting names.
