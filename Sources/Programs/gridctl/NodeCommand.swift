@@ -136,6 +136,8 @@ struct NodeCommand: Equatable {
         while bytes.count < 4_096, case let byte = unsafe getc(file), byte != EOF, byte != 10 {
             bytes.append(UInt8(truncatingIfNeeded: byte))
         }
+        if bytes.last == 13 { bytes.removeLast() }
+        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { bytes.removeFirst(3) }
         return String(decoding: bytes, as: UTF8.self)
     }
 }
