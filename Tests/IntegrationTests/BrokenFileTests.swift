@@ -35,7 +35,7 @@ extension GridcachedTests {
             defer { try? FileManager.default.removeItem(atPath: secret) }
             let text = "network:\n  secret_file: \(secret)\n"
             try SecretFile.write(String(repeating: "s", count: 32), to: secret)
-            #expect(try await run("check", file: text).output == "a node would start with these settings\n")
+            #expect(try await run("check", file: text).output == "configuration is valid\n")
 
             try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: secret)
 
@@ -43,8 +43,54 @@ extension GridcachedTests {
             #expect(status == 2)
             #expect(
                 output.hasPrefix(
-                    "FILE:2:16: network.secret_file: everybody on this machine can read the file"))
+                    "FILE:2:16: network.secret_file: the file '\(secret)' is world-readable"))
             #expect(try await run("check", file: text + "insecure: true\n").status == 0)
+        }
+
+        @Test("Warnings are printed by check, and logged at startup and on reload")
+        func warnings() async throws {
+            let file = folder.path + ".yaml"
+            defer { try? FileManager.default.removeItem(atPath: file) }
+            let text =
+                "local_node_id: ${POD}\nlocal_address: 127.0.0.1:0\nresp.bind_addr: 127.0.0.1:0\nhttp.bind_addr: off\n"
+            try SecretFile.write(text, to: file)
+            let environment = ["POD": "web-1", "GRIDCACHE_VERSION": "1.2"]
+
+            let check = try ServerProcess(["check", "--config", file], environment: environment)
+            #expect(try await check.waitForExit() == 0)
+            #expect(
+                check.log
+                    == "warning: GRIDCACHE_VERSION: ignored: not a setting; see gridcached --help\nconfiguration is valid\n"
+            )
+
+            let node = try ServerProcess(["--config", file], environment: environment)
+            try await node.waitFor("node.started", "node=web-1")
+            try await node.waitFor("resp.listening")
+            #expect(node.log.contains("configuration.doubtful reason=\"GRIDCACHE_VERSION: ignored"))
+
+            try SecretFile.write(text + "log: {level: INFO, no_time: true}\n", to: file)
+            node.send(SIGHUP)
+            try await node.waitFor("configuration.reloaded")
+            #expect(node.log.contains(":5:29: log.no_time: GridKV field with no effect"))
+        }
+
+        @Test("Users, token and header files may have a byte order mark and Windows line ends")
+        func windowsFiles() async throws {
+            let texts = [
+                "# users\r\nuser app on >first ~* +@all\r\nuser ops on >second ~* +@all\r\n",
+                "0123456789abcdef\r\n", "X-Team: cache\r\n\r\n",
+            ]
+            let files = texts.indices.map { "\(folder.path)-\($0)" }
+            defer { for file in files { try? FileManager.default.removeItem(atPath: file) } }
+            for (file, text) in zip(files, texts) { try SecretFile.write("\u{FEFF}" + text, to: file) }
+
+            let node = try ServerProcess.node(
+                "solo", "--resp-users-file", files[0], "--http-token-file", files[1], "--otlp-headers-file",
+                files[2])
+            let client = try await node.connect()
+
+            #expect(try client.call("AUTH", "app", "first") == .status("OK"))
+            #expect(try client.call("AUTH", "ops", "second") == .status("OK"))
         }
 
         @Test("Every setting is printed, with its place if that is wanted")

@@ -6,7 +6,7 @@ private import GridStore
 /// Turns flags, environment variables and a file into the configuration of one node.
 ///
 /// Flags win over variables, variables over the file, the file over the defaults; a value that loses is checked
-/// all the same. The loader itself touches neither files nor the process:
+/// all the same. `${NAME}` is expanded in the values of all three. The loader itself touches neither files nor the process:
 ///
 ///     let loader = ConfigurationLoader(
 ///         arguments: Array(CommandLine.arguments.dropFirst()), environment: environmentVariables(),
@@ -37,13 +37,12 @@ package struct ConfigurationLoader: Sendable {
         if flags.asksForVersion { return .print("gridcached \(programVersion)\n") }
         let variables = EnvironmentScanner(environment)
 
-        var layers = [variables.layer, flags.layer]
-        if let path = flags.filePath {
-            layers.insert(layer(of: path, namedBy: .flag(FlagScanner.fileFlag)), at: 0)
-        } else if let path = variables.filePath {
-            let variable = EnvironmentScanner.fileVariable
-            layers.insert(layer(of: path, namedBy: .environment(variable: variable)), at: 0)
-        }
+        let expansion = VariableExpansion(environment)
+        let file = fileLayer(flags, variables).expanded(by: expansion)
+        let layers = [
+            file.translatedFromGridKV, variables.layer.expanded(by: expansion),
+            flags.layer.expanded(by: expansion),
+        ]
 
         var configuration = SidecarConfiguration()
         for layer in layers { configuration.adoptProfile(of: layer) }
@@ -56,11 +55,20 @@ package struct ConfigurationLoader: Sendable {
         guard problems.isEmpty else { throw ConfigurationProblems(problems: problems) }
 
         configuration.derive(hostName: hostName)
+        let fitted = file.mayBeGridKV ? configuration.fitGridKVValues() : []
         var checks = CombinationChecks(configuration)
         checks.run()
         guard checks.problems.isEmpty else { throw ConfigurationProblems(problems: checks.problems) }
-        configuration.warnings = checks.warnings
+        configuration.warnings =
+            (layers[0].warnings + fitted).inOrderOfPosition + variables.layer.warnings
+            + configuration.nameWarnings + checks.warnings
         return .run(configuration)
+    }
+
+    private func fileLayer(_ flags: FlagScanner, _ variables: EnvironmentScanner) -> SettingLayer {
+        if let path = flags.filePath { return layer(of: path, namedBy: .flag(FlagScanner.fileFlag)) }
+        guard let path = variables.filePath else { return SettingLayer() }
+        return layer(of: path, namedBy: .environment(variable: EnvironmentScanner.fileVariable))
     }
 
     private func layer(of path: String, namedBy origin: SettingOrigin) -> SettingLayer {
@@ -89,6 +97,7 @@ extension SettingAssignment {
         do throws(RefusedInput) {
             try setting.set(input, in: &configuration)
             configuration.origins[index] = origin
+            configuration.templates[index] = input.template?.text
         } catch {
             let place = origin.moved(to: error.position)
             problems.append(ConfigurationProblem(place, path: setting.path, error.problem.message))
@@ -99,7 +108,7 @@ extension SettingAssignment {
 extension SidecarConfiguration {
     /// Where the value of the setting `path` comes from.
     package func origin(of path: String) -> SettingOrigin {
-        guard let index = Setting.all.firstIndex(where: { $0.path == path }) else {
+        guard let index = Setting.index(of: path) else {
             preconditionFailure("there is no setting \(path)")
         }
         return origins[index]

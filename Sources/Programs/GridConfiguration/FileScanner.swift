@@ -24,6 +24,10 @@ struct FileScanner {
             report(problem.position, problem.path.isEmpty ? nil : problem.path, problem.message)
         }
         if let document { scan(document, in: nil) }
+        if bytes.allSatisfy(" \t\r\n".utf8.contains) {
+            let origin = SettingOrigin.file(name: fileName, position: nil)
+            layer.warnings.append(ConfigurationProblem(origin, "the file is empty, so it sets nothing"))
+        }
     }
 
     /// Reads the settings in `document`, a part of the file of that name.
@@ -39,24 +43,42 @@ struct FileScanner {
             let keys = Self.keys(in: mapName).prefix(3).joined(separator: ", ")
             report(
                 node.position, mapName,
-                "expected a map of settings such as \(keys), found \(node.spelling)")
+                "expected a map of settings such as \(keys), found \(node.spellingWithCause)")
             return
         }
         for field in fields {
             let path = mapName.map { "\($0).\(field.key)" } ?? field.key
-            if Self.keysOfMaps(in: mapName).contains(field.key) {
+            // A key may be a dotted path, as the reference spells settings.
+            if Self.mapNames.contains(path) {
                 scan(field.value, in: path)
-            } else if let index = Setting.all.firstIndex(where: { $0.path == path && $0.mapName == mapName })
-            {
-                // A null asks for the default.
+            } else if let index = Setting.index(of: path) {
+                assign(field, to: index)
+            } else if let known = GridKVField.all.first(where: { $0.path == path }) {
                 if field.value.isNull { continue }
                 let origin = SettingOrigin.file(name: fileName, position: field.value.position)
-                layer.assignments.append(
-                    SettingAssignment(index: index, input: .node(field.value), origin: origin))
+                layer.gridKVAssignments.append(
+                    GridKVAssignment(field: known, input: field.value, origin: origin))
             } else {
                 reportUnknown(field, path, in: mapName)
             }
         }
+    }
+
+    private mutating func assign(_ field: DocumentField, to index: Int) {
+        let setting = Setting.all[index]
+        if let first = layer.assignments.first(where: { $0.index == index }) {
+            report(
+                field.keyPosition, setting.path,
+                "duplicate setting, first set on line \(first.input.position.line)")
+            return
+        }
+        // `Null` and `NULL` are valid names, so they select the default only where they are no value.
+        let isOtherNull = ["Null", "NULL"].contains { field.value.content == .scalar($0, isQuoted: false) }
+        if field.value.isNull || isOtherNull && (setting.form == .list || !setting.accepts(field.value)) {
+            return
+        }
+        let origin = SettingOrigin.file(name: fileName, position: field.value.position)
+        layer.assignments.append(SettingAssignment(index: index, input: field.value, origin: origin))
     }
 
     /// Reports a key that means nothing here, and where it would mean something.

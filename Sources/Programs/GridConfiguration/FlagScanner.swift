@@ -27,8 +27,8 @@ struct FlagScanner {
 
     private mutating func scan(_ argument: String) {
         guard argument.hasPrefix("--"), argument != "--" else {
-            let reason = "is not expected here: every argument is a flag, such as --zone, or the value of one"
-            report(nil, "\(argument.quotedForMessage) \(reason)")
+            let advice = argument.strayCharacterAdvice ?? "see gridcached --help"
+            report(nil, "\(argument.quotedForMessage) is not a flag or the value of one; \(advice)")
             return
         }
         let name = String(argument.prefix { $0 != "=" })
@@ -54,7 +54,8 @@ struct FlagScanner {
         }
         let form = Setting.all[index].form
         guard let text = value(of: name, inline: inlineValue, isBoolean: form == .boolean) else { return }
-        layer.assignments.append(SettingAssignment(index: index, input: .text(text), origin: .flag(name)))
+        layer.assignments.append(
+            SettingAssignment(index: index, input: DocumentNode(argument: text), origin: .flag(name)))
     }
 
     /// The value of the flag `name`, which is part of the same argument or the next one.
@@ -62,7 +63,7 @@ struct FlagScanner {
         if let inline { return inline }
         guard let next = rest.first, !next.hasPrefix("--") else {
             if isBoolean { return "true" }
-            report(name, "a value is missing: write \(name) VALUE or \(name)=VALUE")
+            report(name, "missing value; write \(name) VALUE or \(name)=VALUE")
             return nil
         }
         return rest.removeFirst()

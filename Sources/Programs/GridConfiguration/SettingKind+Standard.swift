@@ -33,7 +33,7 @@ extension SettingKind where Value == String {
     static var optionalPath: SettingKind {
         SettingKind(
             "FILE",
-            .matching("a path, from the folder in which gridcached is started") { !$0.utf8.contains(0) },
+            .matching("a path, absolute or relative to the working directory") { !$0.utf8.contains(0) },
             format: \.self)
     }
 }
@@ -63,6 +63,21 @@ extension SettingKind where Value == Int {
         SettingKind("COUNT", .integer(in: range), format: \.description)
     }
 
+    /// A size in mebibytes, which may be written with a unit.
+    static func mebibytes(in range: ClosedRange<Int>) -> SettingKind {
+        SettingKind("SIZE", .mebibytes(in: range), format: \.description)
+    }
+
+    /// A rate in mebibytes per second, which may be written with a unit.
+    static func mebibytesPerSecond(in range: ClosedRange<Int>) -> SettingKind {
+        SettingKind("SIZE", .mebibytes(in: range).allowing(suffix: "/s"), format: \.description)
+    }
+
+    /// A size in bytes, which may be written with a unit.
+    static func bytes(in range: ClosedRange<Int>) -> SettingKind {
+        SettingKind("SIZE", .byteCount(in: range), format: \.description)
+    }
+
     /// A count that is a power of two.
     static func powerOfTwo(in range: ClosedRange<Int>) -> SettingKind {
         SettingKind("COUNT", .powerOfTwo(in: range), format: \.description)
@@ -86,7 +101,7 @@ extension SettingKind where Value == Duration? {
 extension SettingKind where Value == NodeAddress {
     /// An address to connect to or to listen at; port 0 leaves the port open.
     static var address: SettingKind {
-        SettingKind("HOST:PORT", .address(allowsAnyPort: true), format: \.description)
+        SettingKind("HOST:PORT", .listenAddress, format: \.description)
     }
 }
 
@@ -126,9 +141,10 @@ extension SettingKind where Value == [String] {
 }
 
 extension SettingKind where Value: Equatable & Sendable {
-    /// One of a few words.
-    static func choice(_ words: KeyValuePairs<String, Value>) -> SettingKind {
-        SettingKind(words.map(\.key).joined(separator: "|"), .choice(words)) { value in
+    /// One of a few words, or of other names for them.
+    static func choice(_ words: KeyValuePairs<String, Value>, synonyms: [String: Value] = [:]) -> SettingKind
+    {
+        SettingKind(words.map(\.key).joined(separator: "|"), .choice(words).accepting(synonyms)) { value in
             guard let word = words.first(where: { $0.value == value })?.key else {
                 preconditionFailure("\(value) has no word")
             }
@@ -138,6 +154,14 @@ extension SettingKind where Value: Equatable & Sendable {
 }
 
 // MARK: Scalars
+
+extension ScalarKind {
+    fileprivate func accepting(_ synonyms: [String: Value]) -> ScalarKind {
+        ScalarKind(expected: expected) { text in
+            synonyms[text.lowercased()].map { .value($0) } ?? reading(text)
+        }
+    }
+}
 
 extension ScalarKind where Value == String {
     /// A text that meets a condition.
@@ -152,15 +176,17 @@ extension ScalarKind where Value == String {
             // Settings are printed, and a password stands before this sign. Nobody needs it elsewhere.
             guard !text.contains("@") else {
                 return .mismatch(
-                    found: "one with '@', as before a password",
-                    advice: "put 'Authorization: Basic ...' into the file of \(file)")
+                    found: "a URL with credentials",
+                    advice: "put 'Authorization: Basic ...' in \(file)")
             }
             guard !text.contains("?"), !text.contains("#") else {
                 return .mismatch(
-                    found: "one with parameters", advice: "put secrets into the file of \(file)")
+                    found: "a URL with a query or fragment", advice: "put secrets in \(file)")
             }
             guard !text.hasSuffix("/v1/metrics"), !text.hasSuffix("/v1/metrics/") else {
-                return .mismatch(found: "one with /v1/metrics", advice: "that is added to it")
+                return .mismatch(
+                    found: "a URL that ends in /v1/metrics",
+                    advice: "remove that path, which is appended automatically")
             }
             let isComplete = ["http://", "https://"].contains {
                 text.hasPrefix($0) && text.utf8.count > $0.utf8.count
@@ -187,7 +213,7 @@ extension ScalarKind where Value == Int {
             guard case .success(let number) = integer.parse(text) else { return .mismatch() }
             if number.nonzeroBitCount == 1 { return .value(number) }
             let lower = 1 << (Int.bitWidth - 1 - number.leadingZeroBitCount)
-            return .mismatch(advice: "the nearest ones are \(lower) and \(lower * 2)")
+            return .mismatch(advice: "the nearest are \(lower) and \(lower * 2)")
         }
     }
 }
@@ -205,11 +231,22 @@ extension ScalarKind where Value == Duration? {
     }
 }
 
+extension ScalarKind where Value == NodeAddress {
+    /// An address with any port; `:7946` means all IPv4 interfaces.
+    fileprivate static var listenAddress: ScalarKind {
+        let address = ScalarKind.address(allowsAnyPort: true)
+        return ScalarKind(expected: address.expected) { text in
+            address.reading(text.hasPrefix(":") ? "0.0.0.0" + text : text)
+        }
+    }
+}
+
 extension ScalarKind where Value == NodeAddress? {
     fileprivate static var optionalAddress: ScalarKind {
-        let address = ScalarKind<NodeAddress>.address(allowsAnyPort: true)
+        let address = ScalarKind<NodeAddress>.listenAddress
         return ScalarKind(expected: "'off' or \(address.expected)") { text in
-            if text == "off" { return .value(nil) }
+            // YAML 1.1 tools rewrite an unquoted `off` as `false`.
+            if ["off", "false"].contains(text.lowercased()) { return .value(nil) }
             return switch address.parse(text) {
             case .success(let address): .value(address)
             case .failure(let problem): .mismatch(advice: problem.advice)

@@ -4,9 +4,10 @@ private import GridDocument
 ///
 /// All of them begin with `prefix`, which is no part of the likeness.
 func unknownName(_ name: String, of noun: String, among names: [String], prefix: String = "") -> String {
+    if let advice = name.strayCharacterAdvice { return "unknown \(noun); \(advice)" }
     let candidates = names.map { String($0.dropFirst(prefix.count)) }
-    guard let nearest = nearestName(to: String(name.dropFirst(prefix.count)), among: candidates) else {
-        return "there is no such \(noun); --help lists all of them"
+    guard let nearest = nearestName(to: name.dropFirst(prefix.count).lowercased(), among: candidates) else {
+        return "unknown \(noun); see gridcached --help"
     }
-    return "there is no such \(noun); did you mean \(prefix)\(nearest)?"
+    return "unknown \(noun); did you mean \(prefix)\(nearest)?"
 }

@@ -7,6 +7,7 @@ struct TreeBuilder: ~Copyable {
 
     private var parser: YAMLParser
     private let text: SurrogateEscapes
+    private let references: ReferenceMask
     private let fileName: String
     private let problems: DocumentProblemSink
     private var nodeCount = 0
@@ -15,10 +16,13 @@ struct TreeBuilder: ~Copyable {
     private var depth = 0
 
     /// Makes a builder for `text`; `nil` when memory is short.
-    init?(_ text: SurrogateEscapes, fileName: String, problems: DocumentProblemSink) {
+    init?(
+        _ text: SurrogateEscapes, _ references: ReferenceMask, fileName: String, problems: DocumentProblemSink
+    ) {
         guard let parser = YAMLParser(text.bytes) else { return nil }
         self.parser = parser
         self.text = text
+        self.references = references
         self.fileName = fileName
         self.problems = problems
     }
@@ -42,10 +46,18 @@ struct TreeBuilder: ~Copyable {
         if root.isEmpty { root = DocumentNode(.map([]), at: root.position) }
         _ = try next()
         let end = try next()
-        guard end.kind == .streamEnd else {
-            throw abandon(at: end.position, "a second document starts here; a file holds one")
+        if end.kind != .streamEnd, try !endsAfterEmptyDocument() {
+            throw abandon(at: end.position, "a second YAML document starts here; only one is allowed")
         }
         return root
+    }
+
+    /// Whether the document that has just started is empty and the last, as after a trailing `---`.
+    private mutating func endsAfterEmptyDocument() throws(Abandonment) -> Bool {
+        for kind in [YAMLEvent.Kind.scalar("", .plain), .documentEnd, .streamEnd] {
+            guard try next().kind == kind else { return false }
+        }
+        return true
     }
 
     /// Reads the node that starts with `event`.
@@ -58,9 +70,11 @@ struct TreeBuilder: ~Copyable {
         switch event.kind {
         case .scalar(let masked, let style):
             return DocumentNode(
-                .scalar(text.unmasking(masked, style), isQuoted: style != .plain), at: event.position)
+                .scalar(references.unmasking(text.unmasking(masked, style)), isQuoted: style != .plain),
+                at: event.position)
         case .alias(let name):
-            record(at: event.position, "aliases such as \(("*" + name).quotedForMessage) are not supported")
+            let alias = ("*" + name).quotedForMessage
+            record(at: event.position, "aliases such as \(alias) are not supported; repeat the value")
             return DocumentNode(.scalar("null", isQuoted: false), at: event.position)
         case .listStart:
             return DocumentNode(.list(try items(of: event)), at: event.position)
@@ -114,13 +128,13 @@ struct TreeBuilder: ~Copyable {
     private mutating func key(from event: YAMLEvent) throws(Abandonment) -> String? {
         if case .scalar(let masked, let style) = event.kind {
             refuseProperties(of: event)
-            return text.unmasking(masked, style)
+            return references.unmasking(text.unmasking(masked, style))
         }
         path.append(".?")
         let node = try node(from: event)
         path.removeLast()
         if case .alias = event.kind { return nil }
-        record(at: node.position, "a key must be a word or a text, found \(node.spelling)")
+        record(at: node.position, "a key must be a string, found \(node.spelling)")
         return nil
     }
 
@@ -151,6 +165,9 @@ struct TreeBuilder: ~Copyable {
         do {
             return try parser.next()
         } catch {
+            if let (position, advice) = error.strayCause(in: text.bytes) {
+                throw abandon(at: position, "invalid syntax; \(advice)")
+            }
             throw abandon(at: error.position(in: text.bytes), error.message(in: text.bytes))
         }
     }

@@ -45,10 +45,13 @@ extension Daemon {
         if memoryLimit != cache.memoryLimitInBytes, (try? cache.setMemoryLimit(memoryLimit)) == nil {
             waiting.append("storage.max_memory_mb")
         }
+        for warning in latest.warnings {
+            log.write(LogEvent(.warn, "configuration.doubtful").with("reason", warning))
+        }
         for setting in waiting {
             log.write(
                 LogEvent(.warn, "configuration.waits").with("setting", setting)
-                    .with("value", Setting.text(of: setting, in: latest)).with("remedy", "restart the node"))
+                    .with("value", latest.shownText(of: setting)).with("remedy", "restart the node"))
         }
         log.write(LogEvent(.info, "configuration.reloaded"))
     }

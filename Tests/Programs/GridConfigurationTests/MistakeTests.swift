@@ -8,11 +8,11 @@ struct MistakeTests {
         arguments: [
             ("replica_count: 9", "1:16: replica_count: expected an integer from 1 to 8, found '9'"),
             ("replica_count: three", "1:16: replica_count: expected an integer from 1 to 8, found 'three'"),
-            ("replica_cuont: 3", "1:1: replica_cuont: there is no such setting; did you mean replica_count?"),
-            ("ReplicaCount: 3", "1:1: ReplicaCount: there is no such setting; did you mean replica_count?"),
+            ("replica_cuont: 3", "1:1: replica_cuont: unknown setting; did you mean replica_count?"),
+            ("ReplicaCount: 3", "1:1: ReplicaCount: unknown setting; did you mean replica_count?"),
             (
                 "prefetch_size: 3",
-                "1:1: prefetch_size: there is no such setting; --help lists all of them"
+                "1:1: prefetch_size: unknown setting; see gridcached --help"
             ),
             (
                 "max_memory_mb: 64",
@@ -20,17 +20,13 @@ struct MistakeTests {
             ),
             ("resp:\n  zone: a", "2:3: resp.zone: this setting belongs at the top level, as zone"),
             (
-                "storage.shard_count: 4",
-                "1:1: storage.shard_count: this setting belongs in the map storage, as shard_count"
-            ),
-            (
                 "storage:\n  shard_cout: 4",
-                "2:3: storage.shard_cout: there is no such setting; did you mean shard_count?"
+                "2:3: storage.shard_cout: unknown setting; did you mean shard_count?"
             ),
             (
                 "storage:\n  shard_count: 48",
                 "2:16: storage.shard_count: expected a power of two from 1 to 16384, found '48'; "
-                    + "the nearest ones are 32 and 64"
+                    + "the nearest are 32 and 64"
             ),
             (
                 "storage: 1024",
@@ -50,7 +46,7 @@ struct MistakeTests {
                 "write_concern: most",
                 "1:16: write_concern: expected one of 'local', 'one', 'quorum' or 'all', found 'most'"
             ),
-            ("insecure: yes", "1:11: insecure: expected true or false, found 'yes'"),
+            ("insecure: maybe", "1:11: insecure: expected true or false, found 'maybe'"),
             (
                 "network: {type: udp}",
                 "1:17: network.type: expected one of 'tcp' or 'quic', found 'udp'"
@@ -66,21 +62,27 @@ struct MistakeTests {
                     + "none, found '16:5m'"
             ),
             (
-                "seed_addrs: 127.0.0.1:7946",
-                "1:13: seed_addrs: expected a list of up to 256 elements, each an address such as "
-                    + "'10.0.0.1:7946' or '[::1]:7946', found '127.0.0.1:7946'"
-            ),
-            (
                 "seed_addrs:\n- a:1\n- b",
                 "3:3: seed_addrs: expected an address such as '10.0.0.1:7946' or '[::1]:7946', found 'b'; add a port"
             ),
             (
                 "local_node_id: \"\"",
                 "1:16: local_node_id: expected a name of 1 to 255 bytes without control characters, "
-                    + "found an empty text"
+                    + "found an empty string"
             ),
-            ("weight:", "1:8: weight: expected an integer from 1 to 100, found nothing"),
+            (
+                "weight:",
+                "1:8: weight: expected an integer from 1 to 100, found nothing; add a value or remove the key"
+            ),
             ("weight: [1, 2]", "1:9: weight: expected an integer from 1 to 100, found a list"),
+            (
+                "storage: {shard_count: 4}\nstorage.shard_count: 8",
+                "2:1: storage.shard_count: duplicate setting, first set on line 1"
+            ),
+            (
+                "storage: {max_value_mb: 512KB}",
+                "1:25: storage.max_value_mb: expected a size from 1 to 512 MiB, found '512KB'; it must be a whole number of MiB"
+            ),
             ("zone: a\nzone: b", "2:1: duplicate key 'zone', first set on line 1"),
         ])
     func inFile(text: String, expected: String) {
@@ -92,26 +94,26 @@ struct MistakeTests {
         arguments: [
             (
                 ["--replica-cout", "3"],
-                "--replica-cout: there is no such flag; did you mean --replica-count?"
+                "--replica-cout: unknown flag; did you mean --replica-count?"
             ),
-            (["--replica_count=3"], "--replica_count: there is no such flag; did you mean --replica-count?"),
-            (["--verbose"], "--verbose: there is no such flag; --help lists all of them"),
+            (["--replica_count=3"], "--replica_count: unknown flag; did you mean --replica-count?"),
+            (["--verbose"], "--verbose: unknown flag; see gridcached --help"),
             (
                 ["--ttl", "5"],
                 "--ttl: expected 0 or a duration from 1ms to 3650d, found '5'; add a unit: ns, us, ms, s, m, h or d"
             ),
-            (["--ttl"], "--ttl: a value is missing: write --ttl VALUE or --ttl=VALUE"),
-            (["--zone", "--insecure"], "--zone: a value is missing: write --zone VALUE or --zone=VALUE"),
+            (["--ttl"], "--ttl: missing value; write --ttl VALUE or --ttl=VALUE"),
+            (["--zone", "--insecure"], "--zone: missing value; write --zone VALUE or --zone=VALUE"),
             (["--zone", "a", "--zone=b"], "--zone: the flag is given twice"),
-            (["--insecure", "yes"], "--insecure: expected true or false, found 'yes'"),
+            (["--insecure", "2"], "--insecure: expected true or false, found '2'"),
             (["--insecure=maybe"], "--insecure: expected true or false, found 'maybe'"),
             (
                 ["start"],
-                "'start' is not expected here: every argument is a flag, such as --zone, or the value of one"
+                "'start' is not a flag or the value of one; see gridcached --help"
             ),
             (
                 ["-h"],
-                "'-h' is not expected here: every argument is a flag, such as --zone, or the value of one"
+                "'-h' is not a flag or the value of one; see gridcached --help"
             ),
             (
                 ["--seed-addrs", "a:1,b:0"],
@@ -119,18 +121,18 @@ struct MistakeTests {
             ),
             (
                 ["--otlp-endpoint", "https://user:planted@collector"],
-                "--otlp-endpoint: expected a URL that begins with http:// or https://, found one with '@', as before a password; "
-                    + "put 'Authorization: Basic ...' into the file of otlp.headers_file"
+                "--otlp-endpoint: expected a URL that begins with http:// or https://, found a URL with credentials; "
+                    + "put 'Authorization: Basic ...' in otlp.headers_file"
             ),
             (
                 ["--otlp-endpoint", "http://collector?key=planted"],
-                "--otlp-endpoint: expected a URL that begins with http:// or https://, found one with parameters; "
-                    + "put secrets into the file of otlp.headers_file"
+                "--otlp-endpoint: expected a URL that begins with http:// or https://, found a URL with a query or fragment; "
+                    + "put secrets in otlp.headers_file"
             ),
             (
                 ["--otlp-endpoint", "http://collector:4318/v1/metrics"],
-                "--otlp-endpoint: expected a URL that begins with http:// or https://, found one with /v1/metrics; "
-                    + "that is added to it"
+                "--otlp-endpoint: expected a URL that begins with http:// or https://, found a URL that ends in /v1/metrics; "
+                    + "remove that path, which is appended automatically"
             ),
             (["--config", "none.yaml"], "--config: the file 'none.yaml' does not exist"),
         ])
@@ -146,7 +148,7 @@ struct MistakeTests {
         arguments: [
             (
                 "GRIDCACHE_WEIGHT", "",
-                "GRIDCACHE_WEIGHT: expected an integer from 1 to 100, found an empty text"
+                "GRIDCACHE_WEIGHT: expected an integer from 1 to 100, found an empty string"
             ),
             (
                 "GRIDCACHE_LOG_LEVEL", "trace",
@@ -154,16 +156,17 @@ struct MistakeTests {
             ),
             (
                 "GRIDCACHE_REPLICACOUNT", "2",
-                "GRIDCACHE_REPLICACOUNT: there is no such variable; did you mean GRIDCACHE_REPLICA_COUNT?"
+                "GRIDCACHE_REPLICACOUNT: unknown variable; did you mean GRIDCACHE_REPLICA_COUNT?"
             ),
             (
-                "GRIDCACHE_UNRELATED_NAME", "2",
-                "GRIDCACHE_UNRELATED_NAME: there is no such variable; --help lists all of them"
+                "GRIDCACHE_MAX_MEMORY_MB", "64",
+                "GRIDCACHE_MAX_MEMORY_MB: unknown variable; did you mean GRIDCACHE_STORAGE_MAX_MEMORY_MB?"
             ),
             (
-                "GRIDCACHE_RESP_PORT", "6380",
-                "GRIDCACHE_RESP_PORT: there is no such variable; --help lists all of them"
+                "GRIDCACHE_SEED_ADDRESSES", "a:1",
+                "GRIDCACHE_SEED_ADDRESSES: unknown variable; did you mean GRIDCACHE_SEED_ADDRS?"
             ),
+            ("GRIDCACHE_zone", "a", "GRIDCACHE_zone: unknown variable; did you mean GRIDCACHE_ZONE?"),
             ("GRIDCACHE_CONFIG", "none.yaml", "GRIDCACHE_CONFIG: the file 'none.yaml' does not exist"),
         ])
     func inEnvironment(name: String, value: String, expected: String) {

@@ -28,16 +28,16 @@ struct SettingProblemTests {
     @Test(
         "A mistake is told with its place, what was found and what is allowed",
         arguments: [
-            ("name: [a]\n", "1:7: name: expected a text, found a list"),
-            ("name:\n", "1:6: name: expected a text, found nothing"),
+            ("name: [a]\n", "1:7: name: expected a string, found a list"),
+            ("tls:\n", "1:5: tls: expected true or false, found nothing; add a value or remove the key"),
             ("replica_count: abc\n", "1:16: replica_count: expected an integer from 1 to 7, found 'abc'"),
             ("replica_count: 9\n", "1:16: replica_count: expected an integer from 1 to 7, found '9'"),
-            ("replica_count: 3.0\n", "1:16: replica_count: expected an integer from 1 to 7, found '3.0'"),
+            ("replica_count: 3.5\n", "1:16: replica_count: expected an integer from 1 to 7, found '3.5'"),
             (
                 "replica_count: 03\n",
                 "1:16: replica_count: expected an integer from 1 to 7, found '03'; write it without leading zeros"
             ),
-            ("tls: yes\n", "1:6: tls: expected true or false, found 'yes'"),
+            ("tls: maybe\n", "1:6: tls: expected true or false, found 'maybe'"),
             ("tls: {a: 1}\n", "1:6: tls: expected true or false, found a map"),
             (
                 "timeout: 5\n",
@@ -77,10 +77,10 @@ struct SettingProblemTests {
                 "3:5: seeds[1]: expected an address such as '10.0.0.1:7946' or '[::1]:7946', found 'b'; add a port"
             ),
             ("ports: 1, x\n", "1:8: ports[1]: expected an integer from 1 to 65535, found 'x'"),
-            ("ports: 1,,2\n", "1:8: ports[1]: expected an integer from 1 to 65535, found nothing"),
+            ("ports: 1,,2\n", "1:8: ports[1]: expected an integer from 1 to 65535, found an empty list item"),
             (
                 "ports: {a: 1}\n",
-                "1:8: ports: expected a list, or words with commas between them, found a map"
+                "1:8: ports: expected a list, or comma-separated values, found a map"
             ),
             ("ports: [1, [2]]\n", "1:12: ports[1]: expected an integer from 1 to 65535, found a list"),
             ("ports: [1, null]\n", "1:12: ports[1]: expected an integer from 1 to 65535, found 'null'"),
@@ -92,7 +92,7 @@ struct SettingProblemTests {
             ),
             ("log: debug\n", "1:6: log: expected a map of settings, found 'debug'"),
             ("log:\n  format: xml\n", "2:11: log.format: expected one of 'json' or 'text', found 'xml'"),
-            ("log: {level: 1}\n", "1:7: log: unknown key 'level'; allowed are 'format'"),
+            ("log: {level: 1}\n", "1:7: log: unknown key 'level'; valid keys are 'format'"),
             ("replca_count: 3\n", "1:1: unknown key 'replca_count'; did you mean 'replica_count'?"),
             ("[1, 2]\n", "1:1: expected a map of settings, found a list"),
             ("just words\n", "1:1: expected a map of settings, found 'just words'"),
@@ -104,14 +104,14 @@ struct SettingProblemTests {
     @Test("All mistakes of a file are told together, in its order, whatever order the program asks in")
     func together() {
         let text =
-            "seeds: [a]\nlevle: one\ntls: 1\ntls: true\nlog:\n  fromat: json\nreplica_count: x\nname: &n b\n"
+            "seeds: [a]\nlevle: one\ntls: 2\ntls: true\nlog:\n  fromat: json\nreplica_count: x\nname: &n b\n"
 
         #expect(
             problems(of: text, reading: read) == [
                 "a.yaml:1:9: seeds[0]: expected an address such as '10.0.0.1:7946' or '[::1]:7946', found 'a'; "
                     + "add a port",
                 "a.yaml:2:1: unknown key 'levle'; did you mean 'level'?",
-                "a.yaml:3:6: tls: expected true or false, found '1'",
+                "a.yaml:3:6: tls: expected true or false, found '2'",
                 "a.yaml:4:1: duplicate key 'tls', first set on line 3",
                 "a.yaml:6:3: log: unknown key 'fromat'; did you mean 'format'?",
                 "a.yaml:7:16: replica_count: expected an integer from 1 to 7, found 'x'",

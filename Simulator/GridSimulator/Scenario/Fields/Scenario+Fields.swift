@@ -102,7 +102,7 @@ extension NetworkConditions {
             "corruption", \.corruptionPartsPerMillion, .fraction(),
             "Share of segments and datagrams that arrive with a corrupt byte."),
         Field(
-            "bandwidth", \.bytesPerSecond, .optional(.byteCount(in: 1_000...1 << 40)),
+            "bandwidth", \.bytesPerSecond, .optional(.byteRate(in: 1_000...1 << 40)),
             "How many bytes a second pass from one node to another, over all their connections; unlimited unless given."
         ),
         Field(
