@@ -61,8 +61,7 @@ let core: [Target] = [
         "Sources/Core", "GridReplication",
         [
             "GridCollections", "GridDeterminism", "GridIdentity", "GridPlacement", "GridStore",
-            "GridVersioning",
-            "GridWire",
+            "GridVersioning", "GridWire",
         ], [lifetimes]),
     module(
         "Sources/Core", "GridNode",
@@ -215,8 +214,7 @@ let programs: [Target] = [
 /// What the page about a run is made of, in the order in which its script is put together.
 let pageParts = [
     "page.html", "page.css", "data.js", "view.js", "figure.js", "lanes.js", "messages.js", "curves.js",
-    "views.js",
-    "events.js", "key.js", "page.js",
+    "views.js", "events.js", "key.js", "page.js",
 ]
 
 let simulator: [Target] = [
@@ -248,8 +246,7 @@ let benchmarks: [Target] = [
         name: "gridfuzz",
         dependencies: [
             "GridCollections", "GridCommands", "GridDeterminism", "GridIdentity", "GridLink",
-            "GridMembership",
-            "GridNode", "GridPlacement", "GridReplication", "GridRuntime", "GridStore",
+            "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridRuntime", "GridStore",
             "GridTLS", "GridTransport", "GridVersioning", "GridWire", quic,
         ],
         path: "Benchmarks/gridfuzz",
@@ -262,8 +259,7 @@ let libraryForTests: [Target] = [
         "Sources", "GridCacheTesting",
         [
             "GridCache", "GridCollections", "GridDeterminism", "GridDriver", "GridLink", "GridMembership",
-            "GridNode",
-            "GridReplication", "GridSimulator", "GridVersioning",
+            "GridNode", "GridReplication", "GridSimulator", "GridVersioning",
         ]),
     .executableTarget(
         name: "VirtualCluster", dependencies: ["GridCache", "GridCacheTesting"],
