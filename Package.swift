@@ -135,6 +135,7 @@ let programs: [Target] = [
     .systemLibrary(
         name: "CYAML", path: "Sources/Programs/CYAML", pkgConfig: "yaml-0.1",
         providers: [.apt(["libyaml-dev"]), .brew(["libyaml"])]),
+    module("Sources/Programs", "GridCommandLine", ["GridIdentity"]),
     module("Sources/Programs", "GridDocument", ["CYAML", "GridIdentity"]),
     module(
         "Sources/Programs", "GridConfiguration",
@@ -307,6 +308,7 @@ let testing: [Target] = [
     tests(
         "Programs", "GridConfiguration",
         ["GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity"]),
+    tests("Programs", "GridCommandLine", ["GridCommandLine"]),
     tests("Programs", "GridDocument", ["GridDeterminism", "GridDocument", "GridIdentity"]),
     tests(
         "Programs", "GridCommands",
