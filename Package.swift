@@ -205,9 +205,8 @@ let programs: [Target] = [
     .executableTarget(
         name: "gridctl",
         dependencies: [
-            "GridCollections", "GridConfiguration", "GridDeterminism", "GridDocument", "GridHTTPClient",
-            "GridIdentity",
-            "GridRuntime", "GridTLS",
+            "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
+            "GridHTTPClient", "GridIdentity", "GridRuntime", "GridTLS",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),
 ]
@@ -339,7 +338,8 @@ let testing: [Target] = [
             "gridcached",
         ]),
     tests(
-        "Programs", "gridctl", ["GridDeterminism", "GridDocument", "GridIdentity", "GridTLS", "gridctl"]),
+        "Programs", "gridctl",
+        ["GridCommandLine", "GridDeterminism", "GridDocument", "GridIdentity", "GridTLS", "gridctl"]),
     .testTarget(
         name: "GridCacheTests",
         dependencies: [

@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridConfiguration
 import GridIdentity
 
@@ -138,17 +139,17 @@ extension CommandSpecification {
         CommandSpecification(
             "completion",
             followedBy: Operand(
-                placeholder: "SHELL", completion: .words(ShellCompletion.allCases.map(\.rawValue))),
+                placeholder: "SHELL", completion: .words(Shell.allCases.map(\.rawValue))),
             [], "Prints what has a shell complete these commands. Where to put it stands in its first line."
         ) { arguments throws(CommandProblem) in
-            guard let shell = ShellCompletion(rawValue: arguments.operand) else {
+            guard let shell = Shell(rawValue: arguments.operand) else {
                 throw .misuse("'completion' takes bash, zsh or fish, not '\(arguments.operand)'")
             }
-            return CommandResult(text: shell.script(for: all))
+            return CommandResult(text: shell.completionScript(for: .gridctl))
         },
         CommandSpecification("manual", [], "Prints the manual page. 'gridctl manual | man -l -' shows it.") {
             _ in
-            CommandResult(text: ManualPage.text(of: all))
+            CommandResult(text: ProgramDescription.gridctl.manualPage)
         },
         CommandSpecification(
             "help", followedBy: Operand(placeholder: "COMMAND", isRequired: false), [],

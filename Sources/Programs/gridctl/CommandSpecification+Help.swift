@@ -1,3 +1,5 @@
+import GridCommandLine
+
 extension CommandSpecification {
     /// What `--help` prints.
     static var helpText: String {

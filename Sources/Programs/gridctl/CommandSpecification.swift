@@ -1,43 +1,12 @@
+import GridCommandLine
 import GridDeterminism
 
 /// A command: what it is called, what it takes, and what it does.
 ///
 /// The help, the manual page and the completion of shells are written from ``all``.
 struct CommandSpecification: Sendable {
-    /// What somebody types next.
-    enum Completion: Equatable, Sendable {
-        case nothing
-        case file
-        case folder
-        case words([String])
-    }
-
-    /// `--name VALUE`.
-    struct Option: Equatable, Sendable {
-        let name: String
-        /// What the help writes for the value.
-        let placeholder: String
-        let completion: Completion
-        /// A sentence.
-        let documentation: String
-
-        init(
-            _ name: String, _ placeholder: String, _ documentation: String,
-            completedBy completion: Completion = .nothing
-        ) {
-            self.name = name
-            self.placeholder = placeholder
-            self.completion = completion
-            self.documentation = documentation
-        }
-    }
-
-    /// What follows the name of the command.
-    struct Operand: Equatable, Sendable {
-        let placeholder: String
-        var isRequired = true
-        var completion = Completion.nothing
-    }
+    typealias Option = CommandOption
+    typealias Operand = CommandOperand
 
     /// The name: one word or two.
     let words: [String]
@@ -64,11 +33,6 @@ struct CommandSpecification: Sendable {
     var synopsis: String {
         guard let operand else { return name }
         return operand.isRequired ? "\(name) \(operand.placeholder)" : "\(name) [\(operand.placeholder)]"
-    }
-
-    /// The first sentence of the documentation, without its full stop.
-    var summary: String {
-        String(documentation.prefix { $0 != "." })
     }
 }
 

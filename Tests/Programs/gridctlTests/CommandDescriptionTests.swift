@@ -1,4 +1,5 @@
 import Foundation
+import GridCommandLine
 import Testing
 
 @testable import gridctl
@@ -9,7 +10,7 @@ struct CommandDescriptionTests {
 
     @Test("The help and the manual name every command and every option")
     func complete() {
-        let manual = ManualPage.text(of: commands)
+        let manual = ProgramDescription.gridctl.manualPage
         for command in commands {
             #expect(CommandSpecification.helpText.contains("gridctl \(command.synopsis)"))
             #expect(manual.contains("\n.B \(command.synopsis.replacing("-", with: "\\-"))\n"))
@@ -33,7 +34,7 @@ struct CommandDescriptionTests {
     func bash(words: [String], expected: [String]) throws {
         let quoted = (["gridctl"] + words).map { "'\($0)'" }.joined(separator: " ")
         let script = """
-            \(ShellCompletion.bash.script(for: commands))
+            \(Shell.bash.completionScript(for: .gridctl))
             COMP_WORDS=(\(quoted)); COMP_CWORD=\(words.count)
             _gridctl
             echo "${COMPREPLY[@]}"
