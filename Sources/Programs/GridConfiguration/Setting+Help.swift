@@ -1,6 +1,6 @@
 extension Setting {
     /// What `--help` prints.
-    static var helpText: String {
+    package static var helpText: String {
         let general = [
             helpEntry("\(FlagScanner.fileFlag) FILE", "Reads settings from a file in YAML or JSON."),
             helpEntry(FlagScanner.helpFlag, "Prints this text."),
@@ -21,6 +21,8 @@ extension Setting {
         Usage: gridcached [--config FILE] [--NAME VALUE]...
                gridcached check [--config FILE] [--NAME VALUE]...
                gridcached config show [--origin] [--config FILE] [--NAME VALUE]...
+               gridcached completion bash|zsh|fish
+               gridcached manual
 
         Runs one node of a GridCache cluster and serves it to clients of the Redis protocol. Without
         any arguments the node is alone and reachable from this machine only. "check" says whether a
