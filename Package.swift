@@ -196,11 +196,10 @@ let programs: [Target] = [
     .executableTarget(
         name: "gridcached",
         dependencies: [
-            "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCollections", "GridCommands",
-            "GridConfiguration",
-            "GridDeterminism",
-            "GridDocument", "GridDriver", "GridIdentity", "GridLink", "GridMembership", "GridNode",
-            "GridReplication", "GridRuntime", "GridSidecar", "GridTLS", "GridTransport",
+            "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCollections", "GridCommandLine",
+            "GridCommands", "GridConfiguration", "GridDeterminism", "GridDocument", "GridDriver",
+            "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication", "GridRuntime",
+            "GridSidecar", "GridTLS", "GridTransport",
         ], path: "Sources/Programs/gridcached", swiftSettings: memorySafe),
     .executableTarget(
         name: "gridctl",

@@ -17,6 +17,7 @@ import GridRuntime
 
     private static func run() async -> ExitStatus {
         var arguments = Array(CommandLine.arguments.dropFirst())
+        if let command = DescriptionCommand(arguments) { return command.run() }
         let task = ProgramTask(takingFrom: &arguments)
         let environment = environmentVariables()
         let loader = ConfigurationLoader(
