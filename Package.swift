@@ -224,9 +224,13 @@ let simulator: [Target] = [
             "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridStore",
             "GridVersioning", "GridWire",
         ], resources: pageParts.map { .embedInCode("Page/\($0)") }),
+    .target(name: "CGridScenarios", path: "Simulator/CGridScenarios"),
     .executableTarget(
         name: "gridsim",
-        dependencies: ["GridConfiguration", "GridDeterminism", "GridDocument", "GridSimulator"],
+        dependencies: [
+            "CGridScenarios", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
+            "GridIdentity", "GridSimulator",
+        ],
         path: "Simulator/gridsim", swiftSettings: memorySafe),
 ]
 

@@ -110,7 +110,7 @@ enum Command {
         case .digest(let command): return await command.run()
         case .explain(let command): return command.run()
         case .measure(let command): return command.run()
-        case .list: return try listScenarios()
+        case .list: return try ListCommand().run()
         case .help:
             print(Command.usage)
             return .passed

@@ -4,12 +4,10 @@
     import Darwin
 #endif
 
-/// The names of the files in a folder, sorted.
-func namesOfFiles(in folder: String) throws(CommandProblem) -> [String] {
+/// The names of the files in a folder, sorted; none when the folder cannot be opened.
+func namesOfFiles(in folder: String) -> [String] {
     // The folder stays open until the end of this function, and every entry is read before the next is asked for.
-    guard let directory = unsafe opendir(folder) else {
-        throw CommandProblem(message: "there is no folder \(folder) here")
-    }
+    guard let directory = unsafe opendir(folder) else { return [] }
     defer { unsafe closedir(directory) }
     var names: [String] = []
     while let entry = unsafe readdir(directory) {
