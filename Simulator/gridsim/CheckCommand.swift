@@ -8,7 +8,7 @@ struct CheckCommand {
 
     init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
         program = try arguments.option("--with")
-        source = try SeededSource(&arguments, knowing: ["--with"])
+        source = try SeededSource(&arguments)
     }
 
     func run() throws(CommandProblem) -> ExitStatus {
@@ -24,8 +24,8 @@ struct CheckCommand {
             number += 1
             guard left == right else {
                 print("\(name) is not deterministic; line \(number) of the traces differs:")
-                print("  one      \(left ?? "the end")")
-                print("  another  \(right ?? "the end")")
+                print("  first   \(left ?? "end of trace")")
+                print("  second  \(right ?? "end of trace")")
                 return .violated
             }
             guard let left else { break }
@@ -41,11 +41,11 @@ struct CheckCommand {
         guard isComplete, isCarriedOut else {
             let accounts = statuses.map { $0.map { "exit status \($0)" } ?? "a signal" }
             print(
-                "\(name) was not run to its end: the processes ended with \(accounts.joined(separator: " and "))"
+                "\(name) did not complete: the processes ended with \(accounts.joined(separator: " and "))"
             )
             return .violated
         }
-        print("\(name): two processes agree in all \(number - 1) lines of their traces")
+        print("\(name): both processes wrote the same trace of \(number - 1) lines")
         return .passed
     }
 }

@@ -5,7 +5,7 @@ struct DigestCommand {
     private let runner: SeedRunner
 
     init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
-        runner = try SeedRunner(&arguments, knowing: [])
+        runner = try SeedRunner(&arguments)
     }
 
     func run() async -> ExitStatus {

@@ -17,7 +17,7 @@ struct LineReader: ~Copyable {
     init(ofOutputFrom arguments: [String], by program: String? = nil) throws(CommandProblem) {
         let words = [program ?? CommandLine.arguments[0]] + arguments
         guard let stream = unsafe popen(words.map(\.quotedForShell).joined(separator: " "), "r") else {
-            throw CommandProblem(message: "another process of gridsim cannot be started")
+            throw CommandProblem(message: "cannot start another gridsim process")
         }
         unsafe self.stream = stream
     }

@@ -8,11 +8,11 @@ struct MeasureCommand {
     init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
         seed = try arguments.number("--seed", atLeast: 0) ?? 1
         let name = arguments.optionalOperand()
-        try arguments.finish(knowing: ["--seed"])
+        try arguments.finish()
         measures = ClusterQuestion.all.filter { name == nil || $0.name == name }
         guard !measures.isEmpty else {
             let names = ClusterQuestion.all.map(\.name).joined(separator: ", ")
-            throw CommandProblem(message: "there is no measure '\(name ?? "")'; there are \(names)")
+            throw CommandProblem(message: "unknown measurement '\(name ?? "")'; measurements: \(names)")
         }
     }
 

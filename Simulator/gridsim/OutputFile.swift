@@ -16,7 +16,7 @@ final class OutputFile {
         self.path = path
         // The path outlives the call.
         descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
-        guard descriptor >= 0 else { throw CommandProblem(message: "\(path) cannot be written") }
+        guard descriptor >= 0 else { throw CommandProblem(message: "cannot open \(path) for writing") }
     }
 
     func write(_ text: String) {
@@ -28,7 +28,7 @@ final class OutputFile {
     func close() throws(CommandProblem) {
         flush()
         guard Self.closeDescriptor(descriptor) == 0, !hasFailed else {
-            throw CommandProblem(message: "\(path) cannot be written to its end")
+            throw CommandProblem(message: "cannot write \(path) completely")
         }
     }
 
@@ -40,7 +40,7 @@ final class OutputFile {
         try file.close()
         // The paths outlive the call.
         guard unsafe rename(draft, path) == 0 else {
-            throw CommandProblem(message: "\(path) cannot be replaced by \(draft)")
+            throw CommandProblem(message: "cannot rename \(draft) to \(path)")
         }
     }
 

@@ -31,7 +31,7 @@ func runSimulations(
 
         func startNext() {
             guard let run = next(), let notice = notices.popLast() else { return }
-            notice.note("gridsim: this was under way: gridsim run \(run.path) --seed \(run.seed)")
+            notice.note("gridsim: crashed while running: gridsim run \(run.path) --seed \(run.seed)")
             let position = startedCount
             startedCount += 1
             group.addTask {

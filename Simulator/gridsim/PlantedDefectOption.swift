@@ -13,7 +13,7 @@
             }
             guard let defect = PlantedDefect(rawValue: name) else {
                 let names = PlantedDefect.allCases.map(\.rawValue).joined(separator: ", ")
-                throw CommandProblem(message: "there is no defect '\(name)'; there are \(names)")
+                throw CommandProblem(message: "unknown defect '\(name)'; defects: \(names)")
             }
             self.defect = defect
         }

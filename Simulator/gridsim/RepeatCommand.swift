@@ -17,8 +17,8 @@ struct RepeatCommand {
     init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
         jobCount = Int(try arguments.number("--jobs", in: 1...256) ?? 1)
         let junitPath = try arguments.option("--junit")
-        let path = try arguments.operand("the file with the list of runs")
-        try arguments.finish(knowing: ["--jobs", "--junit"])
+        let path = try arguments.operand("FILE")
+        try arguments.finish()
         runs = try Self.read(path)
         self.path = path
         junitFile = try junitPath.map(OutputFile.init)
@@ -80,6 +80,6 @@ struct RepeatCommand {
         print(
             "FAILED     gridsim run \(run.source.path) --seed \(report.seed): \(report.violations[0].rule.rawValue)"
         )
-        if !run.entry.cause.isEmpty { print("           it failed once because \(run.entry.cause)") }
+        if !run.entry.cause.isEmpty { print("           earlier failure: \(run.entry.cause)") }
     }
 }

@@ -8,12 +8,12 @@ struct ReplayCommand {
 
     init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
         output = try RunOutput(&arguments)
-        let path = try arguments.operand("the file of a recorded run")
-        try arguments.finish(knowing: RunOutput.options)
+        let path = try arguments.operand("FILE")
+        try arguments.finish()
         file = try ScenarioFile(named: path)
         guard let seed = file.scenario.seed, file.scenario.recording.digest != nil else {
             throw CommandProblem(
-                message: "\(file.path) is no recorded run; 'gridsim run SCENARIO --record FILE' writes one")
+                message: "\(file.path) is not a recording; 'gridsim run SCENARIO --record FILE' writes one")
         }
         self.seed = seed
     }
@@ -23,9 +23,9 @@ struct ReplayCommand {
         output.tell(report, path: file.path)
         let recording = file.scenario.recording
         if report.digestText == recording.digest {
-            print("replayed   the same events as when it was recorded")
+            print("replayed   the events match the recording")
         } else {
-            print("replayed   other events than when it was recorded: the program has changed since")
+            print("replayed   the events differ from the recording: the program or the file has changed")
         }
         return report.hasPassed ? .passed : .violated
     }

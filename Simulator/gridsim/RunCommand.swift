@@ -9,7 +9,7 @@ struct RunCommand {
     init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
         followedKey = try arguments.number("--key", atLeast: 0).map { Int($0) }
         output = try RunOutput(&arguments)
-        source = try SeededSource(&arguments, knowing: ["--key"] + RunOutput.options)
+        source = try SeededSource(&arguments)
     }
 
     func run() throws(CommandProblem) -> ExitStatus {
@@ -17,7 +17,9 @@ struct RunCommand {
         let keyCount = scenario.workload.keyCount + (scenario.workload.sequences?.keyCount ?? 0)
         if let followedKey, followedKey >= keyCount {
             throw CommandProblem(
-                message: "the workload has \(keyCount) keys, from 0 on")
+                message:
+                    "--key \(followedKey) is out of range: the workload has \(keyCount) keys, numbered from 0"
+            )
         }
         let report = try output.run(scenario, seed: source.seed, path: source.path) { world in
             world.followedKey = followedKey

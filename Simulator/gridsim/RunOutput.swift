@@ -3,8 +3,6 @@ import GridSimulator
 
 /// What a person wants to have of one run, besides whether it passed.
 struct RunOutput {
-    static let options = ["--record", "--trace", "--html", "--html-window", "--junit", "--verbose"]
-
     private let recordPath: String?
     private let tracePath: String?
     private let pagePath: String?
@@ -21,7 +19,7 @@ struct RunOutput {
         pagePath = try arguments.option("--html")
         junitPath = try arguments.option("--junit")
         guard window == nil || pagePath != nil else {
-            throw CommandProblem(message: "--html-window needs --html FILE")
+            throw CommandProblem(message: "--html-window requires --html FILE")
         }
     }
 
@@ -31,7 +29,7 @@ struct RunOutput {
         guard ends.count == 2, case .success(let begin) = ends[0], case .success(let end) = ends[1],
             begin <= end
         else {
-            throw CommandProblem(message: "--html-window needs two times such as 12s-15s, not '\(text)'")
+            throw CommandProblem(message: "--html-window must be a time range such as 12s-15s, not '\(text)'")
         }
         return begin...end
     }

@@ -10,22 +10,17 @@ struct SeedRunner {
     let jobCount: Int
     let timeLimit: Duration?
 
-    /// The options that ``init(_:)`` takes.
-    static let options = ["--seeds", "--first", "--jobs", "--time", "--config"]
-
     /// Takes its options and the scenario from the arguments of a command, after those that the command takes itself.
-    ///
-    /// `options`: what the command has taken.
-    init(_ arguments: inout ArgumentReader, knowing options: [String]) throws(CommandProblem) {
+    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
         count = try arguments.number("--seeds", atLeast: 1)
         first = try arguments.number("--first", atLeast: 0) ?? 1
         jobCount = Int(try arguments.number("--jobs", in: 1...256) ?? 1)
         timeLimit = try arguments.duration("--time", in: .seconds(1) ... .seconds(604_800))
         let configuration = try arguments.option("--config")
         let name = arguments.optionalOperand() ?? Scenario.randomName
-        try arguments.finish(knowing: Self.options + options)
+        try arguments.finish()
         guard count != nil || timeLimit != nil else {
-            throw CommandProblem(message: "--seeds N or --time T is missing: how much to run")
+            throw CommandProblem(message: "--seeds N or --time DURATION is required")
         }
         source = try ScenarioSource(named: name, configuration: configuration)
     }

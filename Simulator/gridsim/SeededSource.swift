@@ -7,15 +7,11 @@ struct SeededSource {
     let seed: UInt64
 
     /// Takes all that is left of the arguments, after those that the command takes itself.
-    ///
-    /// `operand`: what a message calls the scenario. `options`: what the command has taken.
-    init(
-        _ arguments: inout ArgumentReader, operand: String = "the scenario", knowing options: [String] = []
-    ) throws(CommandProblem) {
+    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
         let seed = try arguments.number("--seed", atLeast: 0)
         let configuration = try arguments.option("--config")
-        let name = try arguments.operand(operand)
-        try arguments.finish(knowing: ["--seed", "--config"] + options)
+        let name = try arguments.operand("SCENARIO")
+        try arguments.finish()
         source = try ScenarioSource(named: name, configuration: configuration)
         self.seed = seed ?? source.seed ?? 1
     }

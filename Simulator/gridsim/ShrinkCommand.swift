@@ -10,9 +10,7 @@ struct ShrinkCommand {
     init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
         timeLimit = try arguments.duration("--time", in: .seconds(1) ... .seconds(86_400)) ?? .seconds(60)
         outputPath = try arguments.option("--output") ?? "shrunk.json"
-        source = try SeededSource(
-            &arguments, operand: "the failing run: a recorded file, or a scenario with --seed",
-            knowing: ["--time", "--output"])
+        source = try SeededSource(&arguments)
     }
 
     func run() throws(CommandProblem) -> ExitStatus {
@@ -32,7 +30,7 @@ struct ShrinkCommand {
         else {
             throw CommandProblem(
                 message:
-                    "\(source.path) with seed \(source.seed) violates nothing: there is nothing to shrink")
+                    "\(source.path) with seed \(source.seed) passes, so there is no failure to shrink")
         }
         print("violated   \(shrinker.report.violations.first?.rule.rawValue ?? "")")
         print(shrinker.account)

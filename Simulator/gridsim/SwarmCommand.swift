@@ -9,7 +9,7 @@ struct SwarmCommand {
     init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
         collectsFailures = arguments.flag("--collect")
         let junitPath = try arguments.option("--junit")
-        runner = try SeedRunner(&arguments, knowing: ["--collect", "--junit"])
+        runner = try SeedRunner(&arguments)
         junitFile = try junitPath.map(OutputFile.init)
     }
 

@@ -53,8 +53,8 @@ struct SwarmTally {
         guard source.isRandom else { return (lines + outcomes.lines).joined(separator: "\n") }
         let missing = marks.missing
         lines.append(
-            "rare states: \(Mark.allCases.count - missing.count) of \(Mark.allCases.count) were reached")
-        lines += missing.map { "  never: \($0.rawValue)" }
+            "rare states: \(Mark.allCases.count - missing.count) of \(Mark.allCases.count) reached")
+        lines += missing.map { "  not reached: \($0.rawValue)" }
         return lines.joined(separator: "\n")
     }
 }

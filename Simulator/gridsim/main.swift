@@ -6,7 +6,7 @@
 
 do throws(CommandProblem) {
     #if GRID_PLANTED_DEFECTS
-        var arguments = ArgumentReader(Array(CommandLine.arguments.dropFirst()))
+        var arguments = ArgumentReader(Array(CommandLine.arguments.dropFirst()), options: ["--defect"])
         let defect = try PlantedDefectOption(&arguments)
         let status = try await defect.run(Command(arguments: arguments.rest))
     #else
