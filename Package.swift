@@ -365,7 +365,8 @@ let testing: [Target] = [
         ],
         path: "Tests/SimulationTests", swiftSettings: strict),
     .testTarget(
-        name: "IntegrationTests", dependencies: ["GridCollections", "gridcached", "gridctl"],
+        name: "IntegrationTests",
+        dependencies: ["GridCollections", "GridIdentity", "gridcached", "gridctl", "gridsim"],
         path: "Tests/IntegrationTests",
         swiftSettings: strict),
     .testTarget(name: "HouseRulesTests", path: "Tests/HouseRulesTests", swiftSettings: strict),
