@@ -1,7 +1,7 @@
-# The settings of the node that gridcached.service runs; README.md in the folder above tells where they go.
+# The configuration of gridcached.service. "gridcached --help" lists every setting.
 #
-# As they are, the node serves the programs of its own machine. For a cluster, let local_address be where the other nodes reach
-# this one, and name the same seeds at all of them:
+# By default the node listens on loopback only. For a cluster, copy one node's /etc/gridcached/secret to the others, set
+# local_address to the address at which they reach this node, and list the same seeds on all of them:
 #
 #     seed_addrs: [10.0.0.1:7946, 10.0.0.2:7946]
 
