@@ -20,8 +20,9 @@ extension ProgramDescription {
 
     private func manualLines(of command: CommandDescription) -> [String] {
         let grouped = optionGroups.flatMap(\.options)
-        let names = command.options.filter(grouped.contains).map(\.name)
-        let own = command.options.filter { !grouped.contains($0) }
+        let specific = command.options.filter { !options.contains($0) && !$0.documentation.isEmpty }
+        let names = specific.filter(grouped.contains).map(\.name)
+        let own = specific.filter { !grouped.contains($0) }
         var lines = entry(command.synopsis, command.documentation)
         if !names.isEmpty { lines += [".br", escaped("Options: \(names.joined(separator: ", ")).")] }
         if !own.isEmpty { lines += [".RS"] + own.flatMap { entry($0.synopsis, $0.documentation) } + [".RE"] }

@@ -6,6 +6,9 @@ extension ProgramDescription {
     ///
     ///     A paragraph.
     ///
+    ///     Commands
+    ///       command   Its documentation, on one line.
+    ///
     ///     Title of a group
     ///       --flag VALUE
     ///           Its documentation.
@@ -13,12 +16,15 @@ extension ProgramDescription {
     /// A command whose synopsis mentions options accepts those of all groups.
     package init(name: String, summary: String, helpText: String) {
         self.init(name: name, summary: summary)
+        var commandRows: [Substring] = []
         for block in helpText.split(separator: "\n\n") {
             let lines = block.split(separator: "\n")
             if block.hasPrefix("Usage:") {
                 synopses += lines.map { line in
                     line.split(separator: " ").drop { $0 != name }.dropFirst().joined(separator: " ")
                 }
+            } else if lines.first == "Commands" {
+                commandRows += lines.dropFirst()
             } else if lines.count > 1, lines[1].hasPrefix("  -") {
                 optionGroups.append(OptionGroup(title: String(lines[0]), Self.options(in: lines.dropFirst())))
             } else if !lines.isEmpty {
@@ -26,7 +32,7 @@ extension ProgramDescription {
             }
         }
         options = optionGroups.flatMap(\.options)
-        commands = synopses.compactMap { command(in: $0) }
+        commands = synopses.compactMap { command(in: $0, documentedIn: commandRows) }
     }
 
     private static func options(in lines: ArraySlice<Substring>) -> [CommandOption] {
@@ -41,7 +47,7 @@ extension ProgramDescription {
         }
     }
 
-    private func command(in synopsis: String) -> CommandDescription? {
+    private func command(in synopsis: String, documentedIn rows: [Substring]) -> CommandDescription? {
         let words = synopsis.split(separator: " ")
         let name = words.prefix { $0.allSatisfy(\.isLowercase) }
         guard !name.isEmpty else { return nil }
@@ -54,8 +60,11 @@ extension ProgramDescription {
         let ownFlags = rest.filter { $0.hasPrefix("[--") && $0.hasSuffix("]") }
             .map { CommandOption(String($0.dropFirst().dropLast()), "", "") }
         let takesOptions = rest.contains { $0.hasPrefix("[--") }
+        let term = "  \(name.joined(separator: " "))  "
+        let documentation = rows.first { $0.hasPrefix(term) }?.dropFirst(term.count).drop { $0 == " " }
         return CommandDescription(
-            name.joined(separator: " "), followedBy: operand, takesOptions ? ownFlags + options : [], "")
+            name.joined(separator: " "), followedBy: operand, takesOptions ? ownFlags + options : [],
+            String(documentation ?? ""))
     }
 
     /// Files for `FILE`, and the literal choices of a placeholder such as `tcp|quic` or `HOST:PORT|off`.

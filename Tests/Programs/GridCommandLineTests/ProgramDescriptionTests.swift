@@ -15,6 +15,9 @@ struct ProgramDescriptionTests {
 
             .5 litres fit.
 
+            Commands
+              level show   Print the level.
+
             Heating
               --recipe FILE
                   Read a recipe, such as
@@ -40,6 +43,7 @@ struct ProgramDescriptionTests {
     @Test("The usage lines of a help text yield its commands")
     func parsedCommands() {
         #expect(parsed.commands.map(\.synopsis) == ["level show", "pour cup|pot"])
+        #expect(parsed.commands.map(\.documentation) == ["Print the level.", ""])
         #expect(
             parsed.commands.map { $0.options.map(\.name) } == [
                 ["--raw", "--recipe", "--keep-warm", "--quiet"], [],
@@ -53,7 +57,7 @@ struct ProgramDescriptionTests {
 
         #expect(
             lines.filter { $0.hasPrefix(".SH") } == [
-                ".SH NAME", ".SH SYNOPSIS", ".SH DESCRIPTION", ".SH OPTIONS",
+                ".SH NAME", ".SH SYNOPSIS", ".SH DESCRIPTION", ".SH COMMANDS", ".SH OPTIONS",
             ])
         #expect(lines.contains("Boils water. Mind the steam."))
         #expect(lines.contains(#"\&.5 litres fit."#))
