@@ -61,8 +61,7 @@ let core: [Target] = [
         "Sources/Core", "GridReplication",
         [
             "GridCollections", "GridDeterminism", "GridIdentity", "GridPlacement", "GridStore",
-            "GridVersioning",
-            "GridWire",
+            "GridVersioning", "GridWire",
         ], [lifetimes]),
     module(
         "Sources/Core", "GridNode",
@@ -136,6 +135,7 @@ let programs: [Target] = [
     .systemLibrary(
         name: "CYAML", path: "Sources/Programs/CYAML", pkgConfig: "yaml-0.1",
         providers: [.apt(["libyaml-dev"]), .brew(["libyaml"])]),
+    module("Sources/Programs", "GridCommandLine", ["GridIdentity"]),
     module("Sources/Programs", "GridDocument", ["CYAML", "GridIdentity"]),
     module(
         "Sources/Programs", "GridConfiguration",
@@ -196,18 +196,16 @@ let programs: [Target] = [
     .executableTarget(
         name: "gridcached",
         dependencies: [
-            "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCollections", "GridCommands",
-            "GridConfiguration",
-            "GridDeterminism",
-            "GridDocument", "GridDriver", "GridIdentity", "GridLink", "GridMembership", "GridNode",
-            "GridReplication", "GridRuntime", "GridSidecar", "GridTLS", "GridTransport",
+            "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCollections", "GridCommandLine",
+            "GridCommands", "GridConfiguration", "GridDeterminism", "GridDocument", "GridDriver",
+            "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication", "GridRuntime",
+            "GridSidecar", "GridTLS", "GridTransport",
         ], path: "Sources/Programs/gridcached", swiftSettings: memorySafe),
     .executableTarget(
         name: "gridctl",
         dependencies: [
-            "GridCollections", "GridConfiguration", "GridDeterminism", "GridDocument", "GridHTTPClient",
-            "GridIdentity",
-            "GridRuntime", "GridTLS",
+            "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
+            "GridHTTPClient", "GridIdentity", "GridRuntime", "GridTLS",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),
 ]
@@ -215,8 +213,7 @@ let programs: [Target] = [
 /// What the page about a run is made of, in the order in which its script is put together.
 let pageParts = [
     "page.html", "page.css", "data.js", "view.js", "figure.js", "lanes.js", "messages.js", "curves.js",
-    "views.js",
-    "events.js", "key.js", "page.js",
+    "views.js", "events.js", "key.js", "page.js",
 ]
 
 let simulator: [Target] = [
@@ -227,9 +224,13 @@ let simulator: [Target] = [
             "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridStore",
             "GridVersioning", "GridWire",
         ], resources: pageParts.map { .embedInCode("Page/\($0)") }),
+    .target(name: "CGridScenarios", path: "Simulator/CGridScenarios"),
     .executableTarget(
         name: "gridsim",
-        dependencies: ["GridConfiguration", "GridDeterminism", "GridDocument", "GridSimulator"],
+        dependencies: [
+            "CGridScenarios", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
+            "GridIdentity", "GridSimulator",
+        ],
         path: "Simulator/gridsim", swiftSettings: memorySafe),
 ]
 
@@ -248,8 +249,7 @@ let benchmarks: [Target] = [
         name: "gridfuzz",
         dependencies: [
             "GridCollections", "GridCommands", "GridDeterminism", "GridIdentity", "GridLink",
-            "GridMembership",
-            "GridNode", "GridPlacement", "GridReplication", "GridRuntime", "GridStore",
+            "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridRuntime", "GridStore",
             "GridTLS", "GridTransport", "GridVersioning", "GridWire", quic,
         ],
         path: "Benchmarks/gridfuzz",
@@ -262,8 +262,7 @@ let libraryForTests: [Target] = [
         "Sources", "GridCacheTesting",
         [
             "GridCache", "GridCollections", "GridDeterminism", "GridDriver", "GridLink", "GridMembership",
-            "GridNode",
-            "GridReplication", "GridSimulator", "GridVersioning",
+            "GridNode", "GridReplication", "GridSimulator", "GridVersioning",
         ]),
     .executableTarget(
         name: "VirtualCluster", dependencies: ["GridCache", "GridCacheTesting"],
@@ -311,6 +310,7 @@ let testing: [Target] = [
     tests(
         "Programs", "GridConfiguration",
         ["GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity"]),
+    tests("Programs", "GridCommandLine", ["GridCommandLine"]),
     tests("Programs", "GridDocument", ["GridDeterminism", "GridDocument", "GridIdentity"]),
     tests(
         "Programs", "GridCommands",
@@ -341,7 +341,8 @@ let testing: [Target] = [
             "gridcached",
         ]),
     tests(
-        "Programs", "gridctl", ["GridDeterminism", "GridDocument", "GridIdentity", "GridTLS", "gridctl"]),
+        "Programs", "gridctl",
+        ["GridCommandLine", "GridDeterminism", "GridDocument", "GridIdentity", "GridTLS", "gridctl"]),
     .testTarget(
         name: "GridCacheTests",
         dependencies: [
@@ -364,7 +365,8 @@ let testing: [Target] = [
         ],
         path: "Tests/SimulationTests", swiftSettings: strict),
     .testTarget(
-        name: "IntegrationTests", dependencies: ["GridCollections", "gridcached", "gridctl"],
+        name: "IntegrationTests",
+        dependencies: ["GridCollections", "GridIdentity", "gridcached", "gridctl", "gridsim"],
         path: "Tests/IntegrationTests",
         swiftSettings: strict),
     .testTarget(name: "HouseRulesTests", path: "Tests/HouseRulesTests", swiftSettings: strict),

@@ -1,6 +1,6 @@
 extension Setting {
     /// What `--help` prints.
-    static var helpText: String {
+    package static var helpText: String {
         let general = [
             helpEntry("\(FlagScanner.fileFlag) FILE", "Read settings from a YAML or JSON file."),
             helpEntry(FlagScanner.helpFlag, "Print this help."),
@@ -21,6 +21,8 @@ extension Setting {
         Usage: gridcached [--config FILE] [--NAME VALUE]...
                gridcached check [--config FILE] [--NAME VALUE]...
                gridcached config show [--origin] [--config FILE] [--NAME VALUE]...
+               gridcached completion bash|zsh|fish
+               gridcached manual
 
         Run a GridCache node that serves Redis and memcached clients. With no arguments, it runs as
         a single node on loopback.
