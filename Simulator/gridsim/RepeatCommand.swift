@@ -78,7 +78,7 @@ struct RepeatCommand {
 
     private func tell(of report: SimulationReport, _ run: ListedRun) {
         print(
-            "FAILED     gridsim run \(run.source.path) --seed \(report.seed): \(report.violations[0].rule.rawValue)"
+            "FAILED     gridsim run \(run.source.path) --seed \(report.seed): \(report.violations[0].rule.statement)"
         )
         if !run.entry.cause.isEmpty { print("           earlier failure: \(run.entry.cause)") }
     }

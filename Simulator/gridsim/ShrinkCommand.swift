@@ -32,7 +32,7 @@ struct ShrinkCommand {
                 message:
                     "\(source.path) with seed \(source.seed) passes, so there is no failure to shrink")
         }
-        print("violated   \(shrinker.report.violations.first?.rule.rawValue ?? "")")
+        print("violated   \(shrinker.report.violations.first?.rule.statement ?? "")")
         print(shrinker.account)
         shrinker.shrink { print($0.account) }
         if let problem { throw problem }

@@ -42,7 +42,7 @@ struct SwarmCommand {
         guard collectsFailures else {
             return print(report.summary(path: path, style: TextStyle(hasColors: Terminal.showsColors)))
         }
-        let rule = report.violations.first.map { ": \($0.rule.rawValue)" } ?? ""
+        let rule = report.violations.first.map { ": \($0.rule.statement)" } ?? ""
         print("FAILED     gridsim run \(path) --seed \(report.seed)\(rule)")
         if let violation = report.violations.first { print("           \(violation.details)") }
     }
