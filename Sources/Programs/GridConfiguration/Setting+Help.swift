@@ -30,6 +30,8 @@ extension Setting {
         Commands
           check         Validate the configuration and print warnings, without starting a node.
           config show   Print every setting; --origin adds where each one was set.
+          completion    Print the completion script for bash, zsh or fish.
+          manual        Print the manual page.
 
         Flags override environment variables, which override the file. --resp-bind-addr is the
         variable GRIDCACHE_RESP_BIND_ADDR and the key bind_addr under resp in a file; --config is
