@@ -3,11 +3,11 @@ package import GridDeterminism
 import GridIdentity
 package import GridLink
 import GridPlacement
-import GridReplication
+package import GridReplication
 import GridVersioning
-import GridWire
+package import GridWire
 
-/// What one I/O loop does with data: operations of users, requests of peers, and the outboxes assigned to it.
+/// What one I/O loop does with data: it routes operations of users and messages of peers to its components.
 ///
 /// A node has one data plane per loop, numbered from 0; each has connections of its own to the peers, and all share
 /// one ``Replica``. The outbox of a peer is flushed by the plane whose number is the outbox's number modulo the
@@ -22,30 +22,17 @@ package struct DataPlane: ~Copyable, LinkOwner {
     package let replica: Replica
     package let configuration: DataPlaneConfiguration
     var rpc: PeerRPC
-    var reads: ReadCoordinator
-    var boundedReads: BoundedReadCoordinator
-    var writes: WriteCoordinator
-    var fences: FlushCoordinator
-    var barrier: DeliveryBarrier
-    var traces = RequestTraces()
-    var ownership = Ownership.none
-    var deadlines = Timetable<Deadline>()
-    var flushes: [OutboxFlush] = []
-    /// The pace at which this plane sends slots and hints, and that at which it calls for slots.
-    var handOverBytes: RateLimit
-    var pulledBytes: RateLimit
-    var surveys = GenerationalTable<Survey>()
+    private var reads: ReadCoordinator
+    private var boundedReads: BoundedReadCoordinator
+    private var writes: WriteCoordinator
+    private var sender: ReplicationSender
+    private var receiver: ReplicationReceiver
+    private var queries: ClusterQueries
+    private var fences: FlushCoordinator
+    private var traces = RequestTraces()
+    private var ownership = Ownership.none
     /// Names the next operation or survey of a user.
-    var nextNumber: UInt64 = 0
-
-    /// What the plane has to do later, beside what its components have.
-    enum Deadline: Hashable, Sendable {
-        /// To give up a batch, or a question about slots or keys.
-        case request(PeerRequest.Key)
-        case flush(outbox: UInt32)
-        /// To close the connections to where a member was.
-        case disconnect(NodeAddress)
-    }
+    private var nextNumber: UInt64 = 0
 
     package init(local: LinkIdentity, replica: Replica, configuration: DataPlaneConfiguration) {
         self.replica = replica
@@ -55,9 +42,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         boundedReads = BoundedReadCoordinator(replica: replica, configuration: configuration)
         writes = WriteCoordinator(replica: replica, configuration: configuration)
         fences = FlushCoordinator(replica: replica, configuration: configuration)
-        barrier = DeliveryBarrier(replica: replica, configuration: configuration)
-        handOverBytes = RateLimit(countPerSecond: configuration.handOverBytesPerSecond)
-        pulledBytes = handOverBytes
+        sender = ReplicationSender(replica: replica, configuration: configuration)
+        receiver = ReplicationReceiver(replica: replica, configuration: configuration)
+        queries = ClusterQueries(replica: replica, configuration: configuration)
     }
 
     package var links: LinkTable {
@@ -73,15 +60,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
     /// It is mutating for the same reason as that of ``Node``.
     package var nextDeadline: Instant? {
         mutating get {
-            while case .request(let request) = deadlines.first, !rpc.isPending(request) {
-                deadlines.removeFirst()
-            }
-            var next = min(deadlines.next, rpc.links.nextDeadline ?? .distantFuture)
-            next = min(next, reads.nextDeadline)
-            next = min(next, boundedReads.nextDeadline)
-            next = min(next, writes.nextDeadline)
-            next = min(next, fences.nextDeadline)
-            next = min(next, barrier.nextDeadline)
+            rpc.skipObsoleteAlarms()
+            var next = min(min(rpc.nextAlarm, sender.nextDeadline), rpc.links.nextDeadline ?? .distantFuture)
+            next = min(next, min(reads.nextDeadline, boundedReads.nextDeadline))
+            next = min(next, min(writes.nextDeadline, min(fences.nextDeadline, queries.nextDeadline)))
             return next == .distantFuture ? nil : next
         }
     }
@@ -89,14 +71,25 @@ package struct DataPlane: ~Copyable, LinkOwner {
     /// How many operations of users and peers are under way.
     package var operationCount: Int { reads.count + boundedReads.count + writes.count + fences.count }
 
+    /// Traps when a component contradicts itself.
+    package func checkInvariants() {
+        sender.checkInvariants(over: rpc)
+        queries.checkInvariants()
+    }
+
+    // MARK: Events
+
     /// Does what is due; early, late and repeated calls are harmless.
     package mutating func reachedDeadline(at now: Moment, into effects: inout DataPlaneEffects) {
-        while let deadline = deadlines.takeDue(at: now.instant) {
-            switch deadline {
-            case .request(let request): expireRequest(request, at: now, into: &effects)
-            case .flush(let number): flushIfDue(number, at: now, into: &effects)
+        while min(rpc.nextAlarm, sender.nextDeadline) <= now.instant {
+            switch rpc.nextAlarm <= sender.nextDeadline ? rpc.takeAlarm(at: now.instant) : nil {
+            case .request(let key):
+                guard let request = rpc.take(key) else { continue }
+                sender.noteTimeout(of: request, at: now)
+                fail(request, key, wasSent: true, at: now, into: &effects)
             case .disconnect(let address):
                 if !ownership.addresses.contains(address) { disconnect(address, at: now, into: &effects) }
+            case nil: sender.flushNext(over: &rpc, at: now, into: &effects)
             }
         }
         superviseLinks(at: now, into: &effects)
@@ -105,10 +98,13 @@ package struct DataPlane: ~Copyable, LinkOwner {
         reads.reachedDeadline(over: &rpc, at: now, into: &effects)
         boundedReads.reachedDeadline(over: &rpc, at: now, into: &effects)
         fences.reachedDeadline(over: &rpc, at: now, into: &effects)
-        for survey in barrier.reachedDeadline(over: &rpc, at: now, into: &effects) {
-            resumeSurvey(survey, at: now, into: &effects)
-        }
+        queries.reachedDeadline(over: &rpc, at: now, into: &effects)
         links.flush(into: &effects.links)
+    }
+
+    /// Something waits in an outbox that this plane flushes.
+    package mutating func outboxWoke(_ outbox: Outbox, at now: Moment, into effects: inout DataPlaneEffects) {
+        sender.wake(outbox, over: &rpc, at: now, into: &effects)
     }
 
     /// Another ownership was published.
@@ -124,7 +120,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         for address in departed {
             // The answers of a primary that has left may be on their way; without them nobody knows what it has decided.
             if rpc.awaitsOrder(at: address), !rpc.isSilent(address, at: now) {
-                deadlines.add(.disconnect(address), at: now.instant + configuration.probeDelay)
+                rpc.set(.disconnect(address), at: now.instant + configuration.probeDelay)
             } else {
                 disconnect(address, at: now, into: &effects)
             }
@@ -139,13 +135,275 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 ownership.addresses[index], except: ownership.table.members[index].id, into: &effects.links)
         }
         for link in dropped { failRequests(on: link, wereSent: true, at: now, into: &effects) }
-        flushes.removeAll { flush in !ownership.outboxes.contains { $0 === flush.outbox } }
+        sender.ownershipChanged(to: ownership)
         links.flush(into: &effects.links)
     }
 
     package mutating func linkWasLost(_ lost: LostLink, at now: Moment, into effects: inout DataPlaneEffects)
     {
         failRequests(on: lost.link, wereSent: lost.wasEstablished, at: now, into: &effects)
+    }
+
+    // MARK: Requests of users
+
+    /// Begins what a user asks for; what this node can answer by itself is answered at once.
+    ///
+    /// Peers that are asked for it hear of its `trace`.
+    package mutating func begin(
+        _ request: CacheRequest, tracedBy trace: TraceContext? = nil, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> BegunOperation {
+        begin(at: now, into: &effects) { (plane, id, effects) throws(OperationFailure) in
+            let (decision, concern): (Decision, WriteConcern)
+            var terms = OrderTerms()
+            switch request {
+            case .read(let key, let level, let floor):
+                let query = ReadCoordinator.Query(id: id, key: key, level: level, floor: floor, trace: trace)
+                return try plane.beginRead(query, at: now, into: &effects)
+            case .boundedRead(let key, let staleness):
+                if let overload = plane.overload { throw overload }
+                return try plane.boundedReads.begin(
+                    id, key: key, maximumStaleness: staleness, tracedBy: trace, over: &plane.rpc, at: now,
+                    into: &effects)
+            case .orderedRead(let key, let watches):
+                (decision, concern) = (.read(key: key, isThorough: true), .one)
+                terms.watches = watches
+            case .update(let update, let asked): (decision, concern) = (.update(update), asked)
+            case .transaction(let transaction, let asked):
+                (decision, concern) = (.transaction(transaction), asked)
+            }
+            if let overload = plane.overload { throw overload }
+            let order = Order(
+                decision, concern, for: .user(id), terms: terms, tracedBy: trace,
+                timeout: plane.configuration.writeTimeout,
+                at: now.instant)
+            try plane.writes.begin(order, over: &plane.rpc, at: now, into: &effects)
+        }
+    }
+
+    /// Begins to read what one member holds of a key, for people who want to know where copies differ.
+    ///
+    /// Nobody else is asked, and nothing is repaired. `owner` is a position in the placement of `ownership`.
+    package mutating func beginInspection(
+        of key: [UInt8], at owner: UInt16, in ownership: Ownership, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> BegunOperation {
+        begin(at: now, into: &effects) { (plane, id, effects) throws(OperationFailure) in
+            try plane.replica.check(key: key)
+            if let overload = plane.overload { throw overload }
+            let query = ReadCoordinator.Query(id: id, key: key, isInspection: true)
+            plane.reads.inspect(query, at: owner, in: ownership, over: &plane.rpc, at: now, into: &effects)
+        }
+    }
+
+    /// Begins what a user asks for; the answer comes as a ``CompletedSurvey``, perhaps with the effects of this call.
+    package mutating func begin(
+        _ survey: ClusterSurvey, at now: Moment, into effects: inout DataPlaneEffects
+    ) -> SurveyID {
+        let id = SurveyID(rawValue: nextNumber)
+        nextNumber += 1
+        do throws(OperationFailure) {
+            try queries.checkCapacity()
+            if case .flush(let space) = survey {
+                fences.begin(id, of: space, over: &rpc, at: now, into: &effects)
+            } else {
+                queries.begin(id, survey, over: &rpc, at: now, into: &effects)
+            }
+            links.flush(into: &effects.links)
+        } catch {
+            effects.surveyed.append(CompletedSurvey(survey: id, result: .failure(error)))
+        }
+        return id
+    }
+
+    /// Sends a message to every other member once; it is lost where it cannot be delivered now.
+    package mutating func publish(
+        _ message: ChannelMessage, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        let ownership = replica.ownership
+        for index in ownership.addresses.indices where index != ownership.localIndex.map(Int.init) {
+            rpc.tell(ownership.addresses[index], kind: DataKind.publish, at: now, into: &effects) {
+                $0.write(message)
+            }
+        }
+        links.flush(into: &effects.links)
+    }
+
+    /// Why no further operation may begin, if that is so.
+    private var overload: OperationFailure? {
+        let (count, maximum) = (operationCount, configuration.maximumOperationCount)
+        return count < maximum ? nil : .overloaded(pending: count, maximum: maximum)
+    }
+
+    private var router: ReadRouter { ReadRouter(replica: replica, timeout: configuration.readTimeout) }
+
+    /// Names an operation, lets `start` begin it, and returns its answer if it has completed already.
+    @inline(__always)
+    private mutating func begin(
+        at now: Moment, into effects: inout DataPlaneEffects,
+        _ start: (inout DataPlane, OperationID, inout DataPlaneEffects) throws(OperationFailure) -> Void
+    ) -> BegunOperation {
+        let id = OperationID(rawValue: nextNumber)
+        nextNumber += 1
+        do throws(OperationFailure) {
+            try replica.checkIsServing()
+            try start(&self, id, &effects)
+        } catch {
+            rpc.statistics.failedOperationCount += 1
+            return .answered(.failed(error))
+        }
+        resumeDegradedReads(at: now, into: &effects)
+        links.flush(into: &effects.links)
+        guard effects.completed.last?.operation == id else {
+            rpc.statistics.remoteOperationCount += 1
+            return .pending(id)
+        }
+        return .answered(effects.completed.removeLast().answer)
+    }
+
+    private mutating func beginRead(
+        _ query: consuming ReadCoordinator.Query, at now: Moment, into effects: inout DataPlaneEffects
+    ) throws(OperationFailure) {
+        switch try router.route(&query, unless: overload, at: now) {
+        case .answered(let answer):
+            effects.completed.append(CompletedOperation(operation: query.id, answer: answer))
+        case .primary(let order): try writes.begin(order, over: &rpc, at: now, into: &effects)
+        case .owners(let ownership):
+            reads.begin(
+                query, under: ownership, until: now.instant + configuration.readTimeout, over: &rpc, at: now,
+                into: &effects)
+        }
+    }
+
+    private mutating func resumeDegradedReads(at now: Moment, into effects: inout DataPlaneEffects) {
+        while let order = writes.takeDegradedRead() {
+            reads.begin(degraded: order, over: &rpc, at: now, into: &effects)
+        }
+    }
+
+    // MARK: Messages of peers
+
+    package mutating func receiveMessage(
+        kind: UInt8, _ payload: Span<UInt8>, on link: LinkID, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        var reader = WireReader(payload)
+        let header = try reader.readDataHeader()
+        let isClockAcceptable = replica.observe(header.clock, at: now.wall)
+        let message = PeerMessage(
+            kind: kind, header: header, link: link, isClockAcceptable: isClockAcceptable)
+        rpc.statistics.receivedMessageCount += 1
+        let trace = traces.take(for: header.request, on: link)
+        if let trace, let request = TracedRequest.Kind(messageKind: kind) {
+            effects.report(trace, request, from: links.peer(of: link))
+        }
+        switch kind {
+        case DataKind.read: try router.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.replicate:
+            try receiver.serveBatch(
+                message, &reader, from: links.peer(of: link), over: &rpc, at: now, into: &effects)
+        case DataKind.replicateIndirectly:
+            try receiver.serveIndirectBatch(message, &reader, over: &rpc, at: now, into: &effects)
+        case DataKind.news: try receiver.serveNews(&reader)
+        case DataKind.order, DataKind.update, DataKind.transaction:
+            try writes.serveOrder(
+                message, &reader, tracedBy: trace, unless: overload, over: &rpc, at: now, into: &effects)
+        case DataKind.inquiry: try writes.serveInquiry(message, &reader, over: &rpc, at: now)
+        case DataKind.flush: try fences.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.survey, DataKind.barrier:
+            try queries.serve(message, &reader, over: &rpc, at: now, into: &effects)
+        case DataKind.boundedRead:
+            try boundedReads.serve(&reader, header, on: link, over: &rpc, at: now, into: &effects)
+        case DataKind.watermark:
+            try boundedReads.serveWatermark(message, &reader, over: &rpc, at: now, into: &effects)
+        case DataKind.check: try responder.serveCheck(message, &reader, over: &rpc, at: now, into: &effects)
+        case DataKind.compare: try responder.serveQuestions(message, &reader, over: &rpc, at: now)
+        case DataKind.request: try responder.serveRequests(message, &reader, over: rpc, into: &effects)
+        case DataKind.publish: effects.messages.append(try reader.readChannelMessage())
+        case DataKind.trace: traces.announce(header.request, on: link, try reader.readTraceContext())
+        case _ where DataKind.isAnswer(kind): try receiveAnswer(message, &reader, at: now, into: &effects)
+        default: rpc.decline(kind: kind, header, on: link, at: now)
+        }
+        resumeDegradedReads(at: now, into: &effects)
+    }
+
+    private var responder: RepairResponder { RepairResponder(replica: replica) }
+
+    /// Hands an answer to whoever asked; one that cannot be read, or does not fit the question, counts as a failure of the peer.
+    private mutating func receiveAnswer(
+        _ message: PeerMessage, _ reader: inout WireReader, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let (kind, key) = (message.kind, PeerRequest.Key(rawValue: message.header.request))
+        guard let request = rpc.take(key) else { return }
+        var isTaken = false
+        defer {
+            if !isTaken { fail(request, key, wasSent: kind != DataKind.unsupported, at: now, into: &effects) }
+        }
+        switch request.purpose {
+        case .write(let question):
+            guard
+                try writes.receive(
+                    kind: kind, &reader, message.header, to: question, over: &rpc, at: now, into: &effects)
+            else { return }
+        case .read(let read, let node) where kind == DataKind.readAnswer:
+            try reads.receive(
+                &reader, from: node, sentAt: request.sentAt, for: read, over: &rpc, at: now, into: &effects)
+        case .boundedRead(let read, let node) where kind == DataKind.boundedAnswer:
+            boundedReads.receive(
+                try reader.readBoundedAnswer(), from: node, for: read, over: &rpc, at: now, into: &effects)
+        case .watermark where kind == DataKind.watermarkAnswer:
+            boundedReads.receive(try reader.readWatermark(), to: key, over: &rpc, at: now, into: &effects)
+        case .flush(let flush, let node) where kind == DataKind.flushAnswer:
+            fences.receive(
+                try reader.readFlushAnswer(), from: node, for: flush, over: &rpc, at: now, into: &effects)
+        case .barrier(let wait, let node) where kind == DataKind.barrierAnswer:
+            queries.receive(from: node, at: wait, over: &rpc, at: now, into: &effects)
+        case .survey(let survey) where kind == DataKind.surveyAnswer:
+            queries.receive(try reader.readMemberAnswer(), for: survey, over: &rpc, at: now, into: &effects)
+        case .batch(let outbox, let isIndirect) where kind == DataKind.replicated:
+            sender.receive(
+                try receiver.readAnswer(&reader), to: key, of: outbox, isIndirect: isIndirect,
+                sentAt: request.sentAt, over: &rpc, at: now, into: &effects)
+        case .indirectBatch(let link, let asked) where kind == DataKind.replicated:
+            receiver.answer(asked, on: link, with: try receiver.readAnswer(&reader), over: &rpc, at: now)
+        case .comparison(let outbox) where kind == DataKind.checkAnswer || kind == DataKind.compareAnswer:
+            sender.receive(
+                kind == DataKind.checkAnswer
+                    ? .check(try reader.readDigestAnswer()) : .slots(try reader.readSlotAnswers()),
+                of: outbox, sentAt: request.sentAt, over: &rpc, at: now, into: &effects)
+        case .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch, .indirectBatch, .comparison:
+            return
+        }
+        isTaken = true
+    }
+
+    // MARK: Failures
+
+    /// A request will not be answered; `wasSent` tells whether the peer may have acted on it all the same.
+    private mutating func fail(
+        _ request: PeerRequest, _ key: PeerRequest.Key, wasSent: Bool, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        switch request.purpose {
+        case .read(let read, let node): reads.fail(node, for: read, over: &rpc, at: now, into: &effects)
+        case .boundedRead(let read, let node):
+            boundedReads.receive(nil, from: node, for: read, over: &rpc, at: now, into: &effects)
+        case .watermark: boundedReads.receive(nil, to: key, over: &rpc, at: now, into: &effects)
+        case .write(let question):
+            writes.fail(question, wasSent: wasSent, over: &rpc, at: now, into: &effects)
+        case .flush(let flush, let node):
+            fences.receive(nil, from: node, for: flush, over: &rpc, at: now, into: &effects)
+        case .barrier(let wait, let node):
+            queries.receive(from: node, at: wait, over: &rpc, at: now, into: &effects)
+        case .survey(let survey): queries.receive(nil, for: survey, over: &rpc, at: now, into: &effects)
+        case .batch(let outbox, let isIndirect):
+            sender.fail(key, of: outbox, isIndirect: isIndirect, over: &rpc, at: now)
+        case .indirectBatch(let link, let asked):
+            receiver.answer(asked, on: link, with: BatchAnswer(receipt: .unreachable), over: &rpc, at: now)
+        case .comparison(let outbox):
+            sender.receive(nil, of: outbox, sentAt: request.sentAt, over: &rpc, at: now, into: &effects)
+        }
     }
 
     private mutating func disconnect(
@@ -168,28 +426,24 @@ package struct DataPlane: ~Copyable, LinkOwner {
     }
 }
 
-/// What a data plane has done since it was made.
-package struct DataPlaneStatistics: Hashable, Sendable {
-    package var sentMessageCount: UInt64 = 0
-    package var receivedMessageCount: UInt64 = 0
-    /// Messages of kinds that are not known here.
-    package var skippedMessageCount: UInt64 = 0
-    /// Operations that needed other nodes.
-    package var remoteOperationCount: UInt64 = 0
-    /// Operations that ended without a proper answer.
-    package var failedOperationCount: UInt64 = 0
-    /// Batches that were sent to owners.
-    package var sentBatchCount: UInt64 = 0
-    /// Batches that had to be sent again.
-    package var retriedBatchCount: UInt64 = 0
-    /// Batches of other members that were passed on to owners whom those did not reach.
-    package var indirectBatchCount: UInt64 = 0
-    /// Owners that were sent a newer version because a read found them behind.
-    package var repairedCopyCount: UInt64 = 0
-    /// How often another owner was asked whether its copy differs.
-    package var checkCount: UInt64 = 0
-    /// Slots in which such a check found a difference.
-    package var differingSlotCount: UInt64 = 0
+extension PeerRequest {
+    /// Who is told of the answer; members are named by their index in the ownership that the asker goes by.
+    enum Purpose: Sendable {
+        case read(ReadCoordinator.Key, node: UInt16)
+        case boundedRead(BoundedReadCoordinator.Key, node: UInt16)
+        /// The question of a bounded read to another member.
+        case watermark
+        case write(WriteCoordinator.Question)
+        case flush(FlushCoordinator.Key, node: UInt16)
+        case barrier(DeliveryBarrier.Key, node: UInt16)
+        /// A batch for the owner behind an outbox, sent to it or to a member that passes it on.
+        case batch(Outbox, isIndirect: Bool)
+        /// The batch of another member, passed on for it; the answer goes back on its connection.
+        case indirectBatch(LinkID, request: UInt64)
+        /// A question of anti-entropy to the owner behind an outbox.
+        case comparison(Outbox)
+        /// A question of a survey to one member.
+        case survey(ClusterQueries.Key)
+    }
 
-    package init() {}
 }

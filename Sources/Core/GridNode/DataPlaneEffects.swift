@@ -11,6 +11,13 @@ package struct OperationID: Hashable, Sendable {
     }
 }
 
+/// How a request of a user stands after it began.
+package enum BegunOperation: Hashable, Sendable {
+    case answered(CacheAnswer)
+    /// The answer comes as a ``CompletedOperation``.
+    case pending(OperationID)
+}
+
 /// An operation that was answered.
 package struct CompletedOperation: Hashable, Sendable {
     package let operation: OperationID
@@ -45,6 +52,16 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
     package var dissenter: NodeAddress?
 
     package init() {}
+
+    /// Has the flusher of an outbox told, if what was put in asks for that.
+    mutating func wake(_ outbox: Outbox, after admission: Outbox.Admission) {
+        if admission == .wakesFlusher { wokenOutboxes.append(outbox) }
+    }
+
+    /// Reports a request that a peer made for a traced operation.
+    mutating func report(_ trace: TraceContext, _ kind: TracedRequest.Kind, from sender: NodeID?) {
+        if let sender { traced.append(TracedRequest(trace: trace, kind: kind, sender: sender)) }
+    }
 
     /// Forgets everything, keeping the memory.
     package mutating func removeAll() {

@@ -14,7 +14,7 @@ struct DeliveryBarrier: ~Copyable {
     /// Who waits.
     enum Waiter: Sendable {
         /// With the ``RecentWrites/removalCount`` at its beginning.
-        case survey(Survey.Key, removalCount: UInt64)
+        case survey(ClusterQueries.Key, removalCount: UInt64)
         case peer(LinkID, request: UInt64)
     }
 
@@ -46,8 +46,9 @@ struct DeliveryBarrier: ~Copyable {
 
     /// Begins to wait for a survey; returns the survey if it may go on at once.
     mutating func begin(
-        for survey: Survey.Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) -> Survey.Key? {
+        for survey: ClusterQueries.Key, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> ClusterQueries.Key? {
         let ownership = replica.ownership
         let others = ownership.addresses.indices.map { UInt16($0) }.filter {
             $0 != ownership.localIndex && rpc.member($0, of: ownership, supports: .ordering)
@@ -71,7 +72,7 @@ struct DeliveryBarrier: ~Copyable {
     mutating func receive(
         from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment,
         into effects: inout DataPlaneEffects
-    ) -> Survey.Key? {
+    ) -> ClusterQueries.Key? {
         _ = waits.update(key) { $0.round.noteAnswer(from: node, over: rpc) }
         return advance(key, over: &rpc, at: now, into: &effects)
     }
@@ -79,8 +80,8 @@ struct DeliveryBarrier: ~Copyable {
     /// Returns the surveys that may go on.
     mutating func reachedDeadline(
         over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) -> [Survey.Key] {
-        var surveys: [Survey.Key] = []
+    ) -> [ClusterQueries.Key] {
+        var surveys: [ClusterQueries.Key] = []
         while let key = timetable.takeDue(at: now.instant) {
             if let survey = advance(key, over: &rpc, at: now, into: &effects) { surveys.append(survey) }
             if waits.contains(key) { timetable.add(key, at: now.instant + Self.pause) }
@@ -92,7 +93,7 @@ struct DeliveryBarrier: ~Copyable {
         _ waiter: Waiter, asking nodes: [UInt16], in ownership: Ownership, for patience: Duration,
         over rpc: inout PeerRPC, at now: Moment,
         into effects: inout DataPlaneEffects
-    ) -> Survey.Key? {
+    ) -> ClusterQueries.Key? {
         let marks = ownership.outboxes.compactMap { $0 }.map { (outbox: $0, mark: $0.mark) }
         let key = waits.insert(
             Wait(
@@ -104,7 +105,7 @@ struct DeliveryBarrier: ~Copyable {
 
     private mutating func advance(
         _ key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) -> Survey.Key? {
+    ) -> ClusterQueries.Key? {
         guard var wait = waits[key] else { return nil }
         let addresses = wait.round.ownership.addresses
         wait.round.advance(isOverdue: false, over: &rpc, at: now, into: &effects) { node, rpc, effects in

@@ -97,12 +97,10 @@ struct FlushCoordinator: ~Copyable {
 
     /// Takes a step of a flush that another member coordinates.
     mutating func serve(
-        _ reader: inout WireReader, _ header: DataHeader, isClockAcceptable: Bool, on link: LinkID,
-        over rpc: inout PeerRPC,
-        at now: Moment
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         let name = HybridTimestamp(packed: try reader.readUInt64())
-        var isAccepted = isClockAcceptable
+        var isAccepted = message.isClockAcceptable
         if try reader.readUInt8() == 0 {
             hold(for: name, at: now)
         } else {
@@ -111,7 +109,9 @@ struct FlushCoordinator: ~Copyable {
         let answer = FlushAnswer(
             isClockAcceptable: isAccepted, view: replica.isPlacementDue ? 0 : Self.view(of: replica.ownership)
         )
-        rpc.reply(kind: DataKind.flushAnswer, to: header.request, on: link, at: now) { $0.write(answer) }
+        rpc.reply(kind: DataKind.flushAnswer, to: message.header.request, on: message.link, at: now) {
+            $0.write(answer)
+        }
     }
 
     // MARK: Private

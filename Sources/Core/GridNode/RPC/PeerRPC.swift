@@ -10,6 +10,13 @@ import GridWire
 ///
 /// It stamps every message with the hybrid clock, knows what each peer understands, and tells a silent peer from a busy one.
 struct PeerRPC: ~Copyable {
+    enum Alarm: Hashable, Sendable {
+        /// To give up a request.
+        case request(PeerRequest.Key)
+        /// To close the connections to where a member was.
+        case disconnect(NodeAddress)
+    }
+
     var links: LinkTable
     /// What the plane has done; its components count here.
     var statistics = DataPlaneStatistics()
@@ -17,6 +24,7 @@ struct PeerRPC: ~Copyable {
     private let clock: HybridLogicalClock
     private let silenceLimit: Duration
     private var requests = GenerationalTable<PeerRequest>()
+    private var alarms = Timetable<Alarm>()
 
     init(local: LinkIdentity, clock: HybridLogicalClock, configuration: DataPlaneConfiguration) {
         links = LinkTable(local: local, lane: .data, configuration: configuration.link)
@@ -129,7 +137,23 @@ struct PeerRPC: ~Copyable {
         }
     }
 
+    mutating func set(_ alarm: Alarm, at instant: Instant) { alarms.add(alarm, at: instant) }
+
+    var nextAlarm: Instant { alarms.next }
+
+    mutating func takeAlarm(at now: Instant) -> Alarm? { alarms.takeDue(at: now) }
+
+    /// Forgets the next alarms as long as they are for requests that were answered.
+    mutating func skipObsoleteAlarms() {
+        while case .request(let request) = alarms.first, !isPending(request) { alarms.removeFirst() }
+    }
+
     // MARK: Peers
+
+    /// The outbox of the member at the other end of a connection.
+    func outbox(behind link: LinkID, in ownership: Ownership) -> Outbox? {
+        links.peer(of: link).flatMap(ownership.outbox)
+    }
 
     /// Whether a member may be sent what needs `capability`: its handshake says so, or gossip while there has been none.
     func member(_ node: UInt16, of ownership: Ownership, supports capability: Capabilities) -> Bool {

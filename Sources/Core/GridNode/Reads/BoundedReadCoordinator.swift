@@ -115,6 +115,25 @@ struct BoundedReadCoordinator: ~Copyable {
         tell(proofs, over: &rpc, at: now, into: &effects)
     }
 
+    /// An owner asks for this node's watermark.
+    func serveWatermark(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let placedAt = HybridTimestamp(packed: try reader.readUInt64())
+        var watermark = Watermark.none
+        if let outbox = rpc.outbox(behind: message.link, in: replica.ownership) {
+            watermark = replica.watermark(for: outbox, at: now.wall)
+            let since = max(placedAt, watermark.placedAt)
+            if watermark.placement != 0 {
+                effects.wake(outbox, after: replica.compare(with: outbox, since: since, at: now.wall))
+            }
+        }
+        rpc.reply(kind: DataKind.watermarkAnswer, to: message.header.request, on: message.link, at: now) {
+            $0.write(watermark)
+        }
+    }
+
     mutating func reachedDeadline(
         over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
     ) {

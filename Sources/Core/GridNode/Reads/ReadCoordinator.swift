@@ -96,11 +96,32 @@ struct ReadCoordinator: ~Copyable {
         perform(first, of: key, over: &rpc, at: now, into: &effects)
     }
 
-    /// Begins to read what one other member holds; nobody else is asked, and nothing is repaired.
+    /// Begins a read that the primary has not answered: any owner may now.
+    mutating func begin(
+        degraded order: Order, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        guard case .user(let id) = order.client else { return }
+        let query = Query(
+            id: id, key: order.decision.key, copyRevision: order.copyRevision, trace: order.trace)
+        let ownership = replica.ownership
+        let primary = ownership.table.primary(of: order.slot).map { ownership.addresses[Int($0)] }
+        let avoidsPrimary = primary.map { rpc.isSilent($0, at: now) } ?? false
+        begin(
+            query, under: ownership, until: order.endsAt, avoidsPrimary: avoidsPrimary, over: &rpc, at: now,
+            into: &effects)
+    }
+
+    /// Begins to read what one member holds; nobody else is asked, and nothing is repaired.
     mutating func inspect(
         _ query: Query, at node: UInt16, in ownership: Ownership, over rpc: inout PeerRPC, at now: Moment,
         into effects: inout DataPlaneEffects
     ) {
+        guard node != ownership.localIndex else {
+            let form = replica.answer(forKey: query.key.span, in: KeySlot(of: query.key.span)).form
+            let answer = form.map { replica.inspectionAnswer(from: $0, ofKey: query.key.span, at: now.wall) }
+            return effects.completed.append(
+                CompletedOperation(operation: query.id, answer: answer ?? .missing))
+        }
         var operation = ReadOperation(required: 1, owners: [node], others: [])
         let first = operation.start()
         let key = reads.insert(

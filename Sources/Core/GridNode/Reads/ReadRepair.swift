@@ -36,7 +36,7 @@ struct ReadRepair: Sendable {
                 isLocal
                 ? outbox.enqueue(key, in: read.slot, version: form.metadata.version, isRepetition: true)
                 : outbox.enqueue(key, in: read.slot, carrying: form, isRepetition: true)
-            if admission == .wakesFlusher { effects.wokenOutboxes.append(outbox) }
+            effects.wake(outbox, after: admission)
             if admission != .full { count += 1 }
         }
         return count

@@ -59,8 +59,14 @@ struct WriteCoordinator: ~Copyable {
 
     /// Begins an order of a user; its answer is a ``CompletedOperation``.
     mutating func begin(
-        _ order: Order, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+        _ order: consuming Order, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
     ) throws(OperationFailure) {
+        var order = order
+        if !order.decision.isPlainRead {
+            order.terms.wantsNews =
+                replica.changeWatch.isWatching && !order.decision.isBlind && !replica.owns(order.slot)
+        }
         let ownership = replica.ownership
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
         try check(order.decision, under: ownership)
@@ -77,11 +83,39 @@ struct WriteCoordinator: ~Copyable {
             into: &effects)
     }
 
-    /// Begins an order of a peer, unless there is a `refusal`.
-    mutating func serve(
-        _ order: Order, refusal: OperationFailure?, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    /// Begins an order of a peer, unless there is an `overload`.
+    mutating func serveOrder(
+        _ message: PeerMessage, _ reader: inout WireReader, tracedBy trace: TraceContext?,
+        unless overload: OperationFailure?,
+        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let (kind, header, link) = (message.kind, message.header, message.link)
+        let sent: OrderMessage
+        do throws(WireError) {
+            sent =
+                kind == DataKind.order
+                ? try reader.readOrderMessage()
+                : try reader.readLegacyOrderMessage(kind: kind, timeout: configuration.writeTimeout)
+        } catch {
+            // A newer version may have further decisions, conditions and edits.
+            guard kind == DataKind.order, case .invalidValue = error else { throw error }
+            return rpc.decline(kind: kind, header, on: link, at: now)
+        }
+        if let trace, kind == DataKind.order {
+            effects.report(trace, TracedRequest.Kind(sent.decision), from: rpc.links.peer(of: link))
+        }
+        if sent.terms.wantsNews, let holder = rpc.outbox(behind: link, in: replica.ownership) {
+            for key in sent.decision.keys { replica.willBeCopied(key.span, by: holder, at: now.wall) }
+        }
+        // A little less than the sender waits, so that it hears which owners were silent.
+        let order = Order(
+            sent.decision, sent.concern,
+            for: kind == DataKind.order
+                ? .peer(link, request: header.request) : .legacyPeer(link, request: header.request),
+            terms: sent.terms, tracedBy: trace,
+            timeout: min(sent.timeout, configuration.writeTimeout) * 9 / 10, at: now.instant)
+        let refusal =
+            overload ?? (message.isClockAcceptable || !sent.decision.isUpdate ? nil : .clockTooFarAhead)
         let step: OrderStep
         if let refusal = refusal ?? order.decision.keys.lazy.compactMap(Replica.problem).first {
             step = .answer(order, .decided(.failed(refusal)))
@@ -91,6 +125,18 @@ struct WriteCoordinator: ~Copyable {
             step = .route(order)
         }
         proceed(step, over: &rpc, at: now, into: &effects)
+    }
+
+    /// Tells a member that is about to decide what this node knows of a key.
+    func serveInquiry(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
+    ) throws(WireError) {
+        let testimony = replica.testify(
+            try reader.readInquiry(), to: rpc.links.peer(of: message.link), at: now.wall)
+        guard message.header.request != 0 else { return }
+        rpc.reply(kind: DataKind.testimony, to: message.header.request, on: message.link, at: now) {
+            $0.write(testimony)
+        }
     }
 
     /// Reads the answer to a question; returns `false` when it is of a kind that does not answer it.
@@ -232,8 +278,8 @@ struct WriteCoordinator: ~Copyable {
         for made in ruling.writes {
             for holder in findings?.holders ?? [] where holder.key == made.key {
                 guard let outbox = findings?.ownership.outboxes[Int(holder.node)] else { continue }
-                let admission = outbox.enqueue(made.key, in: made.write.slot, version: made.write.version)
-                if admission == .wakesFlusher { effects.wokenOutboxes.append(outbox) }
+                effects.wake(
+                    outbox, after: outbox.enqueue(made.key, in: made.write.slot, version: made.write.version))
             }
             if made.write.needsConfirmation(for: order.concern) {
                 unconfirmed.append(made)

@@ -73,6 +73,12 @@ package enum DataKind {
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
+
+    /// Whether a kind is an answer that this version knows.
+    package static func isAnswer(_ kind: UInt8) -> Bool {
+        !isRequest(kind) && (replicated...barrierAnswer).contains(kind)
+            && kind != news && kind != replicateIndirectly && kind != trace
+    }
 }
 
 /// What every message of the data lane begins with.

@@ -6,36 +6,38 @@ import GridReplication
 import GridStore
 
 /// What this node tells, itself or a peer, about itself and the keys that it holds.
-extension Replica {
+struct MemberReport {
     /// After how many buckets a list is interrupted, so that the thread has time for others.
     private static let bucketLimit = 16_384
     /// How long the keys of one answer may be together, but for the last bucket.
     private static let maximumPageByteCount = 1 << 20
 
+    let replica: Replica
+
     func answer(_ question: MemberQuestion, at wall: WallTime) -> MemberAnswer {
         switch question {
         case .list(let list): .listed(page(for: list, at: wall))
-        case .count: .counted(store.usage(of: .zero).entryCount)
-        case .draw(let draw): .drawn(store.anyKey(draw, at: wall))
-        case .clientAddress: .serves(clientAddress)
+        case .count: .counted(replica.store.usage(of: .zero).entryCount)
+        case .draw(let draw): .drawn(replica.store.anyKey(draw, at: wall))
+        case .clientAddress: .serves(replica.clientAddress)
         case .custody: .owns(custody)
         }
     }
 
     private var custody: Custody {
         Custody(
-            placement: ownership.table.fingerprint, ownedSlotCount: ownedSlotCount,
-            settledSlotCount: settledSlotCount, wasSettled: wasSettled,
-            isLeaving: isLeaving || !acceptsRequests,
-            expectsChange: isPlacementDue)
+            placement: replica.ownership.table.fingerprint, ownedSlotCount: replica.ownedSlotCount,
+            settledSlotCount: replica.settledSlotCount, wasSettled: replica.wasSettled,
+            isLeaving: replica.isLeaving || !replica.acceptsRequests,
+            expectsChange: replica.isPlacementDue)
     }
 
     private func page(for question: KeyListQuestion, at wall: WallTime) -> KeyPage {
-        let ownership = ownership
+        let (ownership, store) = (replica.ownership, replica.store)
         let isInPlace = ownership.table.fingerprint == question.placement
         // Owners evict independently, so the others may serve keys that the first one lacks.
         let isEvicting = store.hasEvicted
-        let hasEverything = isSettledEverywhere && (ownership.table.ownerCount == 1 || !isEvicting)
+        let hasEverything = replica.isSettledEverywhere && (ownership.table.ownerCount == 1 || !isEvicting)
         var page = KeyPage(isComplete: isInPlace && ownership.localIndex != nil && hasEverything)
         let listsEverything = question.isThorough || !page.isComplete
         // What a former owner holds may be outdated, so it counts only where the owners may have been listed before they had it.

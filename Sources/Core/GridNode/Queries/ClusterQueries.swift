@@ -1,0 +1,176 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridWire
+
+/// Questions about all keys of the cluster: one member after the other is asked for what it holds.
+struct ClusterQueries: ~Copyable {
+    typealias Key = GenerationalTable<Survey>.Key
+
+    /// A question about all keys, while it is under way.
+    struct Survey: Sendable {
+        let id: SurveyID
+        /// The ownership by which members are asked.
+        var ownership: Ownership
+        var operation: SurveyOperation
+        /// Whether it has to pass a ``DeliveryBarrier`` before it takes keys of members that are not their primaries.
+        var needsBarrier: Bool
+    }
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var surveys = GenerationalTable<Survey>()
+    private var barrier: DeliveryBarrier
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+        barrier = DeliveryBarrier(replica: replica, configuration: configuration)
+    }
+
+    var nextDeadline: Instant { barrier.nextDeadline }
+
+    /// Requires that another question may be asked.
+    func checkCapacity() throws(OperationFailure) {
+        try replica.checkIsServing()
+        guard replica.ownership.localIndex != nil else { throw .notReady }
+        let maximum = configuration.maximumOperationCount
+        guard surveys.count < maximum else { throw .overloaded(pending: surveys.count, maximum: maximum) }
+    }
+
+    /// Begins a survey; its answer is a ``CompletedSurvey``.
+    mutating func begin(
+        _ id: SurveyID, _ survey: ClusterSurvey, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        let ownership = replica.ownership
+        let operation = SurveyOperation(
+            survey, in: ownership.table, localKeyCount: replica.store.liveEntryCount)
+        let key = surveys.insert(
+            Survey(id: id, ownership: ownership, operation: operation, needsBarrier: barrier.isNeeded))
+        resume(key, over: &rpc, at: now, into: &effects)
+    }
+
+    /// A member has answered; `answer` is `nil` when it cannot.
+    mutating func receive(
+        _ answer: MemberAnswer?, for key: Key, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        if let answer { return advance(key, over: &rpc, at: now, into: &effects) { $0.receive(answer) } }
+        // When it has left meanwhile, the others have what it had.
+        let latest = replica.ownership
+        let isReplaced = surveys.update(key) { survey in
+            guard survey.ownership !== latest, latest.localIndex != nil else { return false }
+            survey.ownership = latest
+            return true
+        }
+        advance(key, over: &rpc, at: now, into: &effects) { operation in
+            isReplaced == true ? operation.restart(in: latest.table) : operation.fail()
+        }
+    }
+
+    /// A member has passed a barrier, or cannot.
+    mutating func receive(
+        from node: UInt16, at wait: DeliveryBarrier.Key, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        let survey = barrier.receive(from: node, for: wait, over: &rpc, at: now, into: &effects)
+        resume(survey, over: &rpc, at: now, into: &effects)
+    }
+
+    mutating func reachedDeadline(
+        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        for survey in barrier.reachedDeadline(over: &rpc, at: now, into: &effects) {
+            resume(survey, over: &rpc, at: now, into: &effects)
+        }
+    }
+
+    /// Answers the question of a peer, or lets it wait at a barrier.
+    mutating func serve(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let (request, link) = (message.header.request, message.link)
+        guard message.kind == DataKind.survey else {
+            return barrier.serve(request, on: link, over: &rpc, at: now, into: &effects)
+        }
+        let answer = MemberReport(replica: replica).answer(try reader.readMemberQuestion(), at: now.wall)
+        rpc.reply(kind: DataKind.surveyAnswer, to: request, on: link, at: now) { $0.write(answer) }
+    }
+
+    func checkInvariants() {
+        precondition(surveys.count <= configuration.maximumOperationCount, "\(surveys.count) surveys")
+    }
+
+    // MARK: Steps
+
+    private mutating func resume(
+        _ key: Key?, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        if let key { advance(key, over: &rpc, at: now, into: &effects) { $0.step } }
+    }
+
+    /// Lets something happen to a survey and does what follows; what this node holds is looked up at once.
+    private mutating func advance(
+        _ key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects,
+        _ event: (inout SurveyOperation) -> SurveyOperation.Step
+    ) {
+        let report = MemberReport(replica: replica)
+        let advanced = surveys.update(key) { survey -> (SurveyOperation.Step?, Ownership) in
+            var step = event(&survey.operation)
+            while case .ask(let member, let question) = step {
+                if question.takesKeysOfAnyOwner, exchange(&survey.needsBarrier, with: false) {
+                    return (nil, survey.ownership)
+                }
+                guard member == survey.ownership.localIndex else { break }
+                step = survey.operation.receive(report.answer(question, at: now.wall))
+            }
+            return (step, survey.ownership)
+        }
+        guard let (step, ownership) = advanced else { return }
+        switch step {
+        case nil:
+            resume(
+                barrier.begin(for: key, over: &rpc, at: now, into: &effects), over: &rpc, at: now,
+                into: &effects)
+        case .ask(let member, let question):
+            let purpose = PeerRequest.Purpose.survey(key)
+            let request = rpc.ask(
+                ownership.addresses[Int(member)], kind: DataKind.survey, purpose: purpose, at: now,
+                into: &effects
+            ) { $0.write(question) }
+            guard let request else { return receive(nil, for: key, over: &rpc, at: now, into: &effects) }
+            rpc.set(.request(request), at: now.instant + configuration.readTimeout)
+        case .finished(let findings):
+            finish(key, with: .success(findings), into: &effects)
+        case .failed(let silent):
+            let failure = OperationFailure.ownersUnreachable(
+                answered: 0, required: 1, unreachable: ownership.nodes(silent))
+            finish(key, with: .failure(failure), into: &effects)
+        }
+    }
+
+    private mutating func finish(
+        _ key: Key, with result: Result<SurveyFindings, OperationFailure>,
+        into effects: inout DataPlaneEffects
+    ) {
+        guard let survey = surveys.remove(key) else { return }
+        effects.surveyed.append(CompletedSurvey(survey: survey.id, result: result))
+    }
+
+}
+
+extension MemberQuestion {
+    fileprivate var takesKeysOfAnyOwner: Bool {
+        switch self {
+        case .list(let question): question.isThorough
+        case .draw: true
+        case .count, .clientAddress, .custody: false
+        }
+    }
+}

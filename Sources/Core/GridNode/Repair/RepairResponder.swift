@@ -1,0 +1,100 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Answers the questions that the ``RepairScheduler`` of another owner asks about this node's copy.
+struct RepairResponder {
+    let replica: Replica
+
+    /// The slots that this node shares with another owner, and their digest; `nil` while either is not known or not complete.
+    ///
+    /// - Precondition: the store has digests.
+    func digest(sharedWith peer: NodeID, asOf cutoff: WallTime) -> (slots: [KeySlot], digest: SharedDigest)? {
+        let ownership = replica.ownership
+        let store = replica.store
+        guard let index = ownership.table.index(of: peer) else { return nil }
+        let slots = ownership.slots(sharedWith: index)
+        guard slots.allSatisfy(replica.isSettled) else { return nil }
+        let digest = SharedDigest(
+            of: slots, store.digests(asOf: cutoff), asOf: cutoff, placement: ownership.table.fingerprint)
+        return (slots, digest)
+    }
+
+    func serveCheck(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let cutoff = WallTime(milliseconds: UInt64(try reader.readUInt32()) * 1_000)
+        let root = try reader.readUInt64()
+        var answer = DigestAnswer.incomplete
+        if let peer = rpc.links.peer(of: message.link) {
+            if !replica.store.prepareDigests(at: now.wall) {
+                // Going on with the digests is the first thing that a check of its own does.
+                if let outbox = replica.ownership.outbox(of: peer) {
+                    effects.wake(outbox, after: outbox.requestCheck())
+                }
+            } else if let digest = digest(sharedWith: peer, asOf: cutoff)?.digest {
+                answer = digest.root == root ? .same : .different(basis: digest.basis, marks: digest.marks)
+            }
+        }
+        rpc.reply(kind: DataKind.checkAnswer, to: message.header.request, on: message.link, at: now) {
+            $0.write(answer)
+        }
+    }
+
+    func serveQuestions(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
+    ) throws(WireError) {
+        let cutoff = WallTime(milliseconds: try reader.readUInt64())
+        let questions = try reader.readSlotQuestions()
+        let store = replica.store
+        let isPrepared = store.prepareDigests(at: now.wall)
+        var digests: SlotDigests?
+        var listedCount = 0
+        let answers = questions.map { question -> SlotAnswer in
+            switch question {
+            case .digest(let slot, let digest):
+                guard isPrepared else { return .different }
+                let own = digests ?? store.digests(asOf: WallTime(milliseconds: 0))
+                digests = own
+                if own[slot] == digest { return .same }
+                guard own[slot] == 0 else { return .different }
+                return .versions([], evictedStamp: evictedStamp(of: slot))
+            case .symbols(let slot, let start, let count):
+                // Who asks for more at once is made to ask again.
+                guard listedCount < ReplicaComparison.slotsAtOnce else { return .different }
+                listedCount += 1
+                return SlotAnswer(
+                    holding: store.keyVersions(
+                        of: slot, asOf: cutoff, limit: RepairScheduler.maximumVersionCount),
+                    evictedStamp: evictedStamp(of: slot), to: start..<start + count)
+            }
+        }
+        rpc.reply(kind: DataKind.compareAnswer, to: message.header.request, on: message.link, at: now) {
+            $0.write(answers)
+        }
+    }
+
+    /// Another owner lacks some entries: they go where all changes for it go.
+    func serveRequests(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: borrowing PeerRPC,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let requests = try reader.readEntryRequests()
+        guard let outbox = rpc.outbox(behind: message.link, in: replica.ownership) else { return }
+        for request in requests {
+            effects.wake(outbox, after: outbox.enqueue(request.selection, of: request.slot))
+        }
+    }
+
+    /// Who does not know yet that it owns a slot will want everything of it.
+    private func evictedStamp(of slot: KeySlot) -> UInt64 {
+        replica.owns(slot) ? replica.store.evictedStamp(in: slot) : 0
+    }
+
+}

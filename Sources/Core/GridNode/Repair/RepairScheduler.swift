@@ -1,0 +1,209 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Anti-entropy with one other owner: finds out what either of them lacks, one question at a time.
+///
+/// Owners ask each other regularly whether anything differs at all. The slots that do, and all others that wait in the outbox to be
+/// compared, are compared one by one. What an owner lacks is sent through its outbox like any other change.
+struct RepairScheduler: Sendable {
+    enum Answer: Sendable {
+        /// Whether the other owner's copy differs.
+        case check(DigestAnswer)
+        /// What it holds of some slots.
+        case slots([SlotAnswer])
+    }
+
+    private struct Comparison: Sendable {
+        /// The question that has not been answered.
+        var request: PeerRequest.Key?
+        /// The slots that are being compared.
+        var slots = ReplicaComparison()
+        /// What this node lacks of them.
+        var lacking: [EntryRequest] = []
+        /// Versions that end before this are left out.
+        var cutoff = WallTime(milliseconds: 0)
+        /// What the latest check is about.
+        var checked: (slots: [KeySlot], digest: SharedDigest)?
+
+    }
+
+    /// How many versions of a slot are listed; larger slots are sent as a whole.
+    static let maximumVersionCount = 1 << 18
+
+    private let outbox: Outbox
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var comparison = Comparison()
+    private var uncertain = UncertainSlots()
+    private var patience = BatchPatience()
+
+    init(for outbox: Outbox, replica: Replica, configuration: DataPlaneConfiguration) {
+        self.outbox = outbox
+        self.replica = replica
+        self.configuration = configuration
+    }
+
+    var isUnderWay: Bool { comparison.request != nil }
+
+    /// Asks what is to be asked next, unless a question is open; returns after how long to try again if that is not possible now.
+    mutating func advance(over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects)
+        -> Duration?
+    {
+        guard !isUnderWay, outbox.needsComparison else { return nil }
+        guard replica.store.prepareDigests(at: now.wall) else { return configuration.batchWindow }
+        if comparison.slots.isEmpty, !takeUpSlots(at: now) {
+            return outbox.takeCheck() ? check(over: &rpc, at: now, into: &effects) : nil
+        }
+        let (questions, cutoff) = (comparison.slots.ask(), comparison.cutoff)
+        return ask(DataKind.compare, over: &rpc, at: now, into: &effects) { writer in
+            writer.write(cutoff.milliseconds)
+            writer.write(questions)
+        }
+    }
+
+    /// Takes the answer to the open question; returns `false` when there is none that fits, and all slots wait again.
+    mutating func receive(
+        _ answer: Answer?, sentAt: Instant, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) -> Bool {
+        comparison.request = nil
+        if answer != nil { patience.confirmed(after: now.instant.elapsed(since: sentAt)) }
+        switch answer {
+        case .check(let answer) where comparison.slots.isEmpty:
+            rpc.statistics.differingSlotCount += UInt64(learn(answer, at: now))
+        case .slots(let answers):
+            learn(answers)
+            guard comparison.slots.isEmpty || comparison.lacking.count >= EntryRequest.gatheredCount,
+                !comparison.lacking.isEmpty
+            else { break }
+            // When the message is lost, the next check finds the difference again.
+            let requests = exchange(&comparison.lacking, with: [])
+            rpc.tell(outbox.address, kind: DataKind.request, at: now, into: &effects) { $0.write(requests) }
+        case .check, nil:
+            abandon()
+            return false
+        }
+        return true
+    }
+
+    mutating func noteTimeout(after age: Duration) { patience.expired(after: age) }
+
+    func checkInvariants(over rpc: borrowing PeerRPC) {
+        if let request = comparison.request {
+            precondition(rpc.isPending(request), "a question is neither open nor answered")
+        }
+    }
+
+    // MARK: Asking
+
+    /// Takes up the next slots of the outbox; returns whether there are any.
+    private mutating func takeUpSlots(at now: Moment) -> Bool {
+        while let batch = outbox.beginComparison() {
+            guard batch.reason != .repair else {
+                comparison.cutoff = now.wall + SharedDigest.margin
+                comparison.slots.begin(repairing: batch.slots)
+                return true
+            }
+            let isHandOver = batch.reason == .handOver
+            let digests = replica.store.digests(asOf: WallTime(milliseconds: 0))
+            let filled = digests.filled(among: batch.slots)
+            outbox.finishComparison(ofEmpty: batch.slots.subtracting(filled), isHandOver: isHandOver)
+            guard !filled.isEmpty else { continue }
+            // Whatever has not ended yet counts.
+            comparison.cutoff = now.wall
+            comparison.slots.begin(
+                comparing: filled, digests: digests, isHandOver: isHandOver, lostAt: outbox.lostAt,
+                hottest: isHandOver && configuration.handsOverHottestFirst ? replica.store.hottestSlots : [])
+            return true
+        }
+        return false
+    }
+
+    /// Asks whether the copy of the other owner differs from this one.
+    private mutating func check(over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects)
+        -> Duration?
+    {
+        let seconds = (now.wall + SharedDigest.margin).milliseconds / 1_000
+        let cutoff = WallTime(milliseconds: seconds * 1_000)
+        guard let checked = RepairResponder(replica: replica).digest(sharedWith: outbox.peer, asOf: cutoff)
+        else { return nil }
+        guard !checked.slots.isEmpty else {
+            outbox.finishCheck(at: now.wall)
+            _ = outbox.takeUrgentSlots()
+            return nil
+        }
+        (comparison.cutoff, comparison.checked) = (cutoff, checked)
+        rpc.statistics.checkCount += 1
+        return ask(DataKind.check, over: &rpc, at: now, into: &effects) { writer in
+            writer.write(UInt32(truncatingIfNeeded: seconds))
+            writer.write(checked.digest.root)
+        }
+    }
+
+    private mutating func ask(
+        _ kind: UInt8, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects,
+        _ payload: (inout WireWriter) -> Void
+    ) -> Duration? {
+        comparison.request = rpc.ask(
+            outbox.address, kind: kind, purpose: .comparison(outbox), at: now, into: &effects, payload)
+        guard let request = comparison.request else {
+            abandon()
+            return configuration.retryDelay
+        }
+        rpc.set(.request(request), at: now.instant + patience.timeout(atMost: configuration.batchTimeout))
+        return nil
+    }
+
+    private mutating func abandon() {
+        comparison = Comparison()
+        outbox.abandonComparison()
+    }
+
+    // MARK: Learning
+
+    /// Has the slots compared that a check found to differ; returns how many they are.
+    private mutating func learn(_ answer: DigestAnswer, at now: Moment) -> Int {
+        guard let (slots, digest) = comparison.checked.take() else { return 0 }
+        let marks: [UInt16]? =
+            switch answer {
+            case .same: digest.marks
+            case .different(digest.basis, let marks): marks
+            case .different, .incomplete: nil
+            }
+        guard let marks else { return 0 }
+        let differing = SlotSet(digest.differences(from: marks).map { slots[$0] })
+        _ = outbox.enqueue(repairing: differing)
+        let evicted = digest.differences(from: marks, withEvictions: true).map { slots[$0] }
+        _ = outbox.enqueue(repairing: uncertain.next(of: evicted, urgent: outbox.takeUrgentSlots()))
+        outbox.finishCheck(at: now.wall)
+        return differing.count
+    }
+
+    private mutating func learn(_ answers: [SlotAnswer]) {
+        let (store, cutoff) = (replica.store, comparison.cutoff)
+        let outcomes = comparison.slots.receive(
+            answers, ownEvictedStamp: store.evictedStamp(in:),
+            ownVersions: { store.keyVersions(of: $0, asOf: cutoff, limit: Self.maximumVersionCount) })
+        for outcome in outcomes {
+            let difference = outcome.difference
+            outbox.finishComparison(
+                of: outcome.slot, isHandOver: outcome.isHandOver, lacking: difference.toSend)
+            if !outcome.isHandOver { replica.counters.count(.repaired(entryCount: difference.toSend.count)) }
+            // Who hands a slot over may find that its new owner has more already, and has no use for it.
+            guard difference.toRequest != .nothing, replica.owns(outcome.slot) else { continue }
+            replica.counters.count(.repaired(entryCount: difference.toRequest.count))
+            comparison.lacking.append(
+                EntryRequest(slot: outcome.slot, selection: difference.toRequest))
+        }
+        // The repair may be lost, and a third owner may lack the same.
+        let uncertain = uncertain.latest
+        let repaired = outcomes.filter { $0.difference != SlotDifference() && uncertain.contains($0.slot) }
+        replica.ownership.markUrgent(SlotSet(repaired.map(\.slot)))
+    }
+}

@@ -1,0 +1,149 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Takes the batches of other members: merges them, passes on what is for others, and sets the pace of handoffs to this node.
+struct ReplicationReceiver: ~Copyable {
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    /// The pace at which this plane calls for slots.
+    private var pulledBytes: RateLimit
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+        pulledBytes = RateLimit(countPerSecond: configuration.handOverBytesPerSecond)
+    }
+
+    /// Takes a batch and answers it; `sender` accepted or held its entries.
+    mutating func serveBatch(
+        _ message: PeerMessage, _ reader: inout WireReader, from sender: NodeID?, over rpc: inout PeerRPC,
+        at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let isClockAcceptable = message.isClockAcceptable
+        // As published: a plane that has not been told yet would pass entries on to those who were owners.
+        let relay = Relay(from: sender, placedBy: try reader.readUInt64(), replica.ownership)
+        var relayed: [Outbox] = []
+        var receipt = isClockAcceptable ? ReplicationReceipt.merged : .clockTooFarAhead
+        var isOwner = true
+
+        let (replica, relayLimit) = (replica, configuration.writeTimeout)
+        let (marks, byteCount) = (try reader.readMarks(), reader.remainingByteCount)
+        let slots = try reader.readBatch { key, metadata, stored in
+            guard isClockAcceptable else { return }
+            if replica.kinship.isOld(metadata.version, at: now.wall), !replica.kinship.trusts(marks) {
+                receipt = .tooOld
+                return
+            }
+            let slot = KeySlot(of: key)
+            if !replica.countsAsOwner(of: slot) { isOwner = false }
+            if relay.comesFromLeftover(metadata.version, in: slot), replica.primacy.confirmed.contains(slot) {
+                // The next change of the key has to reach that copy, too.
+                replica.primacy.doubt(slot, at: replica.clock.latest)
+            }
+            let isRelayed = relay.isNeeded(for: slot)
+
+            let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
+            let outcome = replica.merge(key: key, metadata: metadata, stored: stored, at: now.wall)
+            if outcome.rawValue > receipt.rawValue { receipt = outcome }
+            if outcome == .merged {
+                relayed += replica.tellCopyHolders(ofKey: key, version: metadata.version)
+            }
+            guard outcome == .merged, isRelayed else { return }
+            if !replica.owns(slot) { replica.noteStray(in: slot) }
+            // What is not kept would be news every time that it comes by, so only its age ends its way.
+            let isKept = replica.store.metadata(forKey: key, in: slot) != nil
+            guard isKept || now.wall < metadata.version.timestamp.wall + relayLimit else { return }
+            relayed += relay.passOn(
+                key, metadata, stored, isNews: held.map { $0 < metadata.version } ?? true)
+        }
+        effects.wokenOutboxes += relayed
+
+        let remarks = try reader.readBatchRemarks(batchByteCount: byteCount)
+        replica.ownership.markUrgent(remarks.gaps)
+        let pause =
+            remarks.slotByteCount > 0
+            ? pulledBytes.pause(afterSpending: remarks.slotByteCount, at: now.instant) : nil
+        if receipt.isForNow {
+            replica.refusedBatch(at: now.instant)
+        } else {
+            replica.receivedWhole(slots, at: now.instant)
+        }
+        let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause ?? .zero)
+        self.answer(message.header.request, on: message.link, with: answer, over: &rpc, at: now)
+    }
+
+    /// Takes a batch that another member sends through this node, or has sent through a third one.
+    mutating func serveIndirectBatch(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) {
+        let (source, target) = (try reader.readNodeID(), try reader.readNodeID())
+        guard target != rpc.links.local.node else {
+            return try serveBatch(message, &reader, from: source, over: &rpc, at: now, into: &effects)
+        }
+        let batch = [UInt8](copying: try reader.readBytes(reader.remainingByteCount))
+        let (link, asked) = (message.link, message.header.request)
+        // Only the source itself is helped, so nothing is passed on twice.
+        if message.isClockAcceptable, rpc.links.peer(of: link) == source,
+            let outbox = replica.ownership.outbox(of: target)
+        {
+            let request = rpc.ask(
+                outbox.address, kind: DataKind.replicateIndirectly,
+                purpose: .indirectBatch(link, request: asked), at: now, into: &effects
+            ) {
+                $0.write(source)
+                $0.write(target)
+                $0.writeBytes(batch.span)
+            }
+            if let request {
+                rpc.statistics.indirectBatchCount += 1
+                return rpc.set(.request(request), at: now.instant + configuration.batchTimeout)
+            }
+        }
+        let refusal = BatchAnswer(receipt: message.isClockAcceptable ? .unreachable : .clockTooFarAhead)
+        answer(asked, on: link, with: refusal, over: &rpc, at: now)
+    }
+
+    /// Tells the sender of a batch what has become of it, here or at the owner that it was passed on to.
+    func answer(
+        _ request: UInt64, on link: LinkID, with answer: BatchAnswer, over rpc: inout PeerRPC, at now: Moment
+    ) {
+        rpc.reply(kind: DataKind.replicated, to: request, on: link, at: now) {
+            $0.write(answer.receipt.rawValue)
+            $0.write(ownerMark: answer.isOwner)
+            $0.write(pause: answer.pause)
+        }
+    }
+
+    /// Reads what an owner has answered to a batch.
+    func readAnswer(_ reader: inout WireReader) throws(WireError) -> BatchAnswer {
+        BatchAnswer(
+            receipt: ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries,
+            isOwner: try reader.readOwnerMark() || replica.isLeaving, pause: try reader.readPause())
+    }
+
+    /// Keys have changed of which this node keeps copies.
+    func serveNews(_ reader: inout WireReader) throws(WireError) {
+        for news in try reader.readChangeNews() {
+            replica.hotCache.hearNews(of: news.keyHash, news.version)
+            replica.changeWatch.note(.copiedKey(hash: news.keyHash))
+        }
+    }
+}
+
+/// What has become of a batch.
+struct BatchAnswer: Hashable, Sendable {
+    let receipt: ReplicationReceipt
+    /// Whether its receiver takes itself for an owner of all entries.
+    var isOwner = true
+    /// After how long further slots are wanted.
+    var pause = Duration.zero
+}

@@ -1,0 +1,299 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridWire
+
+/// Drains the outboxes that are assigned to one data plane: batches, retries, detours and the pace of handoffs.
+///
+/// A batch for an owner that this node does not reach goes through another member, which keeps nothing. So each batch stays in
+/// its outbox until the owner has confirmed it, whichever way it took.
+struct ReplicationSender: ~Copyable {
+    /// How sending what waits in one outbox stands.
+    private struct Flush: Sendable {
+        let outbox: Outbox
+        var repair: RepairScheduler
+        /// How many batches are not confirmed.
+        var inFlightCount = 0
+        /// How many of the next keys are hints: they waited while the owner could not be reached.
+        var hintCount = 0
+        /// When the last batch was sent.
+        var sentAt = Instant.zero
+        /// When the next attempt is due.
+        var dueAt = Instant.distantFuture
+        /// Until when nothing is sent, because the owner refuses this node's stamps.
+        var pausedUntil = Instant.zero
+        /// For when the owner has called for the next batch of slots.
+        var slotsAreWantedAt = Instant.zero
+        var detour = Detour()
+        var patience = BatchPatience()
+    }
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var flushes: [Flush] = []
+    /// Outboxes by their number.
+    private var timetable = Timetable<UInt32>()
+    /// The pace at which this plane sends slots and hints.
+    private var handOverBytes: RateLimit
+    /// The fingerprint of the placement that this plane was told of.
+    private var placement = Ownership.none.table.fingerprint
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+        handOverBytes = RateLimit(countPerSecond: configuration.handOverBytesPerSecond)
+    }
+
+    var nextDeadline: Instant { timetable.next }
+
+    // MARK: Events
+
+    mutating func ownershipChanged(to ownership: Ownership) {
+        placement = ownership.table.fingerprint
+        flushes.removeAll { flush in !ownership.outboxes.contains { $0 === flush.outbox } }
+    }
+
+    /// Something waits in an outbox: it goes at once if nothing was sent lately, and otherwise waits for company.
+    mutating func wake(
+        _ outbox: Outbox, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        let index = index(of: outbox) ?? flushes.count
+        if index == flushes.count {
+            // The published ownership may be newer than the one that this plane was told of.
+            guard replica.ownership.outboxes.contains(where: { $0 === outbox }) else { return }
+            let repair = RepairScheduler(for: outbox, replica: replica, configuration: configuration)
+            flushes.append(Flush(outbox: outbox, repair: repair))
+        }
+        let isQuiet =
+            flushes[index].inFlightCount == 0
+            && now.instant.elapsed(since: flushes[index].sentAt) >= configuration.batchWindow
+        guard isQuiet || outbox.isOverThreshold else {
+            return schedule(index, after: configuration.batchWindow, at: now)
+        }
+        flush(index, over: &rpc, at: now, into: &effects)
+        rpc.links.flush(into: &effects.links)
+    }
+
+    /// Looks after the outbox that is due first; an earlier deadline may have taken the place of this one.
+    mutating func flushNext(over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects) {
+        guard let number = timetable.takeDue(at: now.instant),
+            let index = flushes.firstIndex(where: { $0.outbox.number == number }),
+            flushes[index].dueAt <= now.instant
+        else { return }
+        flushes[index].dueAt = .distantFuture
+        flush(index, over: &rpc, at: now, into: &effects)
+    }
+
+    /// An owner answered a batch, or a member that was to pass it on.
+    mutating func receive(
+        _ answer: BatchAnswer, to batch: PeerRequest.Key, of outbox: Outbox, isIndirect: Bool,
+        sentAt: Instant,
+        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        let index = index(of: outbox)
+        switch answer.receipt {
+        case .merged, .refusedEntries:
+            outbox.confirm(batch.rawValue, at: now.wall)
+            replica.backPressure.observe(outbox, at: now.wall)
+            if !answer.isOwner { effects.dissenter = outbox.address }
+            guard let index else { return }
+            flushes[index].patience.confirmed(after: now.instant.elapsed(since: sentAt))
+            flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
+            flushes[index].inFlightCount -= 1
+            flush(index, over: &rpc, at: now, into: &effects)
+        case .clockTooFarAhead, .tooOld:
+            // Until it is welcome there is no hurry.
+            if let index { flushes[index].pausedUntil = now.instant + configuration.clockRetryDelay }
+            putBack(batch, of: outbox, over: &rpc, at: now)
+        case .unreachable:
+            fail(batch, of: outbox, isIndirect: isIndirect, over: &rpc, at: now)
+        }
+    }
+
+    /// A batch may be lost: what it held waits again, and takes another way.
+    mutating func fail(
+        _ batch: PeerRequest.Key, of outbox: Outbox, isIndirect: Bool, over rpc: inout PeerRPC, at now: Moment
+    ) {
+        if let index = index(of: outbox) {
+            if isIndirect {
+                flushes[index].detour.failed(at: now.instant)
+            } else {
+                flushes[index].detour.directWayFailed(at: now.instant)
+            }
+        }
+        putBack(batch, of: outbox, over: &rpc, at: now)
+    }
+
+    /// An owner answered a question about its copy; `answer` is `nil` when it cannot.
+    mutating func receive(
+        _ answer: RepairScheduler.Answer?, of outbox: Outbox, sentAt: Instant, over rpc: inout PeerRPC,
+        at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        guard let index = index(of: outbox) else { return }
+        guard flushes[index].repair.receive(answer, sentAt: sentAt, over: &rpc, at: now, into: &effects)
+        else {
+            return schedule(index, after: configuration.retryDelay, at: now)
+        }
+        flush(index, over: &rpc, at: now, into: &effects)
+    }
+
+    /// A request was not answered in time; the next one of its kind gets longer.
+    mutating func noteTimeout(of request: PeerRequest, at now: Moment) {
+        let age = now.instant.elapsed(since: request.sentAt)
+        if case .batch(let outbox, _) = request.purpose, let index = index(of: outbox) {
+            flushes[index].patience.expired(after: age)
+        }
+        if case .comparison(let outbox) = request.purpose, let index = index(of: outbox) {
+            flushes[index].repair.noteTimeout(after: age)
+        }
+    }
+
+    func checkInvariants(over rpc: borrowing PeerRPC) {
+        for flush in flushes {
+            let count = flush.inFlightCount
+            precondition(
+                (0...configuration.maximumBatchesInFlight).contains(count), "\(count) batches in flight")
+            precondition(timetable.next <= flush.dueAt, "the deadline of an outbox is forgotten")
+            flush.repair.checkInvariants(over: rpc)
+        }
+    }
+
+    // MARK: Steps
+
+    /// `nil` when the outbox belongs to nobody any more.
+    private func index(of outbox: Outbox) -> Int? { flushes.firstIndex { $0.outbox === outbox } }
+
+    /// Sends as many batches as may be in flight.
+    private mutating func flush(
+        _ index: Int, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        let (outbox, pausedUntil) = (flushes[index].outbox, flushes[index].pausedUntil)
+        guard pausedUntil <= now.instant else {
+            return schedule(index, after: pausedUntil.elapsed(since: now.instant), at: now)
+        }
+        // When the member cannot be reached, its copies of hot keys grow old.
+        let news = outbox.takeNews()
+        if !news.isEmpty {
+            rpc.tell(outbox.address, kind: DataKind.news, at: now, into: &effects) { $0.write(news) }
+        }
+        if let delay = flushes[index].repair.advance(over: &rpc, at: now, into: &effects) {
+            schedule(index, after: delay, at: now)
+        }
+        while flushes[index].inFlightCount < configuration.maximumBatchesInFlight {
+            let mustHintsWait = flushes[index].hintCount > 0 && handOverBytes.pause(at: now.instant) != nil
+            if mustHintsWait || outbox.holdsOnlySlots && !maySendSlots(at: index, at: now.instant) {
+                // Looked at again soon, because single changes do not wait for slots.
+                return schedule(index, after: configuration.batchWindow, at: now)
+            }
+            guard let isSent = sendBatch(at: index, over: &rpc, at: now, into: &effects) else {
+                if outbox.rest(isComparing: flushes[index].repair.isUnderWay) {
+                    schedule(index, after: configuration.batchWindow, at: now)
+                }
+                return
+            }
+            guard isSent else {
+                flushes[index].hintCount = outbox.statistics.waitingKeyCount
+                return schedule(index, after: configuration.retryDelay, at: now)
+            }
+            flushes[index].inFlightCount += 1
+            flushes[index].sentAt = now.instant
+        }
+    }
+
+    private mutating func maySendSlots(at index: Int, at now: Instant) -> Bool {
+        handOverBytes.pause(at: now) == nil && flushes[index].slotsAreWantedAt <= now
+    }
+
+    /// The member that the next batch of an outbox is handed to: its owner, or one that may reach it while this node does not.
+    private mutating func recipient(at index: Int, over rpc: borrowing PeerRPC, at now: Instant)
+        -> NodeAddress?
+    {
+        let outbox = flushes[index].outbox
+        let isReached = rpc.links.canSend(to: outbox.address, at: now)
+        if !isReached { flushes[index].detour.directWayFailed(at: now) }
+        guard flushes[index].detour.isTaken(at: now) else { return isReached ? outbox.address : nil }
+        let ownership = replica.ownership
+        for offset in ownership.addresses.indices {
+            // Each attempt begins with another member.
+            let member =
+                (Int(outbox.number) + flushes[index].detour.attempt + offset) % ownership.addresses.count
+            let address = ownership.addresses[member]
+            if UInt16(member) != ownership.localIndex, address != outbox.address,
+                rpc.links.canSend(to: address, at: now)
+            {
+                return address
+            }
+        }
+        return nil
+    }
+
+    /// Sends one batch; returns `nil` when nothing waits, and `false` when the owner cannot be reached.
+    private mutating func sendBatch(
+        at index: Int, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+    ) -> Bool? {
+        let outbox = flushes[index].outbox
+        guard let address = recipient(at: index, over: rpc, at: now.instant) else {
+            return outbox.isEmpty ? nil : false
+        }
+        let isIndirect = address != outbox.address
+        var batch = WireWriter()
+        let request = rpc.reserve(.batch(outbox, isIndirect: isIndirect), at: now)
+        let replica = replica
+        let marks = replica.kinship.marks
+        let content = outbox.writeBatch(
+            request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
+            includesSlots: maySendSlots(at: index, at: now.instant), into: &batch,
+            settled: replica.settledSlots)
+        guard let content else {
+            rpc.take(request)
+            flushes[index].hintCount = 0
+            return nil
+        }
+        handOverBytes.spend(flushes[index].hintCount > 0 ? batch.bytes.count : content.remarks.slotByteCount)
+        flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
+        let (source, placement) = (rpc.links.local.node, placement)
+        let isSent = rpc.ask(
+            address, kind: isIndirect ? DataKind.replicateIndirectly : DataKind.replicate, as: request,
+            at: now, into: &effects
+        ) { writer in
+            if isIndirect {
+                writer.write(source)
+                writer.write(outbox.peer)
+            }
+            writer.write(placement)
+            writer.write(marks: marks)
+            writer.writeBytes(batch.bytes.span)
+            writer.write(content.remarks)
+        }
+        guard isSent else {
+            outbox.retry(request.rawValue)
+            return false
+        }
+        let timeout = flushes[index].patience.timeout(atMost: configuration.batchTimeout)
+        rpc.set(.request(request), at: now.instant + timeout)
+        rpc.statistics.sentBatchCount += 1
+        return true
+    }
+
+    private mutating func putBack(
+        _ batch: PeerRequest.Key, of outbox: Outbox, over rpc: inout PeerRPC, at now: Moment
+    ) {
+        outbox.retry(batch.rawValue)
+        rpc.statistics.retriedBatchCount += 1
+        guard let index = index(of: outbox) else { return }
+        flushes[index].hintCount = outbox.statistics.waitingKeyCount
+        flushes[index].inFlightCount -= 1
+        schedule(index, after: configuration.retryDelay, at: now)
+    }
+
+    private mutating func schedule(_ index: Int, after delay: Duration, at now: Moment) {
+        guard now.instant + delay < flushes[index].dueAt else { return }
+        flushes[index].dueAt = now.instant + delay
+        timetable.add(flushes[index].outbox.number, at: now.instant + delay)
+    }
+}
