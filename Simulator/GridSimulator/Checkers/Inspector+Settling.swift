@@ -52,7 +52,7 @@ extension Inspector {
             life.lookAtOutboxes(at: world.now)
             for finding in findUndrained(of: life, at: world.now) { report(.drained, finding, in: world) }
             life.replica.store.checkInvariants()
-            life.node.membership.checkInvariants()
+            life.checkInvariants()
         }
         for number in world.history.pending {
             let operation = world.history[number]

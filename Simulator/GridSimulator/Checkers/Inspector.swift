@@ -336,7 +336,7 @@ final class Inspector {
             ], at: world.now)
         if inspectionCount % 16 == member.index % 16 {
             life.checkStore()
-            life.node.membership.checkInvariants()
+            life.checkInvariants()
         }
     }
 

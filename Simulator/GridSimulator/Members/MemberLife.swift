@@ -146,6 +146,12 @@ final class MemberLife {
         if evictionCount > formerCount { latestEvictionStamp = replica.clock.latest }
     }
 
+    /// Traps when a component of the control plane or of a data plane contradicts itself.
+    func checkInvariants() {
+        node.checkInvariants()
+        for box in planes { box.plane.checkInvariants() }
+    }
+
     /// Traps when the store contradicts itself, if anybody has used it since it was checked.
     func checkStore() {
         guard isStoreUnchecked else { return }

@@ -221,8 +221,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         _ message: ChannelMessage, at now: Moment, into effects: inout DataPlaneEffects
     ) {
         let ownership = replica.ownership
-        for index in ownership.addresses.indices where index != ownership.localIndex.map(Int.init) {
-            rpc.tell(ownership.addresses[index], kind: DataKind.publish, at: now, into: &effects) {
+        for index in ownership.others {
+            rpc.tell(ownership.addresses[Int(index)], kind: DataKind.publish, at: now, into: &effects) {
                 $0.write(message)
             }
         }

@@ -21,43 +21,38 @@ package import GridWire
 package struct Node: ~Copyable, LinkOwner {
     package typealias Effects = NodeEffects
 
+    /// Kinds of frames between control planes.
+    enum MessageKind {
+        /// The sender's clock and the summary of its lineage, then a message of the membership.
+        static let membership: UInt8 = 16
+        /// A ``Lineage``, and some ``MissingMembers``.
+        static let lineage: UInt8 = 17
+        /// To the first member: the ``HorizonAgreement/Progress`` of the sender.
+        static let progress: UInt8 = 18
+        /// From the first member: a placement and the stamp up to which all writes have arrived by it.
+        static let horizon: UInt8 = 19
+        /// The ``GridStore/FlushFences`` of the sender.
+        static let fences: UInt8 = 20
+    }
+
     package let configuration: NodeConfiguration
     package let replica: Replica
-    let placements: PlacementMemory
     package var links: LinkTable
+    package private(set) var membership: Membership
 
-    package internal(set) var membership: Membership
-    var membershipEffects = MembershipEffects()
-    var schedule = PlacementSchedule()
-    /// When the node last became an owner, or began to ask others again.
-    var settlingBeganAt = Instant.zero
-    var settlingEndsAt: Instant?
-    /// When to look again whether the owners are heard that were silent when settling ended.
-    var listensAgainAt: Instant?
-    /// When the node last had everything that others had for it.
-    var settledAt = HybridTimestamp.zero
-    var departure: Departure?
-    var checks: CheckSchedule
-    var disposal = Disposal()
-    var formerSlots: FormerSlots
-    var lineage = Lineage()
-    var missing: MissingMembers
-    var horizon: HorizonAgreement
-    var retention = TombstoneRetention()
-    var fenceGossip = FenceGossip()
-    /// The slots that this node owned at any time since nothing was left to be handed over.
-    var ownedRecently = SlotSet()
-    var outboxes: [Outbox] = []
-    var nextOutboxNumber: UInt32 = 0
-    /// Owners that died or left, and since when.
-    var absences: [(member: NodeID, since: HybridTimestamp)] = []
+    private var membershipEffects = MembershipEffects()
+    private var schedule = PlacementSchedule()
+    private var placer: Placer
+    private var handoff: Handoff
+    private var departure: Departure?
+    private var checks: CheckSchedule
+    private var tombstones: TombstoneGC
+    private var fenceGossip = FenceGossip()
     /// The incarnation with which this node last contradicted a rumour about itself.
     private var spokenUpAs: UInt64 = 0
 
     /// Messages that were refused, because the sender's clock is too far ahead.
     package private(set) var refusedMessageCount: UInt64 = 0
-    /// How often the node gave up old entries, because it had been apart from others for longer than deletions are remembered.
-    package internal(set) var separationCount: UInt64 = 0
 
     /// Makes a node that has not started.
     ///
@@ -74,12 +69,11 @@ package struct Node: ~Copyable, LinkOwner {
             "the node would tell its peers \(configuration.identity.settings), and has \(settings)")
         self.configuration = configuration
         self.replica = replica
-        self.placements = placements
+        placer = Placer(replica: replica, configuration: configuration, placements: placements)
+        handoff = Handoff(replica: replica, configuration: configuration)
+        tombstones = TombstoneGC(replica: replica, configuration: configuration)
         checks = CheckSchedule(interval: configuration.checkInterval)
-        horizon = HorizonAgreement(comparingTime: configuration.comparingTime)
         let identity = configuration.identity
-        missing = MissingMembers(gracePeriod: replica.store.configuration.tombstoneGracePeriod)
-        formerSlots = FormerSlots(oldAge: replica.kinship.oldAge)
         links = LinkTable(local: identity, lane: .control, configuration: configuration.controlLink)
         membership = Membership(
             local: Member(
@@ -98,12 +92,9 @@ package struct Node: ~Copyable, LinkOwner {
         mutating get {
             var next = min(membership.nextDeadline ?? .distantFuture, links.nextDeadline ?? .distantFuture)
             next = min(next, schedule.dueAt ?? .distantFuture)
-            next = min(next, settlingEndsAt ?? .distantFuture)
-            next = min(next, listensAgainAt ?? .distantFuture)
             next = min(next, departure?.nextLookAt ?? .distantFuture)
             next = min(next, checks.nextRoundAt ?? .distantFuture)
-            next = min(next, disposal.continuesAt ?? .distantFuture)
-            next = min(next, horizon.nextRoundAt ?? .distantFuture)
+            next = min(next, min(handoff.nextDeadline, tombstones.nextDeadline))
             return next == .distantFuture ? nil : next
         }
     }
@@ -137,6 +128,16 @@ package struct Node: ~Copyable, LinkOwner {
     /// How the membership is at the moment.
     package var membershipCondition: MembershipCondition { membership.condition }
 
+    /// How often the node gave up old entries; see ``TombstoneGC``.
+    package var separationCount: UInt64 { tombstones.separationCount }
+
+    /// Traps when a component contradicts itself.
+    package func checkInvariants() {
+        membership.checkInvariants()
+        handoff.checkInvariants()
+        tombstones.checkInvariants()
+    }
+
     // MARK: Life
 
     /// Begins to look for the cluster.
@@ -164,7 +165,7 @@ package struct Node: ~Copyable, LinkOwner {
 
     /// Takes the next step of leaving, if it is time for one.
     private mutating func continueDeparture(at now: Moment, into effects: inout NodeEffects) {
-        while let step = departure?.nextStep(sendingThrough: outboxes, at: now.instant) {
+        while let step = departure?.nextStep(sendingThrough: placer.outboxes, at: now.instant) {
             switch step {
             case .refuseRequests: replica.refuseRequests()
             case .resign: replica.resign()
@@ -186,12 +187,17 @@ package struct Node: ~Copyable, LinkOwner {
         if schedule.isDue(at: now.instant, in: membership, mayWait: isReady) {
             place(at: now, into: &effects)
         }
-        if let due = settlingEndsAt, due <= now.instant { endSettling(at: now, into: &effects) }
-        if let due = listensAgainAt, due <= now.instant { settleWhatIsHeard(at: now, into: &effects) }
-        if let due = disposal.continuesAt, due <= now.instant { dispose(at: now, into: &effects) }
+        if let owners = handoff.ownersToHear(in: membership, at: now.instant) {
+            let silent = membership.silentMembers(
+                among: owners, since: handoff.beganAt, at: now.instant, into: &membershipEffects)
+            perform(at: now, into: &effects)
+            handoff.settle(despite: silent, keepsStrays: membership.isHeldDown || departure != nil, at: now)
+        }
+        handoff.dispose(through: placer.outboxes, at: now, into: &effects)
         if let due = departure?.nextLookAt, due <= now.instant { continueDeparture(at: now, into: &effects) }
-        if let due = horizon.nextRoundAt, due <= now.instant { exchangeProgress(at: now, into: &effects) }
-        for outbox in checks.takeDue(at: now.instant, from: outboxes, local: id)
+        tombstones.reachedDeadline(
+            during: handoff, outboxes: placer.outboxes, through: &links, at: now, into: &effects)
+        for outbox in checks.takeDue(at: now.instant, from: placer.outboxes, local: id)
         where outbox.requestCheck() == .wakesFlusher {
             effects.wokenOutboxes.append(outbox)
         }
@@ -209,7 +215,9 @@ package struct Node: ~Copyable, LinkOwner {
             links.prefer(link)
             let clock = HybridTimestamp(packed: try reader.readUInt64())
             if !replica.observe(clock, at: now.wall) { refusedMessageCount += 1 }
-            if try reader.readUInt32() != lineage.summary { tellLineage(isAnswer: false, on: link, at: now) }
+            if try reader.readUInt32() != tombstones.summary {
+                tombstones.tellLineage(isAnswer: false, on: link, through: &links, at: now)
+            }
             fenceGossip.exchange(of: replica, on: link, through: &links, at: now)
             let message = try reader.readBytes(reader.remainingByteCount)
             try membership.receive(
@@ -217,17 +225,14 @@ package struct Node: ~Copyable, LinkOwner {
                 into: &membershipEffects)
             perform(at: now, into: &effects)
         case MessageKind.lineage:
-            try receiveLineage(&reader, on: link, at: now, into: &effects)
+            try tombstones.receiveLineage(
+                &reader, on: link, through: &links, in: membership, during: &handoff, at: now, into: &effects)
         case MessageKind.fences:
             fenceGossip.receive(try reader.readFlushFences(), at: replica, now: now)
         case MessageKind.progress:
-            receiveProgress(try reader.readProgress(), on: link)
+            tombstones.receiveProgress(try reader.readProgress(), on: link, through: &links)
         case MessageKind.horizon:
-            let placement = try reader.readUInt64()
-            let stamp = HybridTimestamp(packed: try reader.readUInt64())
-            // Nobody else has heard all members.
-            guard links.peer(of: link) == replica.ownership.table.members.first?.id else { return }
-            horizon.hear(stamp, placedAs: placement)
+            try tombstones.receiveHorizon(&reader, from: links.peer(of: link))
         default:
             // A newer minor version may send kinds that are not known here.
             return
@@ -260,19 +265,19 @@ package struct Node: ~Copyable, LinkOwner {
     }
 
     /// Turns the effects of the membership into messages, and notices when slots have to be placed anew.
-    mutating func perform(at now: Moment, into effects: inout NodeEffects) {
-        followClock(at: now)
+    private mutating func perform(at now: Moment, into effects: inout NodeEffects) {
+        tombstones.followClock(in: membership, at: now)
         var pending = MembershipEffects()
         swap(&pending, &membershipEffects)
         if membership.incarnation != spokenUpAs {
             // Others took this node for failed, and may have gone on without telling it.
             spokenUpAs = membership.incarnation
-            unsettleEverything(at: now)
+            handoff.unsettleEverything(at: now)
         }
         pending.drain { effect in
             switch effect {
             case .send(let message, let address):
-                let (clock, summary) = (replica.announcedTime(at: now), lineage.summary)
+                let (clock, summary) = (replica.announcedTime(at: now), tombstones.summary)
                 // A message that cannot be sent is lost, as any other may be.
                 _ = links.send(
                     kind: MessageKind.membership, to: address,
@@ -295,6 +300,62 @@ package struct Node: ~Copyable, LinkOwner {
         swap(&pending, &membershipEffects)
         effects.viewRevision = viewRevision
         if !isReady, membership.isJoined { placeSoon(at: now.instant) }
+        links.flush(into: &effects.links)
+    }
+
+    /// Does what a change among the members asks for, apart from reporting it.
+    private mutating func draw(
+        consequencesOf change: MemberChange, at now: Moment, into effects: inout NodeEffects
+    ) {
+        switch change {
+        case .replaced(let member, let previous):
+            // When another process has the name, what this one says is heard by nobody any more.
+            if previous == id {
+                replica.refuseRequests()
+                replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
+            }
+            _ = links.drop(member.address, except: member.id, into: &effects.links)
+        case .renewed(let member, _):
+            _ = links.introduce(as: member.id, into: &effects.links)
+            // The other process, which had taken this one's place, is gone.
+            if membership.successor != nil, departure == nil {
+                replica.acceptRequests()
+                handoff.unsettleEverything(at: now)
+            }
+        case .died(let member, _), .left(let member): placer.noteAbsence(of: member.id, at: now)
+        case .joined, .suspected, .refuted, .returned, .updated, .contested: break
+        }
+        if !change.member.id.hasSameName(as: id) { tombstones.note(change, at: now.wall) }
+        if change.affectsPlacement { placeSoon(onceMemberIs: change.member.state, at: now.instant) }
+    }
+
+    // MARK: Placement
+
+    /// Lets the slots be placed anew when the changes that come together have come.
+    private mutating func placeSoon(onceMemberIs state: MemberState = .alive, at now: Instant) {
+        schedule.membersChanged(to: state, in: membership, at: now)
+        replica.isPlacementDue = true
+    }
+
+    /// Places the slots on the members as they are known now, and publishes the result.
+    private mutating func place(at now: Moment, into effects: inout NodeEffects) {
+        schedule.placed()
+        defer { replica.isPlacementDue = false }
+        guard let new = placer.place(on: &membership, isLeaving: departure != nil, at: now) else { return }
+        tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
+        // A node that leaves has nobody to ask for its users.
+        if let departure, new.table.ownerCount == 0 {
+            replica.refuseRequests()
+            if !departure.isAnnounced {
+                effects.unfinishedHandOvers += replica.ownership.outboxes.compactMap {
+                    $0.flatMap(UnfinishedHandOver.init)
+                }
+            }
+        }
+        handoff.publish(new, at: now, into: &effects)
+        tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
+        tombstones.ownershipChanged(to: new, at: now.instant)
+        checks.ownershipChanged(at: now.instant)
         links.flush(into: &effects.links)
     }
 }

@@ -57,6 +57,9 @@ package final class Ownership: Sendable {
         localSlots = localIndex.map(table.slots(ownedBy:)) ?? SlotSet()
     }
 
+    /// The indexes of all members but this node.
+    var others: [UInt16] { (0..<UInt16(addresses.count)).filter { $0 != localIndex } }
+
     /// Whether this node is one of the owners of a slot.
     package func isLocal(_ owners: OwnerList) -> Bool {
         localIndex.map(owners.contains) ?? false

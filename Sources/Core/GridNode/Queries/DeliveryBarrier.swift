@@ -50,9 +50,7 @@ struct DeliveryBarrier: ~Copyable {
         into effects: inout DataPlaneEffects
     ) -> ClusterQueries.Key? {
         let ownership = replica.ownership
-        let others = ownership.addresses.indices.map { UInt16($0) }.filter {
-            $0 != ownership.localIndex && rpc.member($0, of: ownership, supports: .ordering)
-        }
+        let others = ownership.others.filter { rpc.member($0, of: ownership, supports: .ordering) }
         let waiter = Waiter.survey(survey, removalCount: replica.recentWrites.removalCount)
         return begin(
             waiter, asking: others, in: ownership, for: patience, over: &rpc, at: now, into: &effects)

@@ -173,8 +173,7 @@ struct FlushCoordinator: ~Copyable {
 
     private func roundOfEverybody() -> PeerRound {
         let ownership = replica.ownership
-        let others = ownership.addresses.indices.map { UInt16($0) }.filter { $0 != ownership.localIndex }
-        return PeerRound(asking: PlantedDefect.localFlush.isPlanted ? [] : others, in: ownership)
+        return PeerRound(asking: PlantedDefect.localFlush.isPlanted ? [] : ownership.others, in: ownership)
     }
 
     private func hold(for name: HybridTimestamp, at now: Moment) {

@@ -27,8 +27,7 @@ struct GatheredWatermarks: Sendable {
     /// The members without whom nobody can say that this node has every write up to `stamp`.
     func missing(upTo stamp: HybridTimestamp) -> [UInt16] {
         let placedAt = placedAt
-        return (0..<UInt16(watermarks.count)).filter { member in
-            guard member != ownership.localIndex else { return false }
+        return ownership.others.filter { member in
             let watermark = watermarks[Int(member)]
             return watermark.placement != ownership.table.fingerprint
                 || watermark.delivered < max(stamp, placedAt)
@@ -39,8 +38,7 @@ struct GatheredWatermarks: Sendable {
     /// Up to which stamp this node has every write; `nil` while that is not known of everybody.
     var completeUpTo: HybridTimestamp? {
         guard missing(upTo: .zero).isEmpty else { return nil }
-        let others = watermarks.indices.filter { $0 != ownership.localIndex.map(Int.init) }
         // A node that is alone has everything.
-        return others.map { watermarks[$0].delivered }.min() ?? HybridTimestamp(packed: .max)
+        return ownership.others.map { watermarks[Int($0)].delivered }.min() ?? HybridTimestamp(packed: .max)
     }
 }

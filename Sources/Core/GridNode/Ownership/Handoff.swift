@@ -1,0 +1,174 @@
+import GridDeterminism
+import GridIdentity
+import GridMembership
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// Moves slots through the ``SlotTable`` after a placement: those that this node gains until it has them, and those that it loses
+/// until their owners do.
+struct Handoff: Sendable {
+    private enum Phase: Hashable, Sendable {
+        case idle
+        /// Others may still hand something over.
+        case settling(until: Instant)
+        /// Some owners were silent when that ended: the way between two members can be blocked for long.
+        case listening(againAt: Instant)
+    }
+
+    /// After how long a node has what it can get.
+    private static let longestSettlingTime = Duration.seconds(60)
+
+    /// When the node last became an owner, or began to ask others again.
+    private(set) var beganAt = Instant.zero
+    /// When the node last had everything that others had for it.
+    private(set) var settledAt = HybridTimestamp.zero
+
+    private let replica: Replica
+    private let configuration: NodeConfiguration
+    private var phase = Phase.idle
+    private var disposal = Disposal()
+    /// The slots that this node owned at any time since nothing was left to be handed over.
+    private var ownedRecently = SlotSet()
+
+    init(replica: Replica, configuration: NodeConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+    }
+
+    var nextDeadline: Instant { min(phaseEndsAt, disposal.continuesAt ?? .distantFuture) }
+
+    var isSettling: Bool { if case .settling = phase { true } else { false } }
+
+    /// Whether there may be entries here of slots that others own, if there are others.
+    var mayHoldStrays: Bool { !disposal.looksForStrays || replica.holdsStrays }
+
+    /// Publishes a new ownership, and hands the new owners what they need from this node.
+    mutating func publish(_ new: Ownership, at now: Moment, into effects: inout NodeEffects) {
+        let old = replica.ownership
+        let change = OwnershipChange(from: old, to: new)
+        let gained = change.gained
+        for slot in gained {
+            replica.store.forgetEvictions(in: slot)
+            if change.isHeldElsewhere(slot) { replica.unsettle(slot) }
+        }
+        let lost = old.localSlots.subtracting(new.localSlots)
+        replica.leftovers.formUnion(lost)
+        replica.publish(new)
+        replica.leftovers.formIntersection(SlotSet.all.subtracting(new.localSlots))
+        if !lost.isEmpty, replica.store.isEmpty { replica.leftovers.removeAll() }
+        if PlantedDefect.earlyDisposal.isPlanted {
+            effects.forgottenSlots = old.localSlots.subtracting(new.localSlots)
+            for slot in effects.forgottenSlots.sorted { replica.store.remove(slot: slot) }
+        }
+        for slot in gained where !change.isHeldElsewhere(slot) || PlantedDefect.prematureSettling.isPlanted {
+            replica.settle(slot)
+        }
+        beginSettling(at: now.instant)
+        disposal.cancel()
+        effects.ownership = new
+        if old.localIndex == nil { ownedRecently = replica.filledSlots(at: now.wall) }
+        effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently)
+        ownedRecently.formUnion(new.localSlots)
+        effects.wokenOutboxes += change.rerouteCarried(by: replica)
+    }
+
+    /// Asks others about what is not held here, until they have had time to hand over what was missed.
+    mutating func unsettleEverything(at now: Moment) {
+        guard replica.ownership.localIndex != nil, replica.ownership.table.members.count > 1 else { return }
+        replica.unsettleEverything()
+        replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
+        beginSettling(at: now.instant)
+    }
+
+    /// The other owners, when it is time to settle the slots of those that have been heard since ``beganAt``.
+    ///
+    /// That waits while anybody hands something over, or is suspected: it may hold something and be silent only for a while.
+    mutating func ownersToHear(in membership: borrowing Membership, at now: Instant) -> [NodeID]? {
+        guard phaseEndsAt <= now else { return nil }
+        if isSettling {
+            let isAnySuspected = membership.members.contains { $0.state == .suspect }
+            let end = max(quietAt, isAnySuspected ? now + configuration.membership.probeInterval : .zero)
+            guard end <= now else {
+                phase = .settling(until: end)
+                return nil
+            }
+        }
+        let ownership = replica.ownership
+        return ownership.nodes(ownership.others.filter { !ownership.slots(sharedWith: $0).isEmpty })
+    }
+
+    /// Nobody hands anything over any more: what is not held here is held nowhere, unless at a `silent` owner.
+    ///
+    /// A node that stays away for a while, or leaves, has use for what it holds, or none for the memory: it `keepsStrays`.
+    mutating func settle(despite silent: [NodeID], keepsStrays: Bool, at now: Moment) {
+        let ownership = replica.ownership
+        let unheard = SlotSet(silent.compactMap(ownership.table.index).flatMap(ownership.slots(sharedWith:)))
+        // Who has been asked for a sign of life for long, and is not heard, is asked about each key, and may still hand over.
+        let isOver =
+            !isSettling || unheard.isEmpty
+            || now.instant.elapsed(since: max(beganAt, quietAt)) >= Self.longestSettlingTime
+        replica.settleEverything(except: unheard, isOver: isOver)
+        guard isOver else {
+            return phase = .settling(until: now.instant + configuration.membership.probeInterval)
+        }
+        defer {
+            phase = unheard.isEmpty ? .idle : .listening(againAt: now.instant + Self.longestSettlingTime)
+        }
+        guard isSettling else { return }
+        settledAt = replica.clock.stamp(at: now.wall)
+        // What was on its way while the owners changed may have reached some of them only.
+        for case let outbox? in ownership.outboxes.dropFirst(Int(ownership.localIndex ?? 0)) {
+            outbox.markUrgent(.all)
+        }
+        if !keepsStrays, !ownership.others.isEmpty {
+            disposal.begin(at: now.instant + configuration.dataPlane.writeTimeout)
+        }
+    }
+
+    /// Forgets what others own, once they have confirmed everything that this node had for them.
+    mutating func dispose(through outboxes: [Outbox], at now: Moment, into effects: inout NodeEffects) {
+        guard let due = disposal.continuesAt, due <= now.instant else { return }
+        if disposal.looksForStrays {
+            guard replica.takeStrayNote() else {
+                return disposal.lookForStrays(at: now.instant + configuration.disposalInterval)
+            }
+            disposal.begin(at: now.instant)
+        }
+        let ownership = replica.ownership
+        let suspected = replica.leftovers.intersection(.all)
+        if let slots = disposal.takeSlotsToOffer(from: replica.store, except: ownership.localSlots, at: now) {
+            replica.leftovers.formIntersection(SlotSet.all.subtracting(suspected.subtracting(slots)))
+            effects.wokenOutboxes += ownership.offer(slots)
+        }
+        guard disposal.isDelivered(by: outboxes, at: now.instant) else { return }
+        ownedRecently = ownership.localSlots
+        let removed = disposal.removeSome(
+            from: replica.store, at: now.instant, lookingAgainAfter: configuration.disposalInterval)
+        replica.leftovers.formIntersection(SlotSet.all.subtracting(removed))
+        effects.forgottenSlots.formUnion(removed)
+    }
+
+    func checkInvariants() {
+        precondition(beganAt <= phaseEndsAt, "settling ends before it begins")
+        precondition(
+            replica.ownership.localSlots.subtracting(ownedRecently).isEmpty, "a slot would not be handed over"
+        )
+    }
+
+    private var phaseEndsAt: Instant {
+        switch phase {
+        case .idle: .distantFuture
+        case .settling(let end), .listening(let end): end
+        }
+    }
+
+    /// When nobody will have handed anything over for long enough.
+    private var quietAt: Instant { replica.latestHandOverAt + configuration.settlingTime }
+
+    private mutating func beginSettling(at now: Instant) {
+        (beganAt, phase) = (now, .settling(until: now + configuration.settlingTime))
+        replica.awaitOffers(until: now + configuration.settlingTime * 3)
+    }
+}

@@ -1,0 +1,77 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridMembership
+import GridPlacement
+import GridReplication
+import GridVersioning
+
+/// Turns the members as they are known into an ``Ownership``, and keeps one outbox for each of the others.
+struct Placer: Sendable {
+    private static let maximumAbsenceCount = 1_024
+
+    /// Those of the latest placement.
+    private(set) var outboxes: [Outbox] = []
+
+    private let replica: Replica
+    private let configuration: NodeConfiguration
+    private let placements: PlacementMemory
+    private var nextOutboxNumber: UInt32 = 0
+    /// Owners that died or left, and since when.
+    private var absences: [(member: NodeID, since: HybridTimestamp)] = []
+
+    init(replica: Replica, configuration: NodeConfiguration, placements: PlacementMemory) {
+        self.replica = replica
+        self.configuration = configuration
+        self.placements = placements
+    }
+
+    /// Places the slots; returns `nil` when that leaves them where they are.
+    mutating func place(on membership: inout Membership, isLeaving: Bool, at now: Moment) -> Ownership? {
+        guard membership.isJoined else { return nil }
+        let (own, members) = (membership.local.id, membership.members)
+        let strangers = membership.findStrangers().map { address in
+            NodeID(name: String(address.description.prefix(255)), epoch: 0)
+        }
+        replica.completeness.absentees = members.filter(\.state.isDead).map(\.id) + strangers
+        // A node that others gave up and that stays away for a while owns nothing, and goes on asking the owners.
+        let live = members.filter { $0.state.isLive || ($0.id == own && membership.isHeldDown) }
+        let leaver = !isLeaving && !membership.isStandingBack ? nil : own
+        let table = placements.table(of: live.ringMembers(without: leaver), configuration.placement)
+        // Until it says good-bye, the others take a node that leaves for the primary that it was.
+        let ordering =
+            !isLeaving || membership.isStandingBack
+            ? table : placements.table(of: live.ringMembers(without: nil), configuration.placement)
+        let (old, stamp) = (replica.ownership, replica.clock.stamp(at: now.wall))
+        guard table.fingerprint != old.table.fingerprint || live.map(\.address) != old.addresses else {
+            return nil
+        }
+        precondition(live.count == table.members.count, "\(live.count) live, \(table.members.count) placed")
+        let (localIndex, formerIndexes) = (table.index(of: own), table.indexes(in: old.table))
+        let boxes = live.indices.map { index -> Outbox? in
+            if index == localIndex.map(Int.init) { return nil }
+            return outbox(for: live[index], formerly: formerIndexes[index].flatMap { old.outboxes[Int($0)] })
+        }
+        outboxes = boxes.compactMap { $0 }
+        return Ownership(
+            table: table, localIndex: localIndex, addresses: live.map(\.address), outboxes: boxes,
+            former: old.table, placedAt: stamp, ordering: ordering, capabilities: live.map(\.capabilities))
+    }
+
+    /// Remembers since when an owner gets nothing any more, because it may come back.
+    mutating func noteAbsence(of member: NodeID, at now: Moment) {
+        guard replica.ownership.table.index(of: member) != nil else { return }
+        absences.removeAll { $0.member.hasSameName(as: member) }
+        if absences.count == Self.maximumAbsenceCount { absences.removeFirst() }
+        absences.append((member, replica.clock.stamp(at: now.wall)))
+    }
+
+    private mutating func outbox(for member: Member, formerly known: Outbox?) -> Outbox {
+        if let known, known.address == member.address { return known }
+        defer { nextOutboxNumber += 1 }
+        return Outbox(
+            peer: member.id, address: member.address, number: nextOutboxNumber, limits: configuration.outbox,
+            lostAt: absences.first { $0.member == member.id }?.since ?? .zero)
+    }
+
+}

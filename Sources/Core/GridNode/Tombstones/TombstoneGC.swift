@@ -1,0 +1,214 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridMembership
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Decides when tombstones may go, and gives up the entries that could outlive theirs. See <doc:Tombstones>.
+///
+/// Tombstones go early by a ``HorizonAgreement``, or after their grace period unless ``TombstoneRetention`` keeps them. Entries go
+/// when this node was apart for too long, as the ``Lineage`` tells, or could not hand them over, as ``FormerSlots`` does.
+struct TombstoneGC: Sendable {
+    /// How often the node gave up old entries, because it had been apart from others for longer than deletions are remembered.
+    private(set) var separationCount: UInt64 = 0
+
+    private let replica: Replica
+    private let isRepaired: Bool
+    private var lineage = Lineage()
+    private var missing: MissingMembers
+    private var horizon: HorizonAgreement
+    private var retention = TombstoneRetention()
+    private var formerSlots: FormerSlots
+
+    init(replica: Replica, configuration: NodeConfiguration) {
+        self.replica = replica
+        isRepaired = configuration.checkInterval != nil
+        horizon = HorizonAgreement(comparingTime: configuration.comparingTime)
+        missing = MissingMembers(gracePeriod: replica.store.configuration.tombstoneGracePeriod)
+        formerSlots = FormerSlots(oldAge: replica.kinship.oldAge)
+    }
+
+    var nextDeadline: Instant { horizon.nextRoundAt ?? .distantFuture }
+
+    /// Goes with all gossip, so that members notice when their lineages differ.
+    var summary: UInt32 { lineage.summary }
+
+    /// Another member has come or gone.
+    mutating func note(_ change: MemberChange, at wall: WallTime) { missing.note(change, at: wall) }
+
+    mutating func ownershipChanged(to ownership: Ownership, at now: Instant) {
+        if horizon.nextRoundAt == nil { horizon.beginRound(among: ownership.table.members.count, at: now) }
+    }
+
+    func checkInvariants() {
+        precondition(replica.kinship.marks == lineage.recentMarks, "the data planes go by another lineage")
+    }
+
+    // MARK: The horizon
+
+    /// Forgets deletions that nobody needs any more, and tells how far the writes of this node have got.
+    mutating func reachedDeadline(
+        during handoff: borrowing Handoff, outboxes: [Outbox], through links: inout LinkTable, at now: Moment,
+        into effects: inout NodeEffects
+    ) {
+        guard nextDeadline <= now.instant else { return }
+        let ownership = replica.ownership
+        let placement = ownership.table.fingerprint
+        horizon.beginRound(among: ownership.table.members.count, at: now.instant)
+        if !lineage.hasDeletions { lineage.hasDeletions = replica.store.hasHeldDeletions }
+        giveUpOverdueCopies(during: handoff, outboxes: outboxes, at: now, into: &effects)
+        if isRepaired {
+            let due = retention.review(outboxes, of: replica, at: replica.followClock(at: now))
+            effects.wokenOutboxes += due.filter { $0.requestCheck() == .wakesFlusher }
+        }
+        let agreed = horizon.takeHeard(placedAs: placement)
+        // Whoever is missing may come back with anything.
+        guard let local = ownership.localIndex, replica.completeness.absentees.isEmpty,
+            missing.latest(at: now.wall).isEmpty, !replica.isPlacementDue
+        else { return }
+        if let agreed {
+            replica.store.forgetDeletions(upTo: agreed)
+            retention.noteAgreement(upTo: agreed)
+        }
+        guard !handoff.isSettling, outboxes.isEmpty || !handoff.mayHoldStrays,
+            var progress = replica.progress(at: now.wall)
+        else { return }
+        // Owners compare their copies regularly only when they have them.
+        progress.placedAt = max(progress.placedAt, handoff.settledAt)
+        guard local != 0 else {
+            if let stamp = horizon.receive(progress, from: 0, of: ownership.table.members.count) {
+                horizon.hear(stamp, placedAs: placement)
+            }
+            return
+        }
+        _ = links.send(
+            kind: Node.MessageKind.progress, to: ownership.addresses[0], expectsAnswer: false,
+            at: now.instant,
+            into: &effects.links
+        ) { $0.write(progress) }
+    }
+
+    /// A member tells this one, the first of the placement, how far its writes have got.
+    mutating func receiveProgress(
+        _ progress: HorizonAgreement.Progress, on link: LinkID, through links: inout LinkTable
+    ) {
+        let table = replica.ownership.table
+        guard replica.ownership.localIndex == 0, progress.placement == table.fingerprint,
+            let member = links.peer(of: link).flatMap(table.index(of:)),
+            let stamp = horizon.receive(progress, from: Int(member), of: table.members.count)
+        else { return }
+        _ = links.answer(kind: Node.MessageKind.horizon, on: link) {
+            $0.write(progress.placement)
+            $0.write(stamp.packed)
+        }
+    }
+
+    /// A member says up to which stamp all writes have arrived; only the first one of the placement has heard all others.
+    mutating func receiveHorizon(_ reader: inout WireReader, from sender: NodeID?) throws(WireError) {
+        let (placement, stamp) = (try reader.readUInt64(), HybridTimestamp(packed: try reader.readUInt64()))
+        if sender == replica.ownership.table.members.first?.id { horizon.hear(stamp, placedAs: placement) }
+    }
+
+    // MARK: The lineage
+
+    /// Lets stamps and the lineage follow the clock, once the node takes part.
+    mutating func followClock(in membership: borrowing Membership, at now: Moment) {
+        guard membership.isJoined else { return }
+        let (wall, period) = (replica.followClock(at: now), replica.kinship.period)
+        guard !lineage.isUpToDate(at: wall, period: period) else { return }
+        // Who stays away for a while does not look after the others, and cannot say who is there.
+        let memberCount = membership.isHeldDown ? 0 : membership.members.count { $0.state == .alive }
+        lineage.advance(
+            to: wall, period: period, memberCount: memberCount, view: replica.ownership.table.fingerprint)
+        replica.kinship.marks = lineage.recentMarks
+    }
+
+    /// Tells a member the lineage of this node, because it has another one, and who is missing.
+    func tellLineage(isAnswer: Bool, on link: LinkID, through links: inout LinkTable, at now: Moment) {
+        let (lineage, losses) = (lineage, missing.latest(at: now.wall))
+        _ = links.answer(kind: Node.MessageKind.lineage, on: link) {
+            $0.write(UInt8(isAnswer ? 1 : 0))
+            $0.write(lineage)
+            $0.write(losses)
+        }
+    }
+
+    /// Takes the lineage of a member if it prevails, and otherwise answers with the one that does.
+    mutating func receiveLineage(
+        _ reader: inout WireReader, on link: LinkID, through links: inout LinkTable,
+        in membership: borrowing Membership,
+        during handoff: inout Handoff, at now: Moment, into effects: inout NodeEffects
+    ) throws(WireError) {
+        let isAnswer = try reader.readUInt8() == 1
+        let (other, losses) = (try reader.readLineage(), try reader.readLosses())
+        followClock(in: membership, at: now)
+        guard !other.isAhead(of: now.wall, period: replica.kinship.period) else { return }
+        if other.hasDeletions { lineage.hasDeletions = true }
+        guard !lineage.prevails(over: other) else {
+            if !isAnswer { tellLineage(isAnswer: true, on: link, through: &links, at: now) }
+            return
+        }
+        let members = losses.isEmpty ? [] : membership.members
+        // Of members in its own view the node knows better.
+        for loss in losses
+        where !members.contains(where: { $0.id.hasSameName(as: loss.member) && !$0.state.isDead }) {
+            missing.add(loss)
+        }
+        // Who has not joined holds nothing old.
+        if membership.isJoined, lineage.isEstranged(from: other, after: replica.kinship.oldAge) {
+            giveUpOldEntries(during: &handoff, at: now, into: &effects)
+        }
+        lineage.adopt(other)
+        replica.kinship.marks = lineage.recentMarks
+    }
+
+    /// Gives up what others may have deleted so long ago that they have forgotten it.
+    private mutating func giveUpOldEntries(
+        during handoff: inout Handoff, at now: Moment, into effects: inout NodeEffects
+    ) {
+        let bound = replica.followClock(at: now) - replica.kinship.oldAge
+        guard let first = lineage.generations.first, first.beganAt < bound,
+            !PlantedDefect.keptAfterAbsence.isPlanted
+        else { return }
+        separationCount += 1
+        handoff.unsettleEverything(at: now)
+        replica.kinship.suspend {
+            replica.store.removeAll(in: .all, stampedBefore: bound)
+            for case let outbox? in replica.ownership.outboxes
+            where outbox.dropCarried(stampedBefore: bound) == .wakesFlusher {
+                effects.wokenOutboxes.append(outbox)
+            }
+        }
+    }
+
+    // MARK: Former slots
+
+    /// Forgets old copies that could not be handed over for so long that they may have been deleted.
+    mutating func giveUpOverdueCopies(
+        during handoff: borrowing Handoff, outboxes: [Outbox], at now: Moment, into effects: inout NodeEffects
+    ) {
+        let (ownership, bound) = (replica.ownership, replica.followClock(at: now) - replica.kinship.oldAge)
+        let (owned, others) = (ownership.localSlots, SlotSet.all.subtracting(ownership.localSlots))
+        // Who owns a slot again only because it is cut off has heard nothing. If that lasts, the lineage tells.
+        let missingCount = missing.count(since: bound)
+        let isOutnumbered = ownership.table.members.count <= min(missingCount, lineage.recentMemberCount / 2)
+        if missingCount == 0 || !handoff.isSettling && !isOutnumbered {
+            formerSlots.clear(replica.settledSlots(among: owned))
+        }
+        if !isOutnumbered { formerSlots.postpone(owned, at: now.instant) }
+        if !outboxes.isEmpty, handoff.mayHoldStrays {
+            formerSlots.doubt(others, at: now.instant)
+        } else {
+            formerSlots.clear(others)
+        }
+        let overdue = formerSlots.takeOverdue(owning: owned, at: now.instant)
+        guard !overdue.isEmpty, lineage.hasDeletions else { return }
+        replica.store.removeAll(in: overdue, stampedBefore: bound)
+        effects.overdueSlots.formUnion(overdue)
+    }
+
+}
