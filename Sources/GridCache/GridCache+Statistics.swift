@@ -151,8 +151,8 @@ extension GridCache {
         statistics.slowedWriteCount = replica.slowedWriteCount
         statistics.abandonedCopyCount = replica.abandonedCopyCount
         statistics.repairedEntryCount = replica.repairedEntryCount
-        statistics.ownedSlotCount = self.replica.ownedSlotCount
-        statistics.settledSlotCount = self.replica.settledSlotCount
+        statistics.ownedSlotCount = self.replica.slots.ownedCount
+        statistics.settledSlotCount = self.replica.slots.settledCount
         for outbox in self.replica.ownership.outboxes {
             guard let outbox else { continue }
             let peer = PeerReplication(outbox)

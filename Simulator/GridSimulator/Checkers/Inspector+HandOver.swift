@@ -49,7 +49,7 @@ extension Inspector {
     /// Looks whether a way is blocked, or a member stands still or stays away.
     func noteDivision(of world: World) {
         let isAnybodyAway = world.members.contains {
-            $0.isPaused(at: world.now) || $0.life?.replica.ownedSlotCount == 0
+            $0.isPaused(at: world.now) || $0.life?.replica.slots.ownedCount == 0
         }
         if isAnybodyAway || !world.network.isWhole(at: world.now) { dividedSecondCount += 1 }
     }

@@ -255,8 +255,8 @@ final class Inspector {
             let table = life.replica.ownership.table
             return AgreementChecker.View(
                 member: life.member, viewHash: life.viewHash, placementFingerprint: table.fingerprint,
-                placedCount: table.members.count, ownedSlotCount: life.replica.ownedSlotCount,
-                settledSlotCount: life.replica.settledSlotCount)
+                placedCount: table.members.count, ownedSlotCount: life.replica.slots.ownedCount,
+                settledSlotCount: life.replica.slots.settledCount)
         }
     }
 
@@ -331,7 +331,7 @@ final class Inspector {
         world.trace.record(
             state: [
                 UInt64(member.index), life.viewHash, latest.packed, UInt64(store.liveEntryCount),
-                UInt64(store.tombstoneCount), UInt64(life.replica.settledSlotCount),
+                UInt64(store.tombstoneCount), UInt64(life.replica.slots.settledCount),
                 UInt64(waitingKeyCount), UInt64(waitingSlotCount),
             ], at: world.now)
         if inspectionCount % 16 == member.index % 16 {

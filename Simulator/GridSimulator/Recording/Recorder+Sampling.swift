@@ -71,7 +71,7 @@ extension Recorder {
             }
         }
         sample[index, .ownedSlots] = ownedSlotCount(of: life)
-        sample[index, .settledSlots] = life.replica.settledSlotCount
+        sample[index, .settledSlots] = life.replica.slots.settledCount
         let outboxes = life.outboxStatistics
         sample[index, .waitingKeys] = outboxes.waitingKeyCount
         sample[index, .waitingSlots] = outboxes.waitingSlotCount

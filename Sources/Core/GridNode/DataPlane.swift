@@ -25,7 +25,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private var reads: ReadCoordinator
     private var boundedReads: BoundedReadCoordinator
     private var writes: WriteCoordinator
-    private var sender: ReplicationSender
+    private(set) var sender: ReplicationSender
     private var receiver: ReplicationReceiver
     private var queries: ClusterQueries
     private var fences: FlushCoordinator
@@ -419,7 +419,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private mutating func failRequests(
         on link: LinkID, wereSent: Bool, at now: Moment, into effects: inout DataPlaneEffects
     ) {
-        for key in rpc.requests(on: link) {
+        for key in rpc.requests(where: { $0.link == link }) {
             if let request = rpc.take(key) { fail(request, key, wasSent: wereSent, at: now, into: &effects) }
         }
         resumeDegradedReads(at: now, into: &effects)

@@ -21,7 +21,7 @@ final class ReadinessProbe: Sendable {
     ///
     /// As long as it has not received what it owns, the other members are asked whether there is anything to receive.
     func obstacle(of cache: GridCache) async -> String? {
-        if cache.replica.wasComplete { wasSynchronised.store(true, ordering: .relaxed) }
+        if cache.replica.slots.wasComplete { wasSynchronised.store(true, ordering: .relaxed) }
         let obstacle = obstacle(cache.statistics)
         guard obstacle != nil, cache.statistics.isReady, !wasSynchronised.load(ordering: .relaxed) else {
             return obstacle

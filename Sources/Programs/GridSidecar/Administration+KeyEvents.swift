@@ -10,10 +10,7 @@ extension Administration {
     func observeKeys() {
         let (keyEvents, channels, plane) = (facilities.keyEvents, channels, node.planes[0])
         keyEvents.selection = configuration.keyEvents
-        node.replica.store.observeEntries { [changes = node.replica.changeWatch] event, name in
-            keyEvents.note(event, ofKey: name)
-            if event != .added { changes.noteChange(ofKey: name) }
-        }
+        node.replica.observeEntries { event, name in keyEvents.note(event, ofKey: name) }
         keyEvents.observe { [weak keyEvents, weak plane, weak replica = node.replica] in
             guard let keyEvents, let plane, let replica else { return }
             plane.loop.submit {

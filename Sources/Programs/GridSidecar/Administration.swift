@@ -200,7 +200,7 @@ final class Administration: Sendable {
             scriptCount: facilities.scripts.count, store: store,
             keySpaces: KeySpace.all.map(node.replica.store.usage),
             memoryLimitInBytes: node.replica.store.memoryLimitInBytes,
-            replica: node.replica.statistics, settledSlotCount: node.replica.settledSlotCount,
+            replica: node.replica.statistics, settledSlotCount: node.replica.slots.settledCount,
             planes: planes, commands: commands, percentiles: percentiles.withLock { $0 },
             overview: node.overview)
     }

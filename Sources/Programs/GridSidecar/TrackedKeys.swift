@@ -28,6 +28,8 @@ final class TrackedKeys: Sendable {
         var overtaxed: Set<Int64> = []
         /// Whether a timer looks for expired keys.
         var isSwept = false
+        /// There is one while there are clients.
+        var subscription: ChangeWatch.Subscription?
     }
 
     private static let segmentCount = 16
@@ -100,7 +102,7 @@ final class TrackedKeys: Sendable {
 
     private func admit(_ client: Int64) {
         clients.withLock { clients in
-            if clients.ids.isEmpty { watchChanges() }
+            if clients.ids.isEmpty { clients.subscription = watchChanges() }
             clients.ids.insert(client)
             if !clients.isSwept { clients.isSwept = beginSweeping() }
         }
@@ -151,12 +153,12 @@ final class TrackedKeys: Sendable {
         if hasPrefixes { broadcast([], to: client) }
         clients.withLock { clients in
             guard clients.ids.remove(client) != nil else { return }
-            if clients.ids.isEmpty { replica.changeWatch.end() }
+            if clients.ids.isEmpty { clients.subscription.take().map(replica.changeWatch.cancel) }
         }
     }
 
-    private func watchChanges() {
-        replica.changeWatch.begin { [weak self] change in
+    private func watchChanges() -> ChangeWatch.Subscription {
+        replica.changeWatch.subscribe { [weak self] change in
             switch change {
             case .key(let name):
                 self?.changed(ChangeWatch.hash(of: name.span))

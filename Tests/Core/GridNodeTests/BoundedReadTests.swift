@@ -78,7 +78,7 @@ struct BoundedReadTests {
         let cluster = PlaneCluster(replicaCount: replicaCount)
         let key = cluster.key(ownedBy: replicaCount == 1 ? [0] : [0, 1])
         cluster.plant("handed over", key, at: 2)
-        cluster.replicas[2].noteStray(in: KeySlot(of: key.span))
+        cluster.replicas[2].slots.noteStray(in: KeySlot(of: key.span))
         for number in 0..<3 { cluster.place(number, on: 3, replicaCount: replicaCount) }
         cluster.wire.advance(by: .seconds(2))
 

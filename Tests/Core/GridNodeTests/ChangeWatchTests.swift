@@ -20,16 +20,16 @@ struct ChangeWatchTests {
     /// What is told while `body` runs.
     private func changes(during body: () throws -> Void) rethrows -> [ChangeWatch.Change] {
         let told = Locked<[ChangeWatch.Change]>([])
-        replica.changeWatch.begin { change in told.withLock { $0.append(change) } }
+        let subscription = replica.changeWatch.subscribe { change in told.withLock { $0.append(change) } }
         try body()
-        replica.changeWatch.end()
+        replica.changeWatch.cancel(subscription)
         return told.withLock { $0 }
     }
 
     @Test("The thousandth change reaches the observer at the same stack depth as the first")
     func constantDepth() {
         let addresses = Locked<[Int]>([])
-        replica.changeWatch.begin { _ in
+        _ = replica.changeWatch.subscribe { _ in
             var marker = 0
             let address = withUnsafeMutablePointer(to: &marker) { Int(bitPattern: $0) }
             addresses.withLock { $0.append(address) }
@@ -57,7 +57,7 @@ struct ChangeWatchTests {
         let update = EntryUpdate(key: key, value: .store(key))
 
         #expect(try changes { _ = try replica.accept(update, at: start) } == [change])
-        #expect(try changes { _ = try replica.decide(update, at: start) } == [change])
+        #expect(try changes { _ = try OrderJudge(replica: replica).decide(update, at: start) } == [change])
         #expect(changes { merge(1_000_000_000_001) } == [change])
         #expect(changes { merge(1) } == [])
     }
@@ -71,8 +71,8 @@ struct ChangeWatchTests {
     @Test("After the end of a watch nothing is told")
     func end() throws {
         let told = Atomic(false)
-        replica.changeWatch.begin { _ in told.store(true, ordering: .relaxed) }
-        replica.changeWatch.end()
+        let subscription = replica.changeWatch.subscribe { _ in told.store(true, ordering: .relaxed) }
+        replica.changeWatch.cancel(subscription)
         _ = try replica.accept(EntryUpdate(key: key, value: .delete), at: start)
 
         let wasTold = told.load(ordering: .relaxed)

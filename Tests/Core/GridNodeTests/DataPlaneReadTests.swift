@@ -219,7 +219,7 @@ struct DataPlaneReadTests {
         let cluster = PlaneCluster(readsFromPrimary: true)
         let key = cluster.key(ownedBy: [0, 1])
         cluster.plant("value", key, at: 1)
-        cluster.replicas[0].unsettleEverything()
+        cluster.replicas[0].slots.unsettle(.all)
 
         #expect(cluster.read(key, at: 2) == "value")
     }

@@ -186,7 +186,7 @@ struct DataPlaneWriteTests {
         cluster.wire.advance(by: .seconds(1))
 
         #expect(cluster.leftovers == [0, 0, 0])
-        #expect(cluster.wire.stations[0].machine.flushes.map(\.inFlightCount) == [0])
+        #expect(cluster.replicas[0].ownership.outboxes[1]?.statistics.batchesInFlight == 0)
         _ = cluster.write("w", key, at: 0)
         cluster.wire.advance(by: .milliseconds(1))
         #expect(cluster.held(key, at: 1) == "w")

@@ -14,11 +14,14 @@ struct EditTests {
 
     init() {
         replica.publish(makeOwnership(local: 0, count: 1))
-        replica.settle(KeySlot(of: key.span))
+        replica.slots.settle(SlotSet([KeySlot(of: key.span)]))
     }
 
     private func decide(_ update: EntryUpdate, at wall: WallTime? = nil) throws -> UpdateResult {
-        guard case .updated(let result) = try replica.decide(update, at: wall ?? start)?.answer else {
+        guard
+            case .updated(let result) = try OrderJudge(replica: replica).decide(update, at: wall ?? start)?
+                .answer
+        else {
             fatalError("an update was not decided")
         }
         return result

@@ -84,7 +84,7 @@ struct NodeTests {
         cluster.start(0)
 
         #expect(cluster.isReady(0))
-        #expect(cluster.replicas[0].settledSlotCount == 16_384)
+        #expect(cluster.replicas[0].slots.settledCount == 16_384)
         #expect(cluster.replicas[0].ownership.localIndex == 0)
     }
 
@@ -107,13 +107,13 @@ struct NodeTests {
 
         #expect(cluster.isReady(1))
         #expect(cluster.replicas[1].owns(KeySlot(index: 0)))
-        #expect(cluster.replicas[1].settledSlotCount == 0)
-        #expect(cluster.replicas[0].settledSlotCount == 16_384)
-        cluster.replicas[1].receivedWhole(SlotSet([KeySlot(index: 7)]), at: cluster.wire.now)
-        #expect(cluster.replicas[1].settledSlotCount == 1)
+        #expect(cluster.replicas[1].slots.settledCount == 0)
+        #expect(cluster.replicas[0].slots.settledCount == 16_384)
+        cluster.replicas[1].slots.receivedWhole(SlotSet([KeySlot(index: 7)]), at: cluster.wire.now)
+        #expect(cluster.replicas[1].slots.settledCount == 1)
         cluster.wire.advance(by: .seconds(11))
 
-        #expect(cluster.replicas[1].settledSlotCount == 16_384)
+        #expect(cluster.replicas[1].slots.settledCount == 16_384)
     }
 
     @Test("While slots keep being handed over, a joiner does not count as settled in the others")
@@ -123,11 +123,11 @@ struct NodeTests {
         for slot in 0..<6 {
             cluster.wire.advance(by: .seconds(5))
             let received = SlotSet([KeySlot(index: UInt16(slot))])
-            cluster.replicas[1].receivedWhole(received, at: cluster.wire.now)
+            cluster.replicas[1].slots.receivedWhole(received, at: cluster.wire.now)
         }
-        #expect(cluster.replicas[1].settledSlotCount == 6)
+        #expect(cluster.replicas[1].slots.settledCount == 6)
         cluster.wire.advance(by: .seconds(11))
-        #expect(cluster.replicas[1].settledSlotCount == 16_384)
+        #expect(cluster.replicas[1].slots.settledCount == 16_384)
     }
 
     @Test(
@@ -139,11 +139,11 @@ struct NodeTests {
         for slot in 0..<14 {
             cluster.wire.advance(by: .seconds(5))
             let received = SlotSet([KeySlot(index: UInt16(slot))])
-            cluster.replicas[1].receivedWhole(received, at: cluster.wire.now)
+            cluster.replicas[1].slots.receivedWhole(received, at: cluster.wire.now)
         }
         cluster.wire.advance(by: .seconds(120))
 
-        #expect(cluster.replicas[1].settledSlotCount == 16_384)
+        #expect(cluster.replicas[1].slots.settledCount == 16_384)
     }
 
     @Test("All nodes come to the same placement, and former owners send what the joiner needs")
@@ -256,9 +256,9 @@ struct NodeTests {
 
         cluster.wire.advance(by: .seconds(30))
         #expect(cluster.members(2).contains { $0.state == .suspect })
-        #expect(cluster.replicas[2].settledSlotCount == 0)
+        #expect(cluster.replicas[2].slots.settledCount == 0)
         cluster.wire.advance(by: .seconds(90))
-        #expect(cluster.replicas[2].settledSlotCount == 16_384)
+        #expect(cluster.replicas[2].slots.settledCount == 16_384)
     }
 
     @Test("Owners that do not reach each other for minutes are settled once they do")
@@ -269,12 +269,12 @@ struct NodeTests {
         cluster.startAll()
         cluster.wire.advance(by: .seconds(180))
         #expect(cluster.members(2).allSatisfy { $0.state == .alive })
-        #expect(cluster.replicas[2].settledSlotCount == 0)
+        #expect(cluster.replicas[2].slots.settledCount == 0)
 
         cluster.wire.stations[1].unreachable = []
         cluster.wire.stations[2].unreachable = []
         cluster.wire.advance(by: .seconds(180))
-        #expect(cluster.replicas[2].settledSlotCount == 16_384)
+        #expect(cluster.replicas[2].slots.settledCount == 16_384)
     }
 
     @Test("A single node has left as soon as it wants to")
@@ -353,7 +353,7 @@ struct NodeTests {
         nodes.start(0)
         nodes.start(1)
         nodes.wire.advance(by: .seconds(15))
-        #expect(nodes.replicas[1].settledSlotCount == 16_384)
+        #expect(nodes.replicas[1].slots.settledCount == 16_384)
         let former = nodes.replicas[0].ownership.outboxes[1]
 
         nodes.wire.stations[1].isDown = true
@@ -370,7 +370,7 @@ struct NodeTests {
         let isAnother = present !== former
         #expect(isAnother)
         #expect(present?.statistics.waitingSlotCount == 16_384)
-        #expect(nodes.replicas[2].settledSlotCount == 0)
+        #expect(nodes.replicas[2].slots.settledCount == 0)
     }
 
     @Test("A life that hears of a later one under its name serves nobody any more")
@@ -406,7 +406,7 @@ struct NodeTests {
 
         #expect(!servesAtFirst)
         #expect(nodes.replicas[1].acceptsRequests)
-        #expect(nodes.replicas[1].ownedSlotCount > 0)
+        #expect(nodes.replicas[1].slots.ownedCount > 0)
     }
 
     // MARK: Wrong clocks

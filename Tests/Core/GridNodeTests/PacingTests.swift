@@ -116,8 +116,7 @@ struct PacingTests {
             cluster.wire.advance(by: .milliseconds(1))
         }
 
-        var deadlines = cluster.wire.stations[0].machine.deadlines
-        #expect(AnyIterator { deadlines.takeDue(at: deadlines.next) }.count { $0 == .flush(outbox: 1) } == 1)
+        #expect(cluster.wire.stations[0].machine.sender.deadlineCount == 1)
         // A second that was saved up, two that have passed, and a batch.
         #expect((48...64).contains(cluster.replicas[1].store.liveEntryCount))
     }

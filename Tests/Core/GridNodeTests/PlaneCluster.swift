@@ -99,7 +99,7 @@ final class PlaneCluster {
     }
 
     func settle(_ number: Int) {
-        for index in 0..<UInt16(KeySlot.count) { replicas[number].settle(KeySlot(index: index)) }
+        replicas[number].slots.settle(.all)
         let ownership = replicas[number].ownership
         replicas[number].primacy.confirm(SlotSet(ownership.primarySlots), by: ownership, delivered: .zero)
     }
@@ -197,7 +197,8 @@ final class PlaneCluster {
 
     /// What is under way at all members together; zero when nothing leaks.
     var leftovers: [Int] {
-        wire.stations.map { $0.machine.operationCount + $0.machine.rpc.pendingCount }
+        for station in wire.stations { station.machine.checkInvariants() }
+        return wire.stations.map { $0.machine.operationCount + $0.machine.rpc.pendingCount }
     }
 
     func text(_ answer: CacheAnswer?) -> String? {

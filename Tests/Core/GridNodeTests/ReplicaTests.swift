@@ -17,11 +17,14 @@ struct ReplicaTests {
 
     init() {
         replica.publish(makeOwnership(local: 0, count: 1))
-        replica.settle(KeySlot(of: key.span))
+        replica.slots.settle(SlotSet([KeySlot(of: key.span)]))
     }
 
     private func decide(_ update: EntryUpdate, at wall: WallTime? = nil) throws -> UpdateResult {
-        guard case .updated(let result) = try replica.decide(update, at: wall ?? start)?.answer else {
+        guard
+            case .updated(let result) = try OrderJudge(replica: replica).decide(update, at: wall ?? start)?
+                .answer
+        else {
             fatalError("an update was not decided")
         }
         return result
@@ -175,7 +178,7 @@ struct ReplicaTests {
     @Test("A read is answered here only for slots that are owned, and misses only once they are settled")
     func localReads() throws {
         #expect(read() == "missing")
-        replica.unsettle(slot)
+        replica.slots.unsettle(SlotSet([slot]))
         #expect(read() == "elsewhere")
         try set("v")
         #expect(read() == "v")
@@ -190,14 +193,14 @@ struct ReplicaTests {
         #expect(replica.isSettled(slot))
         replica.publish(.none)
         #expect(!replica.isSettled(slot))
-        #expect(replica.settledSlotCount == 0)
-        replica.settle(slot)
+        #expect(replica.slots.settledCount == 0)
+        replica.slots.settle(SlotSet([slot]))
         #expect(!replica.isSettled(slot))
         replica.publish(makeOwnership(local: 0, count: 1))
         #expect(!replica.isSettled(slot))
-        replica.receivedWhole(SlotSet([slot]), at: Instant(nanoseconds: 5))
+        replica.slots.receivedWhole(SlotSet([slot]), at: Instant(nanoseconds: 5))
         #expect(replica.isSettled(slot))
-        #expect(replica.latestHandOverAt == Instant(nanoseconds: 5))
+        #expect(replica.slots.latestHandOverAt == Instant(nanoseconds: 5))
     }
 
     @Test("Before it has joined, a node takes no writes")

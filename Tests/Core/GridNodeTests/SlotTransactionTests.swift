@@ -180,7 +180,7 @@ struct SlotTransactionTests {
         let steps = [SlotTransaction.Step](repeating: .read(key: key), count: 20)
         let transaction = SlotTransaction(steps: steps)
         let answer = cluster.ask(.transaction(transaction, concern: .one), at: 1)
-        let limited = cluster.replicas[1].decide(
+        let limited = OrderJudge(replica: cluster.replicas[1]).decide(
             transaction, at: cluster.wire.moment(of: 1).wall, maximumAnswerByteCount: 16 << 20)
 
         #expect(texts(answer)?.count { $0 == "failed" } == 0)

@@ -3,6 +3,7 @@ import GridIdentity
 import GridLink
 import GridMembership
 import GridPlacement
+import GridStore
 import GridVersioning
 import GridWire
 import Testing
@@ -56,20 +57,26 @@ struct SpeakerTests {
     }
 
     @Test("Only the first member of the placement says which deletions nobody needs any more")
-    func horizon() {
+    func horizon() throws {
         let cluster = NodeCluster(3)
         cluster.startAll()
         let placement = cluster.replicas[1].ownership.table.fingerprint
         let stamp = HybridTimestamp(wall: cluster.wire.moment(of: 1).wall, counter: 0)
 
-        let heard = [2, 0].map { speaker in
+        let (store, key) = (cluster.replicas[1].store, bytes("key"))
+        let version = Version(timestamp: stamp, origin: OriginTag(rawValue: 1))
+        _ = try store.delete(key.span, in: KeySlot(of: key.span), version: version, at: stamp.wall)
+
+        let tombstoneCounts = [2, 0].map { speaker in
             tell(1, in: cluster, by: speaker, kind: Node.MessageKind.horizon) {
                 $0.write(placement)
                 $0.write(stamp.packed)
             }
-            return cluster.wire.run(1) { node, _, _ in node.horizon.takeHeard(placedAs: placement) }
+            cluster.wire.advance(by: .seconds(5))
+            _ = store.sweep(budget: 1_000, at: cluster.wire.moment(of: 1).wall)
+            return store.statistics.tombstoneCount
         }
 
-        #expect(heard == [nil, stamp])
+        #expect(tombstoneCounts == [1, 0])
     }
 }

@@ -90,11 +90,11 @@ struct StrangerTests {
     @Test("A member that leaves is one owner more for the others, and takes the next owners for owners")
     func leaving() {
         place(on: 3)
-        cluster.replicas[2].isLeaving = true
+        cluster.replicas[2].slots.advance(by: .beginLeaving)
         #expect(cluster.answer(to: write(.all), at: 0) == applied)
-        cluster.replicas[2].isLeaving = false
+        cluster.replicas[2].slots.advance(by: .announceLeaving)
 
-        cluster.replicas[1].isLeaving = true
+        cluster.replicas[1].slots.advance(by: .beginLeaving)
         #expect(cluster.answer(to: write(.all), at: 0) == applied)
     }
 

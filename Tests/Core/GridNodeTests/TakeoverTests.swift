@@ -30,7 +30,7 @@ struct TakeoverTests {
             cluster.place(number, on: 3)
             cluster.settle(number)
         }
-        cluster.replicas[3].unsettleEverything()
+        cluster.replicas[3].slots.unsettle(.all)
         cluster.replicas[3].primacy.doubt(nil, at: .zero)
         for value in ["0", "1"] { _ = cluster.write(value, key, at: 0) }
     }
@@ -76,7 +76,7 @@ struct TakeoverTests {
         for number in 0..<3 { cluster.place(number, on: 4) }
         let slot = KeySlot(of: key.span)
         cluster.replicas[1].store.remove(slot: slot)
-        cluster.replicas[1].leftovers.removeAll()
+        cluster.replicas[1].slots.disposed(of: .all)
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[3])
         _ = outbox.enqueue(key, in: slot)
 
@@ -93,7 +93,7 @@ struct TakeoverTests {
     @Test("A former owner is sent the changes of the keys that it still holds")
     func formerOwner() {
         for number in 0..<3 { cluster.place(number, on: 4) }
-        cluster.replicas[1].leftovers.insert(KeySlot(of: key.span))
+        cluster.replicas[1].slots.noteStray(in: KeySlot(of: key.span))
 
         for value in ["new", "newer"] {
             cluster.wait(for: setting(key, to: value), at: 2)

@@ -134,6 +134,7 @@ package struct Node: ~Copyable, LinkOwner {
     /// Traps when a component contradicts itself.
     package func checkInvariants() {
         membership.checkInvariants()
+        replica.slots.checkInvariants()
         handoff.checkInvariants()
         tombstones.checkInvariants()
     }
@@ -157,7 +158,7 @@ package struct Node: ~Copyable, LinkOwner {
         handingOverFor patience: Duration, at now: Moment, into effects: inout NodeEffects
     ) {
         guard departure == nil else { return }
-        replica.isLeaving = true
+        replica.slots.advance(by: .beginLeaving)
         departure = Departure(at: now.instant, patience: patience)
         place(at: now, into: &effects)
         continueDeparture(at: now, into: &effects)
@@ -170,7 +171,7 @@ package struct Node: ~Copyable, LinkOwner {
             case .refuseRequests: replica.refuseRequests()
             case .resign: replica.resign()
             case .announce(let unfinished):
-                replica.isLeaving = false
+                replica.slots.advance(by: .announceLeaving)
                 effects.unfinishedHandOvers += unfinished
                 membership.leave(at: now.instant, into: &membershipEffects)
                 perform(at: now, into: &effects)
@@ -319,7 +320,7 @@ package struct Node: ~Copyable, LinkOwner {
             _ = links.introduce(as: member.id, into: &effects.links)
             // The other process, which had taken this one's place, is gone.
             if membership.successor != nil, departure == nil {
-                replica.acceptRequests()
+                replica.slots.advance(by: .acceptRequests)
                 handoff.unsettleEverything(at: now)
             }
         case .died(let member, _), .left(let member): placer.noteAbsence(of: member.id, at: now)

@@ -43,8 +43,8 @@ final class AtomicSlotSet: Sendable {
         for index in 0..<256 { keep(slots.words[index], in: index) }
     }
 
-    func removeAll() {
-        for index in 0..<256 { keep(0, in: index) }
+    func subtract(_ slots: SlotSet) {
+        for index in 0..<256 { keep(~slots.words[index], in: index) }
     }
 
     private func add(_ bits: UInt64, to index: Int) {

@@ -42,33 +42,31 @@ struct Handoff: Sendable {
     var isSettling: Bool { if case .settling = phase { true } else { false } }
 
     /// Whether there may be entries here of slots that others own, if there are others.
-    var mayHoldStrays: Bool { !disposal.looksForStrays || replica.holdsStrays }
+    var mayHoldStrays: Bool { !disposal.looksForStrays || replica.slots.holdsStrays }
 
     /// Publishes a new ownership, and hands the new owners what they need from this node.
     mutating func publish(_ new: Ownership, at now: Moment, into effects: inout NodeEffects) {
         let old = replica.ownership
         let change = OwnershipChange(from: old, to: new)
-        let gained = change.gained
-        for slot in gained {
-            replica.store.forgetEvictions(in: slot)
-            if change.isHeldElsewhere(slot) { replica.unsettle(slot) }
-        }
-        let lost = old.localSlots.subtracting(new.localSlots)
-        replica.leftovers.formUnion(lost)
+        let (gained, lost) = (change.gained, old.localSlots.subtracting(new.localSlots))
+        for slot in gained { replica.store.forgetEvictions(in: slot) }
         replica.publish(new)
-        replica.leftovers.formIntersection(SlotSet.all.subtracting(new.localSlots))
-        if !lost.isEmpty, replica.store.isEmpty { replica.leftovers.removeAll() }
+        if !lost.isEmpty, replica.store.isEmpty { replica.slots.disposed(of: .all) }
         if PlantedDefect.earlyDisposal.isPlanted {
-            effects.forgottenSlots = old.localSlots.subtracting(new.localSlots)
-            for slot in effects.forgottenSlots.sorted { replica.store.remove(slot: slot) }
+            effects.forgottenSlots = lost
+            for slot in lost.sorted { replica.store.remove(slot: slot) }
         }
-        for slot in gained where !change.isHeldElsewhere(slot) || PlantedDefect.prematureSettling.isPlanted {
-            replica.settle(slot)
-        }
+        let whole = gained.filter { !change.isHeldElsewhere($0) || PlantedDefect.prematureSettling.isPlanted }
+        replica.slots.settle(SlotSet(whole))
         beginSettling(at: now.instant)
         disposal.cancel()
         effects.ownership = new
-        if old.localIndex == nil { ownedRecently = replica.filledSlots(at: now.wall) }
+        if old.localIndex == nil {
+            let isKnown = new.table.members.count > 1 && replica.store.prepareDigests(at: now.wall)
+            ownedRecently =
+                isKnown
+                ? replica.store.digests(asOf: WallTime(milliseconds: 0)).filled(among: .all) : SlotSet()
+        }
         effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently)
         ownedRecently.formUnion(new.localSlots)
         effects.wokenOutboxes += change.rerouteCarried(by: replica)
@@ -77,7 +75,7 @@ struct Handoff: Sendable {
     /// Asks others about what is not held here, until they have had time to hand over what was missed.
     mutating func unsettleEverything(at now: Moment) {
         guard replica.ownership.localIndex != nil, replica.ownership.table.members.count > 1 else { return }
-        replica.unsettleEverything()
+        replica.slots.unsettle(.all)
         replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
         beginSettling(at: now.instant)
     }
@@ -109,7 +107,7 @@ struct Handoff: Sendable {
         let isOver =
             !isSettling || unheard.isEmpty
             || now.instant.elapsed(since: max(beganAt, quietAt)) >= Self.longestSettlingTime
-        replica.settleEverything(except: unheard, isOver: isOver)
+        replica.slots.settleEverything(except: unheard, isOver: isOver)
         guard isOver else {
             return phase = .settling(until: now.instant + configuration.membership.probeInterval)
         }
@@ -131,22 +129,22 @@ struct Handoff: Sendable {
     mutating func dispose(through outboxes: [Outbox], at now: Moment, into effects: inout NodeEffects) {
         guard let due = disposal.continuesAt, due <= now.instant else { return }
         if disposal.looksForStrays {
-            guard replica.takeStrayNote() else {
+            guard replica.slots.takeStrayNote() else {
                 return disposal.lookForStrays(at: now.instant + configuration.disposalInterval)
             }
             disposal.begin(at: now.instant)
         }
         let ownership = replica.ownership
-        let suspected = replica.leftovers.intersection(.all)
+        let suspected = replica.slots.drainingSlots
         if let slots = disposal.takeSlotsToOffer(from: replica.store, except: ownership.localSlots, at: now) {
-            replica.leftovers.formIntersection(SlotSet.all.subtracting(suspected.subtracting(slots)))
+            replica.slots.disposed(of: suspected.subtracting(slots))
             effects.wokenOutboxes += ownership.offer(slots)
         }
         guard disposal.isDelivered(by: outboxes, at: now.instant) else { return }
         ownedRecently = ownership.localSlots
         let removed = disposal.removeSome(
             from: replica.store, at: now.instant, lookingAgainAfter: configuration.disposalInterval)
-        replica.leftovers.formIntersection(SlotSet.all.subtracting(removed))
+        replica.slots.disposed(of: removed)
         effects.forgottenSlots.formUnion(removed)
     }
 
@@ -165,7 +163,7 @@ struct Handoff: Sendable {
     }
 
     /// When nobody will have handed anything over for long enough.
-    private var quietAt: Instant { replica.latestHandOverAt + configuration.settlingTime }
+    private var quietAt: Instant { replica.slots.latestHandOverAt + configuration.settlingTime }
 
     private mutating func beginSettling(at now: Instant) {
         (beganAt, phase) = (now, .settling(until: now + configuration.settlingTime))

@@ -42,7 +42,7 @@ struct DeliveryBarrier: ~Copyable {
     var nextDeadline: Instant { timetable.next }
 
     /// Whether a key may have been removed for a user of this node, and still be at another owner.
-    var isNeeded: Bool { replica.recentWrites.removalCount > deliveredCount && !replica.isAlone }
+    var isNeeded: Bool { replica.recentWrites.removalCount > deliveredCount && !replica.slots.isAlone }
 
     /// Begins to wait for a survey; returns the survey if it may go on at once.
     mutating func begin(

@@ -26,8 +26,8 @@ struct MemberReport {
 
     private var custody: Custody {
         Custody(
-            placement: replica.ownership.table.fingerprint, ownedSlotCount: replica.ownedSlotCount,
-            settledSlotCount: replica.settledSlotCount, wasSettled: replica.wasSettled,
+            placement: replica.ownership.table.fingerprint, ownedSlotCount: replica.slots.ownedCount,
+            settledSlotCount: replica.slots.settledCount, wasSettled: replica.slots.wasSettled,
             isLeaving: replica.isLeaving || !replica.acceptsRequests,
             expectsChange: replica.isPlacementDue)
     }
@@ -37,7 +37,9 @@ struct MemberReport {
         let isInPlace = ownership.table.fingerprint == question.placement
         // Owners evict independently, so the others may serve keys that the first one lacks.
         let isEvicting = store.hasEvicted
-        let hasEverything = replica.isSettledEverywhere && (ownership.table.ownerCount == 1 || !isEvicting)
+        let hasEverything =
+            replica.slots.settledCount == replica.slots.ownedCount
+            && (ownership.table.ownerCount == 1 || !isEvicting)
         var page = KeyPage(isComplete: isInPlace && ownership.localIndex != nil && hasEverything)
         let listsEverything = question.isThorough || !page.isComplete
         // What a former owner holds may be outdated, so it counts only where the owners may have been listed before they had it.

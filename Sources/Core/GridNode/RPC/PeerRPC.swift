@@ -124,9 +124,9 @@ struct PeerRPC: ~Copyable {
     @discardableResult
     mutating func take(_ key: PeerRequest.Key) -> PeerRequest? { requests.remove(key) }
 
-    /// The requests that were sent on a connection and are not answered.
-    func requests(on link: LinkID) -> [PeerRequest.Key] {
-        requests.keys.filter { requests.read($0) { $0.link == link } ?? false }
+    /// The requests that are not answered and meet a condition.
+    func requests(where isIncluded: (PeerRequest) -> Bool) -> [PeerRequest.Key] {
+        requests.keys.filter { requests[$0].map(isIncluded) ?? false }
     }
 
     /// Whether an order was sent to `address` and is not answered.

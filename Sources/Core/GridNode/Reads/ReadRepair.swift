@@ -23,7 +23,7 @@ struct ReadRepair: Sendable {
             replica.kinship.isCurrent(read.kinshipRevision)
                 || !replica.kinship.isOld(form.metadata.version, at: now.wall)
         else { return 0 }
-        let form = PlantedDefect.restampedRepair.isPlanted ? replica.restamped(form, at: now.wall) : form
+        let form = PlantedDefect.restampedRepair.isPlanted ? restamped(form, at: now.wall) : form
         let (key, owners) = (read.query.key, read.ownership.table.owners(of: read.slot))
         let isLocal = read.ownership.isLocal(owners)
         if isLocal {
@@ -40,5 +40,16 @@ struct ReadRepair: Sendable {
             if admission != .full { count += 1 }
         }
         return count
+    }
+
+    /// The entry as ``PlantedDefect/restampedRepair`` passes it on.
+    private func restamped(_ form: StoredForm, at wall: WallTime) -> StoredForm {
+        let version = replica.nextVersion(at: wall)
+        guard !form.metadata.isTombstone else {
+            return StoredForm(metadata: .tombstone(version: version), bytes: [])
+        }
+        let metadata = EntryMetadata(
+            version: version, expiry: form.metadata.expiry, encoding: form.metadata.encoding)
+        return StoredForm(metadata: metadata, bytes: form.bytes)
     }
 }

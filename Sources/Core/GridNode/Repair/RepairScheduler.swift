@@ -194,10 +194,10 @@ struct RepairScheduler: Sendable {
             let difference = outcome.difference
             outbox.finishComparison(
                 of: outcome.slot, isHandOver: outcome.isHandOver, lacking: difference.toSend)
-            if !outcome.isHandOver { replica.counters.count(.repaired(entryCount: difference.toSend.count)) }
+            if !outcome.isHandOver { replica.counters.count(.repaired, times: difference.toSend.count) }
             // Who hands a slot over may find that its new owner has more already, and has no use for it.
             guard difference.toRequest != .nothing, replica.owns(outcome.slot) else { continue }
-            replica.counters.count(.repaired(entryCount: difference.toRequest.count))
+            replica.counters.count(.repaired, times: difference.toRequest.count)
             comparison.lacking.append(
                 EntryRequest(slot: outcome.slot, selection: difference.toRequest))
         }

@@ -1,7 +1,7 @@
 private import GridCollections
 private import Synchronization
 
-/// Tells somebody which keys change, as far as this node hears of it.
+/// Tells any number of subscribers which keys change, as far as this node hears of it.
 ///
 /// It hears of every change of a key that it owns. Of a key that it has read from an owner it hears for some seconds, unless that
 /// news is lost on the way; see ``CopyHolders``.
@@ -14,26 +14,36 @@ package final class ChangeWatch: Sendable {
         case everything
     }
 
-    /// A closure held bare in `Locked` would gain a reabstraction thunk with every access.
-    private struct Recipient {
-        let receive: @Sendable (Change) -> Void
+    /// Ends with ``ChangeWatch/cancel(_:)``.
+    package final class Subscription: Sendable {
+        fileprivate let receive: @Sendable (Change) -> Void
+
+        fileprivate init(_ receive: @escaping @Sendable (Change) -> Void) { self.receive = receive }
     }
 
-    private let observer = Locked<Recipient?>(nil)
+    private let subscriptions = Locked<[Subscription]>([])
     /// Most nodes watch nothing, and a write then pays for one look.
     private let isActive = Atomic(false)
 
     var isWatching: Bool { isActive.load(ordering: .acquiring) }
 
     /// From now on `observer` is called, on the thread that has made a change known, and must not change anything itself.
-    package func begin(_ observer: @escaping @Sendable (Change) -> Void) {
-        self.observer.withLock { $0 = Recipient(receive: observer) }
-        isActive.store(true, ordering: .releasing)
+    package func subscribe(_ observer: @escaping @Sendable (Change) -> Void) -> Subscription {
+        let subscription = Subscription(observer)
+        update { $0.append(subscription) }
+        return subscription
     }
 
-    package func end() { isActive.store(false, ordering: .releasing) }
+    package func cancel(_ subscription: Subscription) { update { $0.removeAll { $0 === subscription } } }
 
-    package func noteChange(ofKey key: Span<UInt8>) {
+    private func update(_ change: (inout [Subscription]) -> Void) {
+        subscriptions.withLock { subscriptions in
+            change(&subscriptions)
+            isActive.store(!subscriptions.isEmpty, ordering: .releasing)
+        }
+    }
+
+    func noteChange(ofKey key: Span<UInt8>) {
         if isWatching { pass(.key([UInt8](copying: key))) }
     }
 
@@ -41,7 +51,9 @@ package final class ChangeWatch: Sendable {
         if isWatching { pass(change) }
     }
 
-    private func pass(_ change: Change) { observer.withLock { $0 }?.receive(change) }
+    private func pass(_ change: Change) {
+        for subscription in subscriptions.withLock({ $0 }) { subscription.receive(change) }
+    }
 
     /// The hash by which changes of `key` are told.
     package static func hash(of key: Span<UInt8>) -> UInt64 { HotCache.hash(of: key) }

@@ -55,4 +55,62 @@ extension Replica {
             return .refusedEntries
         }
     }
+
+    /// Lets every reader at this node see what its user is about to be told of an order; returns that.
+    func adopt(_ answer: OrderAnswer, of order: borrowing Order, isDecidedHere: Bool, at wall: WallTime)
+        -> CacheAnswer?
+    {
+        // Before ownership is looked at: a slot that is gained meanwhile is then read at its primary.
+        if !order.decision.isPlainRead, !isDecidedHere || !owns(order.slot) {
+            recentWrites.note(order.slot, at: wall)
+        }
+        if order.decision.mayRemove { recentWrites.noteRemoval() }
+        switch answer {
+        case .decided(let decided, let copies):
+            guard !isDecidedHere, !PlantedDefect.unappliedOwnWrite.isPlanted else { return decided }
+            for copy in copies where owns(order.slot) {
+                guard let update = order.decision.update(atStep: copy.step) else { continue }
+                let sent: [UInt8]? = if case .store(let value) = update.value { value } else { nil }
+                guard let stored = copy.bytes ?? sent else { continue }
+                _ = merge(key: update.key.span, metadata: copy.metadata, stored: stored.span, at: wall)
+            }
+            hearNews(of: order.decision, decided, isWatchTold: !copies.isEmpty)
+            return decided
+        case .read(let form, _, let absentSince):
+            let absence = absentSince.map { stamp in
+                CacheAnswer.found(
+                    FoundEntry(
+                        value: [], version: Version(timestamp: stamp, origin: origin), expiry: nil,
+                        isRemoved: true))
+            }
+            guard let form else { return absence ?? .missing }
+            let key = order.decision.key
+            // What follows such a read must not see less.
+            if !isDecidedHere, !order.decision.isPlainRead, owns(order.slot) {
+                _ = merge(key: key.span, metadata: form.metadata, stored: form.bytes.span, at: wall)
+            }
+            let found = self.answer(from: form, ofKey: key.span, at: wall)
+            if let revision = order.copyRevision {
+                keepCopy(of: found, forKey: key, readAsOf: revision, at: wall)
+            }
+            return found == .missing ? absence ?? found : found
+        case .unsettled, .again, .notPrimary, .inDoubt:
+            return nil
+        }
+    }
+
+    /// Near copies of what was changed elsewhere are out of date.
+    private func hearNews(of decision: Decision, _ answer: CacheAnswer, isWatchTold: Bool) {
+        guard hotCache.isEnabled || changeWatch.isWatching else { return }
+        let answers = if case .decided(let steps) = answer { steps ?? [] } else { [answer] }
+        for case (let step, .updated(let result)) in answers.enumerated() {
+            guard let key = decision.update(atStep: step)?.key else { continue }
+            if let version = result.version {
+                hotCache.hearNews(ofKey: key.span, version)
+            } else {
+                hotCache.removeCopy(ofKey: key.span)
+            }
+            if result.isApplied, !isWatchTold { changeWatch.noteChange(ofKey: key.span) }
+        }
+    }
 }

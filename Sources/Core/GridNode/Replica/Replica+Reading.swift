@@ -18,6 +18,12 @@ extension Replica {
         package var isAnswer: Bool { self != .elsewhere }
     }
 
+    /// Hashes a key, once for all that is done with it.
+    package func fingerprint(of key: Span<UInt8>) -> KeyFingerprint { store.fingerprint(of: key) }
+
+    /// Has the processor fetch what is about to be read or written.
+    package func prefetch(_ fingerprints: Span<KeyFingerprint>) { store.prefetch(fingerprints) }
+
     /// Calls `body` with the value of a live entry that this node owns; `hasPassed` says whether an expiry has been reached.
     ///
     /// The value is borrowed until `body` returns, which must be brief and must not call back.

@@ -24,7 +24,7 @@ extension Replica {
         let ownership = ownership
         guard let peer = ownership.table.index(of: outbox.peer) else { return .queued }
         func slots() -> SlotSet {
-            let others = leftovers.intersection(.all).sorted.filter {
+            let others = self.slots.drainingSlots.sorted.filter {
                 ownership.table.owners(of: $0).contains(peer)
             }
             return SlotSet(ownership.slots(sharedWith: peer) + others)

@@ -24,29 +24,16 @@ package final class Replica: Sendable {
     /// What changes, for those who keep copies outside of the cluster.
     package let changeWatch = ChangeWatch()
 
+    package let slots = SlotTable()
     let origin: OriginTag
-    private let published: Locked<Ownership>
-    private let owned = AtomicSlotSet()
-    private let settled = AtomicSlotSet()
     /// The slots in which a read of level `one` takes this node's own copy.
     let readable: AtomicSlotSet
-    /// The slots of other owners in which this node may hold entries.
-    let leftovers = AtomicSlotSet()
+    /// Whether a read of level `one` is answered by the primary while that can be reached.
+    let readsFromPrimary: Bool
     let primacy = Primacy()
     let recentWrites = RecentWrites()
     let watchedAbsences = WatchedAbsences()
-    /// Whether a read of level `one` is answered by the primary while that can be reached.
-    let readsFromPrimary: Bool
-    private let settledOnce = Atomic(false)
-    private let completedOnce = Atomic(false)
     let counters = ReplicaCounters()
-    private let isServing = Atomic(true)
-    private let leaving = Atomic(false)
-    private let hasStrays = Atomic(false)
-    private let alone = Atomic(false)
-    private let latestHandOver = Atomic<UInt64>(0)
-    private let offersEnd = Atomic<UInt64>(0)
-
     let completeness = Completeness()
     let directWrites = DirectWrites()
     let refusedCopies = RefusedCopies()
@@ -54,7 +41,9 @@ package final class Replica: Sendable {
     let kinship: Kinship
     private let steadyClock = Locked(SteadyWallClock())
     private let placementDue = Atomic(false)
+    private let offersEnd = Atomic<UInt64>(0)
     private let servingAddress = Locked<NodeAddress?>(nil)
+    private let entryObservers = Locked<[EntryEvent.Observer]>([])
 
     package init(
         node: NodeID, store: ShardedStore, clock: HybridLogicalClock, hotCache: HotCache = HotCache(),
@@ -65,57 +54,37 @@ package final class Replica: Sendable {
         self.clock = clock
         self.hotCache = hotCache
         self.readsFromPrimary = readsFromPrimary
-        readable = readsFromPrimary ? primacy.confirmed : owned
+        readable = readsFromPrimary ? primacy.confirmed : slots.owned
         origin = OriginTag(of: node)
         kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
-        published = Locked(.none)
     }
 
     /// The ownership that was published last.
-    package var ownership: Ownership { published.withLock { $0 } }
-
-    /// Whether that has no other member, which costs less to ask.
-    var isAlone: Bool { alone.load(ordering: .acquiring) }
-
-    /// How many slots this node owns and answers for.
-    package var ownedSlotCount: Int { owned.count }
-
-    /// How many owned slots this node is settled in: it has received what the others held of them.
-    package var settledSlotCount: Int { settled.count }
-
-    /// Whether this node was ever settled in a slot.
-    var wasSettled: Bool { settledOnce.load(ordering: .relaxed) }
-
-    /// Whether this node ever had everything that others held of the slots that it owned.
-    package var wasComplete: Bool { completedOnce.load(ordering: .relaxed) }
-
-    /// Whether this node has received what others held of every slot that it owns.
-    var isSettledEverywhere: Bool { settled.count == owned.count }
+    package var ownership: Ownership { slots.ownership }
 
     /// What happened here since the start.
     package var statistics: ReplicaStatistics { counters.statistics }
 
-    /// Whether this node is handing over what it owns, and the others have not been told that it leaves.
-    var isLeaving: Bool {
-        get { leaving.load(ordering: .relaxed) }
-        set { leaving.store(newValue, ordering: .relaxed) }
-    }
-
     /// Makes every further request of this node's users fail: it has handed over, or another process has its name.
     ///
     /// Nothing is read from this node's own memory any more, except by peers.
-    package func refuseRequests() {
-        isServing.store(false, ordering: .releasing)
-        owned.removeAll()
-    }
+    package func refuseRequests() { slots.advance(by: .refuseRequests) }
 
     /// Decides no more changes, for users or for peers.
     package func resign() { primacy.resign() }
 
-    /// Takes requests of this node's users again, because the process that seemed to have replaced it is a former one.
+    /// From now on `observer` hears what happens to entries in the store, beside all that did before.
     ///
-    /// It answers for its slots once they are placed anew. What was written meanwhile went to the other process.
-    func acceptRequests() { isServing.store(true, ordering: .releasing) }
+    /// What the store removes by itself is then a change for the ``changeWatch``, too.
+    package func observeEntries(_ observer: @escaping EntryEvent.Observer) {
+        entryObservers.withLock { observers in
+            observers.append(observer)
+            store.observeEntries { [observers, changeWatch] event, key in
+                for observer in observers { observer(event, key) }
+                if event != .added { changeWatch.noteChange(ofKey: key) }
+            }
+        }
+    }
 
     /// Where this node serves clients of the Redis protocol, if it does; peers pass it on to their clients.
     package var clientAddress: NodeAddress? {
@@ -129,7 +98,7 @@ package final class Replica: Sendable {
     package func sweep(budget: Int, at now: Moment) -> SweepResult {
         // Before it takes part, a node does not know what time it is for others.
         let wall = ownership.localIndex == nil ? now.wall : followClock(at: now)
-        let awaitsOffers = !isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed)
+        let awaitsOffers = !slots.isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed)
         let result = store.sweep(
             budget: budget, at: wall, extendingGraceBy: awaitsOffers ? kinship.oldAge : .zero)
         if result.didCompleteRound {
@@ -173,14 +142,7 @@ package final class Replica: Sendable {
         }
         primacy.replace(old, by: ownership)
         watchedAbsences.keep(where: ownership.isPrimary)
-        owned.formIntersection(ownership.localSlots)
-        settled.formIntersection(ownership.localSlots)
-        alone.store(ownership.table.members.count == 1, ordering: .releasing)
-        published.withLock { $0 = ownership }
-        // After that: whoever stores what is owned looks up the other owners, and must find those of now.
-        if acceptsRequests { owned.formUnion(ownership.localSlots) }
-        // Another thread may have stopped the node in between.
-        if !acceptsRequests { owned.removeAll() }
+        slots.publish(ownership)
         completeness.keep(ownership.localSlots)
         changeWatch.note(.everything)
     }
@@ -198,7 +160,12 @@ package final class Replica: Sendable {
     }
 
     @inline(__always)
-    package func owns(_ slot: KeySlot) -> Bool { owned.contains(slot) }
+    package func owns(_ slot: KeySlot) -> Bool { slots.owned.contains(slot) }
+
+    /// Whether this node decides every change of keys in these slots, and so can make changes of all of them together.
+    package func decidesTogether(_ slots: [KeySlot], under ownership: Ownership) -> Bool {
+        store.canLock(slotCount: slots.count) && slots.allSatisfy(ownership.isPrimary)
+    }
 
     /// Whether peers may take this node for an owner of the slot.
     ///
@@ -206,80 +173,20 @@ package final class Replica: Sendable {
     /// it on. One that has not joined has no view of its own, and keeps everything until it has one.
     func countsAsOwner(of slot: KeySlot) -> Bool {
         guard !owns(slot), !isLeaving else { return true }
-        // What was published just now may not have reached ``owned`` yet.
         let ownership = ownership
         return ownership.localIndex == nil || ownership.owns(slot)
     }
 
     /// Whether a key of the slot that is not held here is held nowhere.
     @inline(__always)
-    package func isSettled(_ slot: KeySlot) -> Bool { settled.contains(slot) }
-
-    func settle(_ slot: KeySlot) {
-        guard owned.contains(slot) else { return }
-        settled.insert(slot)
-        settledOnce.store(true, ordering: .relaxed)
-    }
-
-    /// Which of the slots this node is settled in.
-    func settledSlots(among slots: SlotSet) -> SlotSet { settled.intersection(slots) }
-
-    /// Settles every slot that is owned, apart from `others`; `isOver` tells whether nothing is expected any more.
-    func settleEverything(except others: SlotSet = SlotSet(), isOver: Bool = true) {
-        guard acceptsRequests else { return }
-        let slots = ownership.localSlots.subtracting(others)
-        settled.formUnion(slots)
-        settledOnce.store(true, ordering: .relaxed)
-        if isOver { completedOnce.store(true, ordering: .relaxed) }
-    }
-
-    /// This node has become an owner of the slot, and others hold something of it.
-    func unsettle(_ slot: KeySlot) { settled.remove(slot) }
-
-    func unsettleEverything() { settled.removeAll() }
-
-    /// When a peer last sent whole slots, or tried in vain; tells the control plane that others still hand over.
-    package var latestHandOverAt: Instant { Instant(nanoseconds: latestHandOver.load(ordering: .relaxed)) }
-
-    /// Takes note that a peer had something for this node that could not be taken for now; it will come again.
-    package func refusedBatch(at now: Instant) {
-        latestHandOver.max(now.nanoseconds, ordering: .relaxed)
-    }
-
-    /// Takes note that an entry was stored whose slot this node does not own.
-    func noteStray(in slot: KeySlot) {
-        leftovers.insert(slot)
-        if !hasStrays.load(ordering: .relaxed) { hasStrays.store(true, ordering: .relaxed) }
-    }
-
-    /// Whether such entries may be here that nobody has looked for yet.
-    var holdsStrays: Bool { hasStrays.load(ordering: .relaxed) }
-
-    /// Whether that has happened since the last call.
-    func takeStrayNote() -> Bool { hasStrays.exchange(false, ordering: .relaxed) }
-
-    /// Takes note that `slots` have been received completely from a node that was settled in them.
-    package func receivedWhole(_ slots: SlotSet, at now: Instant) {
-        guard !slots.isEmpty else { return }
-        latestHandOver.max(now.nanoseconds, ordering: .relaxed)
-        let whole = owned.intersection(slots)
-        settled.formUnion(whole)
-        settledOnce.store(true, ordering: .relaxed)
-        // Some may have gone to other owners in between.
-        for slot in whole.subtracting(owned.intersection(whole)).sorted { unsettle(slot) }
-        if !wasComplete, isSettledEverywhere { completedOnce.store(true, ordering: .relaxed) }
-    }
-
-    /// The slots of which the store holds anything; none while it cannot tell.
-    func filledSlots(at wall: WallTime) -> SlotSet {
-        guard ownership.table.members.count > 1, store.prepareDigests(at: wall) else { return SlotSet() }
-        return store.digests(asOf: WallTime(milliseconds: 0)).filled(among: .all)
-    }
+    package func isSettled(_ slot: KeySlot) -> Bool { slots.isSettled(slot) }
 
     // MARK: Requests
 
     /// Whether the node takes requests of its users.
-    package var acceptsRequests: Bool { isServing.load(ordering: .acquiring) }
+    package var acceptsRequests: Bool { slots.lifecycle.acceptsRequests }
+
+    var isLeaving: Bool { slots.lifecycle.isLeaving }
 
     /// Requires that the node takes requests of its users.
     package func checkIsServing() throws(OperationFailure) {

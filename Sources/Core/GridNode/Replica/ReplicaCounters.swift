@@ -24,50 +24,30 @@ package struct ReplicaStatistics: Hashable, Sendable {
 
 /// The counters behind ``ReplicaStatistics``, shared by all threads.
 final class ReplicaCounters: Sendable {
-    enum Event {
-        case accepted
-        case applied
-        case superseded
-        case entryRefused
-        case clockRefused
-        case copyAbandoned
-        case writeSlowed
-        case repaired(entryCount: Int)
+    enum Event: Int {
+        case accepted, applied, superseded, entryRefused, clockRefused, copyAbandoned, writeSlowed, repaired
     }
 
-    private let accepted = Atomic<UInt64>(0)
-    private let applied = Atomic<UInt64>(0)
-    private let superseded = Atomic<UInt64>(0)
-    private let entryRefused = Atomic<UInt64>(0)
-    private let clockRefused = Atomic<UInt64>(0)
-    private let copyAbandoned = Atomic<UInt64>(0)
-    private let writeSlowed = Atomic<UInt64>(0)
-    private let repaired = Atomic<UInt64>(0)
+    /// One for each event.
+    private let counts = InlineArray<8, Atomic<UInt64>> { _ in Atomic(0) }
 
     @inline(__always)
-    func count(_ event: Event) {
-        switch event {
-        case .accepted: accepted.wrappingAdd(1, ordering: .relaxed)
-        case .applied: applied.wrappingAdd(1, ordering: .relaxed)
-        case .superseded: superseded.wrappingAdd(1, ordering: .relaxed)
-        case .entryRefused: entryRefused.wrappingAdd(1, ordering: .relaxed)
-        case .clockRefused: clockRefused.wrappingAdd(1, ordering: .relaxed)
-        case .copyAbandoned: copyAbandoned.wrappingAdd(1, ordering: .relaxed)
-        case .writeSlowed: writeSlowed.wrappingAdd(1, ordering: .relaxed)
-        case .repaired(let entryCount): repaired.wrappingAdd(UInt64(entryCount), ordering: .relaxed)
-        }
+    func count(_ event: Event, times: Int = 1) {
+        counts[event.rawValue].wrappingAdd(UInt64(times), ordering: .relaxed)
     }
+
+    private subscript(event: Event) -> UInt64 { counts[event.rawValue].load(ordering: .relaxed) }
 
     var statistics: ReplicaStatistics {
         var statistics = ReplicaStatistics()
-        statistics.acceptedWriteCount = accepted.load(ordering: .relaxed)
-        statistics.appliedEntryCount = applied.load(ordering: .relaxed)
-        statistics.supersededEntryCount = superseded.load(ordering: .relaxed)
-        statistics.refusedEntryCount = entryRefused.load(ordering: .relaxed)
-        statistics.refusedStampCount = clockRefused.load(ordering: .relaxed)
-        statistics.abandonedCopyCount = copyAbandoned.load(ordering: .relaxed)
-        statistics.slowedWriteCount = writeSlowed.load(ordering: .relaxed)
-        statistics.repairedEntryCount = repaired.load(ordering: .relaxed)
+        statistics.acceptedWriteCount = self[.accepted]
+        statistics.appliedEntryCount = self[.applied]
+        statistics.supersededEntryCount = self[.superseded]
+        statistics.refusedEntryCount = self[.entryRefused]
+        statistics.refusedStampCount = self[.clockRefused]
+        statistics.abandonedCopyCount = self[.copyAbandoned]
+        statistics.slowedWriteCount = self[.writeSlowed]
+        statistics.repairedEntryCount = self[.repaired]
         return statistics
     }
 }

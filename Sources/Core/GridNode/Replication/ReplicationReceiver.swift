@@ -57,7 +57,7 @@ struct ReplicationReceiver: ~Copyable {
                 relayed += replica.tellCopyHolders(ofKey: key, version: metadata.version)
             }
             guard outcome == .merged, isRelayed else { return }
-            if !replica.owns(slot) { replica.noteStray(in: slot) }
+            if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
             // What is not kept would be news every time that it comes by, so only its age ends its way.
             let isKept = replica.store.metadata(forKey: key, in: slot) != nil
             guard isKept || now.wall < metadata.version.timestamp.wall + relayLimit else { return }
@@ -72,9 +72,9 @@ struct ReplicationReceiver: ~Copyable {
             remarks.slotByteCount > 0
             ? pulledBytes.pause(afterSpending: remarks.slotByteCount, at: now.instant) : nil
         if receipt.isForNow {
-            replica.refusedBatch(at: now.instant)
+            replica.slots.expectHandOver(at: now.instant)
         } else {
-            replica.receivedWhole(slots, at: now.instant)
+            replica.slots.receivedWhole(slots, at: now.instant)
         }
         let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause ?? .zero)
         self.answer(message.header.request, on: message.link, with: answer, over: &rpc, at: now)

@@ -50,6 +50,8 @@ struct ReplicationSender: ~Copyable {
 
     var nextDeadline: Instant { timetable.next }
 
+    var deadlineCount: Int { timetable.count }
+
     // MARK: Events
 
     mutating func ownershipChanged(to ownership: Ownership) {
@@ -155,9 +157,12 @@ struct ReplicationSender: ~Copyable {
 
     func checkInvariants(over rpc: borrowing PeerRPC) {
         for flush in flushes {
-            let count = flush.inFlightCount
+            let batches = rpc.requests {
+                if case .batch(let outbox, _) = $0.purpose { outbox === flush.outbox } else { false }
+            }
             precondition(
-                (0...configuration.maximumBatchesInFlight).contains(count), "\(count) batches in flight")
+                flush.inFlightCount == batches.count,
+                "\(flush.inFlightCount) of \(batches.count) batches are counted")
             precondition(timetable.next <= flush.dueAt, "the deadline of an outbox is forgotten")
             flush.repair.checkInvariants(over: rpc)
         }
@@ -248,7 +253,7 @@ struct ReplicationSender: ~Copyable {
         let content = outbox.writeBatch(
             request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
             includesSlots: maySendSlots(at: index, at: now.instant), into: &batch,
-            settled: replica.settledSlots)
+            settled: { replica.slots.settled(among: $0) })
         guard let content else {
             rpc.take(request)
             flushes[index].hintCount = 0

@@ -197,7 +197,7 @@ struct TombstoneGC: Sendable {
         let missingCount = missing.count(since: bound)
         let isOutnumbered = ownership.table.members.count <= min(missingCount, lineage.recentMemberCount / 2)
         if missingCount == 0 || !handoff.isSettling && !isOutnumbered {
-            formerSlots.clear(replica.settledSlots(among: owned))
+            formerSlots.clear(replica.slots.settled(among: owned))
         }
         if !isOutnumbered { formerSlots.postpone(owned, at: now.instant) }
         if !outboxes.isEmpty, handoff.mayHoldStrays {

@@ -58,19 +58,19 @@ extension Testimony {
             holdsKey: answer.form != nil, entry: answer.form, marks: marks,
             isSettled: answer == .nothing(isSettled: true))
     }
-}
 
-extension Replica {
     /// Answers an inquiry of `asker`.
-    func testify(_ inquiry: Inquiry, to asker: NodeID?, at wall: WallTime) -> Testimony {
-        let (slot, ownership) = (KeySlot(of: inquiry.key.span), ownership)
-        var testimony = Testimony(isSettled: isSettled(slot))
+    static func answering(_ inquiry: Inquiry, of asker: NodeID?, by replica: Replica, at wall: WallTime)
+        -> Testimony
+    {
+        let (slot, ownership) = (KeySlot(of: inquiry.key.span), replica.ownership)
+        var testimony = Testimony(isSettled: replica.isSettled(slot))
         // All of this before the store: see ``Primacy``.
         if ownership.isPrimary(of: slot) {
-            if !primacy.hasResigned {
-                testimony.primary = .witness(isConfirmed: primacy.confirmed.contains(slot))
+            if !replica.primacy.hasResigned {
+                testimony.primary = .witness(isConfirmed: replica.primacy.confirmed.contains(slot))
             }
-            if inquiry.isOfStandIn { primacy.doubt(slot, at: clock.stamp(at: wall)) }
+            if inquiry.isOfStandIn { replica.primacy.doubt(slot, at: replica.clock.stamp(at: wall)) }
         } else if let index = ownership.ordering.primary(of: slot),
             ownership.table.members[Int(index)].id != asker
         {
@@ -78,16 +78,17 @@ extension Replica {
         }
         if inquiry.wantsWatermark {
             testimony.watermark =
-                asker.flatMap(ownership.outbox).map { watermark(for: $0, at: wall) } ?? Watermark.none
+                asker.flatMap(ownership.outbox).map { replica.watermark(for: $0, at: wall) } ?? Watermark.none
             testimony.leftovers =
-                leftovers.contains(slot) ? .inThisSlot : leftovers.count > 0 ? .elsewhere : .nowhere
+                replica.slots.state(of: slot) == .draining
+                ? .inThisSlot : replica.slots.isDrainingAny ? .elsewhere : .nowhere
         }
-        let marks = kinship.marks
-        store.withStoredEntry(forKey: inquiry.key.span, in: slot) { metadata, stored in
+        let marks = replica.kinship.marks
+        replica.store.withStoredEntry(forKey: inquiry.key.span, in: slot) { metadata, stored in
             testimony.holdsKey = true
             guard inquiry.wantsEntry, inquiry.known.map({ $0 < metadata.version }) ?? true else { return }
             testimony.entry = StoredForm(metadata: metadata, copying: stored)
-            if kinship.isOld(metadata.version, at: wall) { testimony.marks = marks }
+            if replica.kinship.isOld(metadata.version, at: wall) { testimony.marks = marks }
         }
         return testimony
     }

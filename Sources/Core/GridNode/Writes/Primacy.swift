@@ -62,7 +62,7 @@ final class Primacy: Sendable {
     func doubt(_ slot: KeySlot?, at stamp: HybridTimestamp) {
         state.withLock { state in
             state.doubtedAt = max(state.doubtedAt, stamp)
-            if let slot { confirmed.remove(slot) } else { confirmed.removeAll() }
+            if let slot { confirmed.remove(slot) } else { confirmed.subtract(.all) }
         }
     }
 
@@ -70,7 +70,7 @@ final class Primacy: Sendable {
     func resign() {
         state.withLock { _ in
             resigned.store(true, ordering: .releasing)
-            confirmed.removeAll()
+            confirmed.subtract(.all)
         }
     }
 

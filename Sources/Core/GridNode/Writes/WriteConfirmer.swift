@@ -61,7 +61,7 @@ struct WriteConfirmer: ~Copyable {
 
     /// - Precondition: there are writes.
     mutating func begin(
-        _ order: Order, _ writes: [Replica.DecidedWrite], answer: OrderAnswer, over rpc: inout PeerRPC,
+        _ order: Order, _ writes: [OrderJudge.DecidedWrite], answer: OrderAnswer, over rpc: inout PeerRPC,
         at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> OrderStep? {

@@ -13,7 +13,7 @@ import GridWire
 ///     user or peer ──► OrderForwarder ──► another member
 ///                           │ this node decides
 ///                           ▼
-///                      Replica.judge ◄──► WitnessPoll       unless it is sure of its copy
+///                      OrderJudge  ◄──► WitnessPoll       unless it is sure of its copy
 ///                           │
 ///                           ├──► WriteConfirmer             for `quorum` and `all`
 ///                           ▼
@@ -31,6 +31,7 @@ struct WriteCoordinator: ~Copyable {
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
     private var forwarder: OrderForwarder
+    private let judge: OrderJudge
     private var poll: WitnessPoll
     private var confirmer: WriteConfirmer
     private var paced = Timetable<Paced>()
@@ -41,6 +42,7 @@ struct WriteCoordinator: ~Copyable {
         self.replica = replica
         self.configuration = configuration
         forwarder = OrderForwarder(replica: replica, configuration: configuration)
+        judge = OrderJudge(replica: replica)
         poll = WitnessPoll(replica: replica, configuration: configuration)
         confirmer = WriteConfirmer(replica: replica, configuration: configuration)
     }
@@ -131,8 +133,8 @@ struct WriteCoordinator: ~Copyable {
     func serveInquiry(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
-        let testimony = replica.testify(
-            try reader.readInquiry(), to: rpc.links.peer(of: message.link), at: now.wall)
+        let testimony = Testimony.answering(
+            try reader.readInquiry(), of: rpc.links.peer(of: message.link), by: replica, at: now.wall)
         guard message.header.request != 0 else { return }
         rpc.reply(kind: DataKind.testimony, to: message.header.request, on: message.link, at: now) {
             $0.write(testimony)
@@ -247,7 +249,7 @@ struct WriteCoordinator: ~Copyable {
         into effects: inout DataPlaneEffects
     ) -> OrderStep? {
         do throws(OperationFailure) {
-            switch try replica.judge(order, after: findings, at: now) {
+            switch try judge.judge(order, after: findings, at: now) {
             case .made(let ruling):
                 return try spread(ruling, of: order, after: findings, over: &rpc, at: now, into: &effects)
             case .read(let answer):
@@ -270,11 +272,11 @@ struct WriteCoordinator: ~Copyable {
 
     /// Replicates what was decided here.
     private mutating func spread(
-        _ ruling: Replica.Ruling, of order: Order, after findings: WitnessPoll.Findings?,
+        _ ruling: OrderJudge.Ruling, of order: Order, after findings: WitnessPoll.Findings?,
         over rpc: inout PeerRPC, at now: Moment,
         into effects: inout DataPlaneEffects
     ) throws(OperationFailure) -> OrderStep? {
-        var unconfirmed: [Replica.DecidedWrite] = []
+        var unconfirmed: [OrderJudge.DecidedWrite] = []
         for made in ruling.writes {
             for holder in findings?.holders ?? [] where holder.key == made.key {
                 guard let outbox = findings?.ownership.outboxes[Int(holder.node)] else { continue }
@@ -289,7 +291,7 @@ struct WriteCoordinator: ~Copyable {
             }
         }
         let copies =
-            order.terms.wantsCopies && !order.isForUser ? replica.copies(of: ruling, order.decision) : []
+            order.terms.wantsCopies && !order.isForUser ? judge.copies(of: ruling, order.decision) : []
         let answer = OrderAnswer.decided(ruling.answer, copies: copies)
         guard !unconfirmed.isEmpty else { return .pace(order, answer) }
         return confirmer.begin(order, unconfirmed, answer: answer, over: &rpc, at: now, into: &effects)

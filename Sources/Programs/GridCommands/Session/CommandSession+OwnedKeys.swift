@@ -73,7 +73,7 @@ extension CommandSession {
     ) -> Bool {
         let place = table.place(of: request.command)
         let start = tally.startOfPlainCall(of: place, at: now)
-        let fingerprint = replica.store.fingerprint(of: bytes.extracting(request.key))
+        let fingerprint = replica.fingerprint(of: bytes.extracting(request.key))
         guard answer(request, in: bytes, fingerprint, by: replica, at: now) else { return false }
         noteCalls(1, of: place, since: start, at: now)
         return true
@@ -85,19 +85,19 @@ extension CommandSession {
     ) -> Int {
         var requests = InlineArray<16, PlainRequest>(repeating: PlainRequest())
         var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
-        let (store, maximumByteCount) = (replica.store, parser.limits.plainRequestByteCount)
+        let maximumByteCount = parser.limits.plainRequestByteCount
         var position = start
         while true {
             var (count, end) = (0, position)
             while count < requests.count, requests[count].read(bytes, at: end),
                 requests[count].end &- end <= maximumByteCount
             {
-                fingerprints[count] = store.fingerprint(of: bytes.extracting(requests[count].key))
+                fingerprints[count] = replica.fingerprint(of: bytes.extracting(requests[count].key))
                 guard replica.owns(fingerprints[count].slot) else { break }
                 end = requests[count].end
                 count += 1
             }
-            if count > 1 { store.prefetch(fingerprints.span.extracting(first: count)) }
+            if count > 1 { replica.prefetch(fingerprints.span.extracting(first: count)) }
             let answeredCount = answer(
                 requests.span.extracting(first: count), in: bytes, fingerprints.span, by: replica, at: now)
             if answeredCount > 0 { position = requests[answeredCount - 1].end }

@@ -18,6 +18,6 @@ func makeLoneReplica() throws -> Replica {
     let table = PlacementTable(
         members: [RingMember(id: node)], configuration: PlacementConfiguration(replicaCount: 1))
     replica.publish(Ownership(table: table, localIndex: 0, addresses: [address], outboxes: [nil]))
-    replica.settleEverything()
+    replica.slots.settleEverything()
     return replica
 }

@@ -1,0 +1,160 @@
+import GridCollections
+package import GridDeterminism
+import GridIdentity
+import GridPlacement
+import Synchronization
+
+/// The published ownership, and what this node is to each slot; all threads share it, and read single slots without a lock.
+///
+///     absent ──gained──► syncing ◄──► serving
+///        ▲                ▲  │           │
+///        │         gained │  ▼ lost      │ lost
+///        └──disposed── draining ◄────────┘
+package struct SlotTable: ~Copyable, Sendable {
+    enum State: Hashable, Sendable {
+        /// Others own it, and nothing of it is here.
+        case absent
+        /// This node owns it, and others may still hold keys that it lacks.
+        case syncing
+        /// This node owns it and is settled: a key that is not held here is held nowhere.
+        case serving
+        /// Others own it, and this node may hold entries of it.
+        case draining
+    }
+
+    /// How far this node has ever come with the slots that it owned; it only advances.
+    private enum Progress: UInt8 {
+        case none, someSettled, complete
+    }
+
+    /// The slots that are syncing or serving, while this node answers for them.
+    let owned = AtomicSlotSet()
+
+    /// Every change of a state is made within its lock.
+    private let published = Locked(Ownership.none)
+    private let serving = AtomicSlotSet()
+    private let draining = AtomicSlotSet()
+    private let stage = Atomic(Lifecycle.serving)
+    private let progress = Atomic(Progress.none.rawValue)
+    private let memberCount = Atomic(0)
+    private let hasStrays = Atomic(false)
+    private let latestHandOver = Atomic<UInt64>(0)
+
+    var ownership: Ownership { published.withLock { $0 } }
+
+    /// Whether the ownership has no other member, which costs less to ask.
+    var isAlone: Bool { memberCount.load(ordering: .acquiring) == 1 }
+
+    var lifecycle: Lifecycle { stage.load(ordering: .acquiring) }
+
+    func state(of slot: KeySlot) -> State {
+        published.withLock { ownership in
+            guard ownership.owns(slot) else { return draining.contains(slot) ? .draining : .absent }
+            return serving.contains(slot) ? .serving : .syncing
+        }
+    }
+
+    @inline(__always)
+    func isSettled(_ slot: KeySlot) -> Bool { serving.contains(slot) }
+
+    func settled(among slots: SlotSet) -> SlotSet { serving.intersection(slots) }
+
+    var drainingSlots: SlotSet { draining.intersection(.all) }
+
+    var isDrainingAny: Bool { draining.count > 0 }
+
+    /// How many slots this node owns and answers for.
+    package var ownedCount: Int { owned.count }
+
+    /// How many owned slots this node is settled in: it has received what the others held of them.
+    package var settledCount: Int { serving.count }
+
+    /// Whether this node was ever settled in a slot.
+    var wasSettled: Bool { progress.load(ordering: .relaxed) != Progress.none.rawValue }
+
+    /// Whether this node ever had everything that others held of the slots that it owned.
+    package var wasComplete: Bool { progress.load(ordering: .relaxed) == Progress.complete.rawValue }
+
+    /// When a peer last sent whole slots, or tried in vain; tells the control plane that others still hand over.
+    package var latestHandOverAt: Instant { Instant(nanoseconds: latestHandOver.load(ordering: .relaxed)) }
+
+    /// Whether entries of draining slots may be here that nobody has looked for yet.
+    var holdsStrays: Bool { hasStrays.load(ordering: .relaxed) }
+
+    func checkInvariants() {
+        published.withLock { ownership in
+            let local = ownership.localSlots
+            precondition(serving.intersection(local).count == serving.count, "a slot of others is serving")
+            precondition(draining.intersection(local).isEmpty, "an owned slot is draining")
+            precondition(
+                owned.count == 0 || owned.intersection(.all) == local,
+                "\(owned.count) of \(local.count) slots are owned")
+        }
+    }
+
+    // MARK: Transitions
+
+    /// Slots that are gained begin to sync, and those that are lost to drain.
+    func publish(_ new: Ownership) {
+        published.withLock { ownership in
+            draining.formUnion(ownership.localSlots.subtracting(new.localSlots))
+            owned.formIntersection(new.localSlots)
+            serving.formIntersection(new.localSlots)
+            memberCount.store(new.table.members.count, ordering: .releasing)
+            // Whoever stores what is owned looks up the other owners afterwards, and so waits for those of now.
+            ownership = new
+            if lifecycle.acceptsRequests { owned.formUnion(new.localSlots) }
+            draining.subtract(new.localSlots)
+        }
+    }
+
+    /// A node that stops taking requests answers for no slot, until it takes them again and the slots are placed anew.
+    func advance(by event: Lifecycle.Event) {
+        published.withLock { _ in
+            stage.store(lifecycle.after(event), ordering: .releasing)
+            if !lifecycle.acceptsRequests { owned.subtract(.all) }
+        }
+    }
+
+    /// Settles those of `slots` that this node answers for.
+    func settle(_ slots: SlotSet) {
+        guard !slots.isEmpty else { return }
+        published.withLock { _ in serving.formUnion(owned.intersection(slots)) }
+        reach(.someSettled)
+    }
+
+    /// Settles every slot that is owned, apart from `others`; `isOver` tells whether nothing is expected any more.
+    func settleEverything(except others: SlotSet = SlotSet(), isOver: Bool = true) {
+        guard lifecycle.acceptsRequests else { return }
+        published.withLock { serving.formUnion($0.localSlots.subtracting(others)) }
+        reach(isOver ? .complete : .someSettled)
+    }
+
+    /// `slots` have been received completely from a node that was settled in them.
+    func receivedWhole(_ slots: SlotSet, at now: Instant) {
+        guard !slots.isEmpty else { return }
+        expectHandOver(at: now)
+        settle(slots)
+        if settledCount == ownedCount { reach(.complete) }
+    }
+
+    /// A peer has had something for this node, and more may come.
+    func expectHandOver(at now: Instant) { latestHandOver.max(now.nanoseconds, ordering: .relaxed) }
+
+    /// Others may hold something of these slots that this node lacks.
+    func unsettle(_ slots: SlotSet) { published.withLock { _ in serving.subtract(slots) } }
+
+    /// An entry was stored whose slot this node does not answer for.
+    func noteStray(in slot: KeySlot) {
+        if !draining.contains(slot) { published.withLock { if !$0.owns(slot) { draining.insert(slot) } } }
+        if !holdsStrays { hasStrays.store(true, ordering: .relaxed) }
+    }
+
+    /// Whether that has happened since the last call.
+    func takeStrayNote() -> Bool { hasStrays.exchange(false, ordering: .relaxed) }
+
+    /// Nothing is held of these slots.
+    func disposed(of slots: SlotSet) { published.withLock { _ in draining.subtract(slots) } }
+
+    private func reach(_ step: Progress) { progress.max(step.rawValue, ordering: .relaxed) }
+}

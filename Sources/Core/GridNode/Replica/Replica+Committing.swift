@@ -1,0 +1,200 @@
+import GridCollections
+package import GridDeterminism
+package import GridIdentity
+package import GridPlacement
+package import GridReplication
+package import GridStore
+package import GridVersioning
+
+/// The one path of a write that begins at this node: stamp and store, `commit` for those who watch, then the outboxes.
+extension Replica {
+    /// A write that was stamped here, and stored if this node owns the key.
+    package struct AcceptedWrite: Sendable {
+        package let slot: KeySlot
+        package let version: Version
+        package let ownership: Ownership
+        package let owners: OwnerList
+        package let isHeldLocally: Bool
+        /// The entry, when it is not held here.
+        package let carried: StoredForm?
+        /// The outboxes that bring the news to members with a copy, and whose flusher must be woken.
+        let wokenByNews: [Outbox]
+    }
+
+    /// A write that was made here, and is on its way to the other owners.
+    package struct LocalWrite: Sendable {
+        package let version: Version
+        /// The outboxes whose flushers must be woken.
+        package let wokenOutboxes: [Outbox]
+    }
+
+    // MARK: On the thread of whoever asks
+
+    /// Makes a change if it depends on nothing, `concern` asks for no other copy, and this node may stamp it.
+    ///
+    /// That is the primary of the slot, and with the concern `local` any owner.
+    ///
+    /// - Returns: `nil`, having done nothing, when the data plane has to do it.
+    package func writeLocally(
+        _ update: EntryUpdate, _ concern: WriteConcern, at wall: WallTime
+    ) throws(OperationFailure) -> LocalWrite? {
+        guard update.isBlind else { return nil }
+        let (key, (value, expiry)) = (update.key, update.blindContent(at: wall))
+        var woken: [Outbox] = []
+        let bytes = value ?? []
+        let version = try storeLocally(
+            bytes.span, isDeletion: value == nil, forKey: key.span, store.fingerprint(of: key.span),
+            expiry: expiry, concern, at: wall, waking: &woken)
+        return version.map { LocalWrite(version: $0, wokenOutboxes: woken) }
+    }
+
+    /// Stores a value, whatever there is, if this node may stamp it and needs no other copy.
+    ///
+    /// Value and key go into the store without being copied before. Outboxes whose flushers must be woken are added to `woken`.
+    ///
+    /// - Returns: the version of the write, or `nil`, having done nothing, when the data plane has to do it.
+    package func storeLocally(
+        _ value: Span<UInt8>, isDeletion: Bool = false, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, expiry: WallTime?,
+        _ concern: WriteConcern, at wall: WallTime, waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> Version? {
+        let slot = fingerprint.slot
+        // The data plane says what is wrong.
+        guard mayStamp(in: slot, concern), acceptsRequests, Self.isValid(keyByteCount: key.count),
+            !backPressure.isPossible(at: wall)
+        else { return nil }
+        let version = try stampAndStore(
+            value, isDeletion: isDeletion, forKey: key, fingerprint, expiry: expiry, at: wall)
+        if isDeletion { recentWrites.noteRemoval() }
+        commit(version, ofKey: key, in: slot)
+        // Asked after the entry was stored: whoever joins later finds it there.
+        guard !slots.isAlone else { return version }
+        return try sendToOthers(version, ofKey: key, in: slot, concern, waking: &woken) ? version : nil
+    }
+
+    @inline(always)
+    private func mayStamp(in slot: KeySlot, _ concern: WriteConcern) -> Bool {
+        switch concern {
+        case .one: PlantedDefect.unorderedWrite.isPlanted ? owns(slot) : primacy.confirmed.contains(slot)
+        case .local: owns(slot)
+        case .quorum, .all: false
+        }
+    }
+
+    /// Returns `false` when the data plane has to repeat the write.
+    @inline(never)
+    private func sendToOthers(
+        _ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, _ concern: WriteConcern,
+        waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> Bool {
+        let write = acceptedWrite(ofKey: key, version: version, in: slot, carried: nil)
+        if concern == .local { recentWrites.noteUnordered(at: version.timestamp.wall) }
+        // The slot may have gone to somebody else just now, who then has to be told.
+        if !write.ownership.owns(slot) { recentWrites.note(slot, at: version.timestamp.wall) }
+        let hasOthers = write.owners.contains { $0 != write.ownership.localIndex }
+        woken +=
+            hasOthers ? try replicate(write, key: [UInt8](copying: key), to: write.owners) : write.wokenByNews
+        // A new primary may have polled this node a moment before the entry was stored.
+        return concern == .local || mayStamp(in: slot, concern)
+    }
+
+    // MARK: For a data plane
+
+    /// Stamps a change that does not depend on the current entry, and stores it if this node owns the key.
+    package func accept(_ update: EntryUpdate, at wall: WallTime) throws(OperationFailure) -> AcceptedWrite {
+        precondition(update.isBlind, "a conditional update is decided, not accepted")
+        try checkIsServing()
+        try check(key: update.key)
+        let slot = KeySlot(of: update.key.span)
+        let ownership = ownership
+        guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
+        let (value, expiry) = update.blindContent(at: wall)
+        let (key, bytes) = (update.key, value ?? [])
+        try check(valueByteCount: bytes.count, forKey: key)
+        let version: Version
+        var carried: StoredForm?
+        if ownership.owns(slot) {
+            version = try stampAndStore(
+                bytes.span, isDeletion: value == nil, forKey: key.span, store.fingerprint(of: key.span),
+                expiry: expiry, at: wall)
+        } else {
+            version = nextVersion(at: wall)
+            let metadata =
+                value == nil ? .tombstone(version: version) : EntryMetadata(version: version, expiry: expiry)
+            carried = StoredForm(metadata: metadata, bytes: bytes)
+        }
+        commit(version, ofKey: key.span, in: slot)
+        return acceptedWrite(ofKey: key.span, version: version, in: slot, carried: carried)
+    }
+
+    /// Requires that a key can have so long a value.
+    package func check(valueByteCount: Int, forKey key: [UInt8]) throws(OperationFailure) {
+        let maximum = store.maximumValueByteCount(forKey: key.span)
+        guard valueByteCount <= maximum else {
+            throw .valueTooLarge(byteCount: valueByteCount, maximum: maximum)
+        }
+    }
+
+    // MARK: Steps
+
+    @inline(__always)
+    func nextVersion(at wall: WallTime) -> Version {
+        Version(timestamp: clock.stamp(at: wall), origin: origin)
+    }
+
+    @inline(__always)
+    private func stampAndStore(
+        _ value: Span<UInt8>, isDeletion: Bool, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        expiry: WallTime?, at wall: WallTime
+    ) throws(OperationFailure) -> Version {
+        let version = nextVersion(at: wall)
+        do throws(StoreError) {
+            _ =
+                isDeletion
+                ? try store.delete(key, in: fingerprint.slot, version: version, at: wall)
+                : try store.store(value, forKey: key, fingerprint, version: version, expiry: expiry, at: wall)
+        } catch {
+            throw OperationFailure(error)
+        }
+        return version
+    }
+
+    /// Makes a write that was stamped here known to everything at this node that follows the key.
+    @inline(__always)
+    func commit(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, isVisible: Bool = true) {
+        counters.count(.accepted)
+        hotCache.hearNews(ofKey: key, version)
+        if isVisible { noteChange(ofKey: key, in: slot) }
+    }
+
+    /// Tells those at this node who watch the key.
+    @inline(__always)
+    func noteChange(ofKey key: Span<UInt8>, in slot: KeySlot) {
+        changeWatch.noteChange(ofKey: key)
+        watchedAbsences.noteChange(ofKey: key, in: slot)
+    }
+
+    /// Looks up the owners once more after the entry was stored: whoever became an owner meanwhile has perhaps been
+    /// sent the slot before the entry was in it.
+    func acceptedWrite(ofKey key: Span<UInt8>, version: Version, in slot: KeySlot, carried: StoredForm?)
+        -> AcceptedWrite
+    {
+        let latest = ownership
+        if carried == nil, !latest.owns(slot) { slots.noteStray(in: slot) }
+        // Only who owns a key knows of copies.
+        let news = carried == nil ? tellCopyHolders(ofKey: key, version: version) : []
+        return AcceptedWrite(
+            slot: slot, version: version, ownership: latest, owners: latest.table.owners(of: slot),
+            isHeldLocally: carried == nil, carried: carried, wokenByNews: news)
+    }
+
+}
+
+extension EntryUpdate {
+    /// What a blind update stores; no value for a deletion, which a time that has passed makes it.
+    fileprivate func blindContent(at wall: WallTime) -> (value: [UInt8]?, expiry: WallTime?) {
+        guard case .store(let bytes) = value else { return (nil, nil) }
+        guard case .at(let time) = expiry else { return (bytes, nil) }
+        return time > wall ? (bytes, time) : (nil, nil)
+    }
+}

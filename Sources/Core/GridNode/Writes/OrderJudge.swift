@@ -1,0 +1,221 @@
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// Decides changes against the entries that this node holds, once it may, and says what the entry node gets of them.
+struct OrderJudge: Sendable {
+    /// A write that was decided here, and has yet to be replicated.
+    struct DecidedWrite: Sendable {
+        /// The step of the transaction that made it; 0 for an update.
+        let step: Int
+        let key: [UInt8]
+        let write: Replica.AcceptedWrite
+    }
+
+    /// How an update or a transaction was decided here.
+    struct Ruling: Sendable {
+        let answer: CacheAnswer
+        /// In the order in which they were made.
+        let writes: [DecidedWrite]
+    }
+
+    /// Says within the locks of the shards whether a decision may be made; `lacksEntry` if it depends on one that may have been evicted.
+    typealias Permission = (_ lacksEntry: Bool) -> Bool
+
+    /// What came of trying to decide an order here.
+    enum Verdict: Sendable {
+        case made(Ruling)
+        case read(OrderAnswer)
+        /// Other members have to be asked first.
+        case needs(WitnessPoll.Reason)
+        /// Nothing was done.
+        case refused(OrderAnswer)
+    }
+
+    private let replica: Replica
+    private var store: ShardedStore { replica.store }
+    private var primacy: Primacy { replica.primacy }
+
+    init(replica: Replica) { self.replica = replica }
+
+    /// Decides an order if this node is sure of its copy, or has just polled the witnesses.
+    func judge(_ order: borrowing Order, after findings: WitnessPoll.Findings?, at now: Moment)
+        throws(OperationFailure) -> Verdict
+    {
+        guard !primacy.hasResigned else { return .refused(.notPrimary) }
+        if order.decision.isUpdate, order.terms.deadline.packed != .max,
+            replica.clock.stamp(at: now.wall) > order.terms.deadline,
+            !PlantedDefect.lateOrder.isPlanted
+        {
+            return .refused(.again)
+        }
+        // Asked once without the lock, so that no value is compressed in vain.
+        var obstacle = obstacle(to: order, after: findings, lacksEntry: false, at: now)
+        if obstacle == nil, mayHaveBeenMade(order) { obstacle = .refused(.inDoubt) }
+        if let obstacle { return obstacle }
+        let order = copy order
+        func isPermitted(lacksEntry: Bool) -> Bool {
+            obstacle = self.obstacle(to: order, after: findings, lacksEntry: lacksEntry, at: now)
+            return obstacle == nil
+        }
+        let ruling: Ruling?
+        switch order.decision {
+        case .update(let update):
+            ruling = try decide(update, at: now.wall, if: isPermitted)
+        case .transaction(let transaction):
+            let limit =
+                order.isForUser
+                ? SlotTransaction.maximumAnswerByteCount : store.configuration.maximumValueByteCount
+            ruling = decide(transaction, at: now.wall, maximumAnswerByteCount: limit, if: isPermitted)
+        case .read(let key, let isThorough):
+            let absentSince = order.terms.watches ? watchAbsence(of: key, in: order.slot, at: now.wall) : nil
+            let (marks, held) = (
+                replica.kinship.marks, replica.answer(forKey: key.span, in: order.slot, readAt: now.wall)
+            )
+            let lacksEntry = isThorough && held.form == nil && store.hasEvicted(near: order.slot)
+            guard isPermitted(lacksEntry: lacksEntry) else { return obstacle ?? .refused(.again) }
+            guard isThorough || held != .nothing(isSettled: false) else { return .read(.unsettled) }
+            let isOld = held.form.map { replica.kinship.isOld($0.metadata.version, at: now.wall) } ?? false
+            return .read(.read(held.form, marks: isOld ? marks : [], absentSince: absentSince))
+        }
+        return ruling.map(Verdict.made) ?? obstacle ?? .refused(.again)
+    }
+
+    /// The stamp of the key's absence; `nil` when it has a live entry, whose version serves instead.
+    private func watchAbsence(of key: [UInt8], in slot: KeySlot, at wall: WallTime) -> HybridTimestamp? {
+        guard store.metadata(forKey: key.span, in: slot)?.isLive(at: wall) != true else { return nil }
+        return replica.watchedAbsences.watch(key, in: slot, now: replica.clock.stamp(at: wall))
+    }
+
+    private func obstacle(
+        to order: borrowing Order, after findings: WitnessPoll.Findings?, lacksEntry: Bool, at now: Moment
+    ) -> Verdict? {
+        if primacy.isHeld(at: now.instant), order.decision.isUpdate, !order.decision.isBlind {
+            return .refused(.again)
+        }
+        if let findings { return primacy.goes(by: findings.ownership) ? nil : .refused(.again) }
+        let isConfirmed =
+            if case .transaction(let transaction) = order.decision {
+                transaction.slots.allSatisfy(primacy.confirmed.contains)
+            } else { primacy.confirmed.contains(order.slot) }
+        guard isConfirmed || PlantedDefect.hastyTakeover.isPlanted else { return .needs(.takeover) }
+        guard lacksEntry, !replica.slots.isAlone, !PlantedDefect.trustedMiss.isPlanted else { return nil }
+        if PlantedDefect.skippedTombstone.isPlanted, order.decision.isRepeatable { return nil }
+        return .needs(.eviction)
+    }
+
+    /// Whether the member that an earlier attempt went to has written one of the keys since.
+    private func mayHaveBeenMade(_ order: borrowing Order) -> Bool {
+        guard let doubt = order.history.doubt(inheriting: order.terms) else { return false }
+        return order.decision.keys.contains { key in
+            guard let held = store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version else {
+                return false
+            }
+            return held.origin == doubt.suspect && held.timestamp > doubt.since
+        }
+    }
+
+    /// The entries that a ruling made, as far as they fit into one answer; of the others the entry node drops what is older.
+    func copies(of ruling: Ruling, _ decision: Decision) -> [OrderedCopy] {
+        var room = 2 * store.configuration.maximumValueByteCount - ruling.answer.valueByteCount
+        return ruling.writes.map { made in
+            let copy = store.withStoredEntry(forKey: made.key.span, in: made.write.slot) {
+                metadata, stored -> OrderedCopy? in
+                if metadata.version == made.write.version, metadata.encoding == .raw, !metadata.isTombstone,
+                    case .store = decision.update(atStep: made.step)?.value
+                {
+                    return OrderedCopy(step: made.step, metadata: metadata, bytes: nil)
+                }
+                guard stored.count <= room else { return nil }
+                room -= stored.count
+                return OrderedCopy(
+                    step: made.step, metadata: metadata,
+                    bytes: StoredForm(metadata: metadata, copying: stored).bytes)
+            }
+            return copy.flatMap { $0 }
+                ?? OrderedCopy(
+                    step: made.step, metadata: .tombstone(version: made.write.version.predecessor), bytes: [])
+        }
+    }
+
+    // MARK: Deciding
+
+    /// Decides an update and makes it; returns `nil`, having done nothing, when that is not permitted.
+    func decide(
+        _ update: EntryUpdate, at wall: WallTime, if isPermitted: Permission = { _ in true }
+    ) throws(OperationFailure) -> Ruling? {
+        let slot = KeySlot(of: update.key.span)
+        var decision = UpdateDecision(
+            update: update, at: wall, maximumValueByteCount: store.configuration.maximumValueByteCount)
+        var isRefused = false
+        let newValue = decision.newValue
+        do throws(StoreError) {
+            _ = try store.update(
+                forKey: update.key.span, in: slot, at: wall, newValue: newValue.span,
+                readsValue: update.readsValue
+            ) { held, value in
+                isRefused = !isPermitted(held == nil && !update.isBlind && store.hasEvicted(near: slot))
+                return isRefused
+                    ? .none : decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
+            }
+        } catch {
+            throw OperationFailure(error)
+        }
+        guard !isRefused else { return nil }
+        let answer = CacheAnswer.updated(decision.result)
+        return Ruling(
+            answer: answer,
+            writes: decision.written.map { [write(of: update.key, $0, step: 0, answer)] } ?? [])
+    }
+
+    /// Carries out a transaction with no other write in between; returns `nil`, having done nothing, when that is not permitted.
+    ///
+    /// A step that fails changes nothing; the others are carried out all the same. The answer has hardly more than
+    /// `maximumAnswerByteCount` bytes of values.
+    func decide(
+        _ transaction: SlotTransaction, at wall: WallTime, maximumAnswerByteCount: Int,
+        if isPermitted: Permission = { _ in true }
+    ) -> Ruling? {
+        var course = TransactionCourse(
+            transaction, watching: replica.watchedAbsences, at: wall,
+            maximumValueByteCount: store.configuration.maximumValueByteCount,
+            maximumAnswerByteCount: maximumAnswerByteCount)
+        // Once a step has been taken it is too late to find that a later one lacks its entry.
+        let mayLack = transaction.slots.contains(where: store.hasEvicted)
+        let looks = (mayLack ? Decision.transaction(transaction).consultedKeys : []).map {
+            ShardedStore.PlannedUpdate(key: $0, readsValue: false)
+        }
+        var isAllowed: Bool?
+        let failures = store.updateTogether(looks + course.plannedUpdates, at: wall) { index, held, value in
+            if isAllowed == nil || isAllowed == true && index < looks.count {
+                isAllowed = isPermitted(index < looks.count && held == nil)
+            }
+            guard isAllowed == true, index >= looks.count else { return .none }
+            return course.decide(index - looks.count, held: held, value: value) {
+                replica.nextVersion(at: wall)
+            }
+        }
+        guard isAllowed != false else { return nil }
+        let answers = course.answers(
+            failures: failures.dropFirst(looks.count).map { $0.map(OperationFailure.init) })
+        guard let answers else { return Ruling(answer: .decided(nil), writes: []) }
+        let writes = course.written.compactMap { step, version -> DecidedWrite? in
+            if case .failed = answers[step] { return nil }
+            return write(of: transaction.steps[step].key, version, step: step, answers[step])
+        }
+        return Ruling(answer: .decided(answers), writes: writes)
+    }
+
+    private func write(of key: [UInt8], _ version: Version, step: Int, _ answer: CacheAnswer) -> DecidedWrite
+    {
+        // The tombstone of a key that had no value changes nothing that a client has seen.
+        let isVisible = if case .updated(let result) = answer { result.isApplied } else { false }
+        let slot = KeySlot(of: key.span)
+        replica.commit(version, ofKey: key.span, in: slot, isVisible: isVisible)
+        let write = replica.acceptedWrite(ofKey: key.span, version: version, in: slot, carried: nil)
+        return DecidedWrite(step: step, key: key, write: write)
+    }
+}
