@@ -19,7 +19,7 @@ struct AntiEntropyTests {
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
         var slots = SlotSet()
         slots.insert(KeySlot(of: key.span))
-        _ = outbox.enqueue(repairing: slots)
+        _ = outbox.enqueue(slots, for: .repair)
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         return outbox
     }
@@ -125,7 +125,7 @@ struct AntiEntropyTests {
         cluster.plant("v", key, at: 0, age: .seconds(60))
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
         cluster.wire.stations[1].isDeaf = true
-        _ = outbox.enqueue(repairing: SlotSet([KeySlot(of: key.span)]))
+        _ = outbox.enqueue(SlotSet([KeySlot(of: key.span)]), for: .repair)
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         #expect(cluster.wire.stations[0].machine.rpc.pendingCount == 1)
 

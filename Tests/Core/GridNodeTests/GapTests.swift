@@ -66,7 +66,7 @@ struct GapTests {
         }
 
         #expect(askedCount(after: 1) == 0)
-        ownership.markUrgent(.all)
+        ownership.suspect(.all)
         #expect(askedCount(after: 11) == 2)
     }
 
@@ -75,7 +75,8 @@ struct GapTests {
         let key = bytes("{key 0} evicted")
         cluster.plant("outdated", key, at: 0, age: .seconds(200))
 
-        for outbox in cluster.replicas[0].ownership.offer(SlotSet([KeySlot(of: key.span)])) {
+        let ownership = cluster.replicas[0].ownership
+        for outbox in ownership.enqueue(ownership.shares(of: SlotSet([KeySlot(of: key.span)])), for: .doubt) {
             cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         }
         cluster.wire.advance(by: .seconds(1))

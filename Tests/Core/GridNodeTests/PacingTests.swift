@@ -67,7 +67,7 @@ struct PacingTests {
         let large = String(repeating: "x", count: 64 << 10)
         for number in 0..<64 { cluster.plant(large, bytes("{t}\(number)"), at: 0) }
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
-        #expect(outbox.enqueue(handingOver: SlotSet([slot])) == .wakesFlusher)
+        #expect(outbox.enqueue(SlotSet([slot]), for: .handOver) == .wakesFlusher)
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
 
         cluster.wire.advance(by: .milliseconds(500))
@@ -91,7 +91,7 @@ struct PacingTests {
                     String(repeating: "x", count: 16 << 10), bytes("\(member) \(number)"), at: member)
             }
             let outbox = try #require(cluster.replicas[member].ownership.outboxes[0])
-            _ = outbox.enqueue(handingOver: .all)
+            _ = outbox.enqueue(.all, for: .handOver)
             cluster.wire.run(member) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         }
 
@@ -108,7 +108,7 @@ struct PacingTests {
         let large = String(repeating: "x", count: 64 << 10)
         for number in 0..<128 { cluster.plant(large, bytes("{t}\(number)"), at: 0) }
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
-        _ = outbox.enqueue(handingOver: SlotSet([KeySlot(of: bytes("{t}").span)]))
+        _ = outbox.enqueue(SlotSet([KeySlot(of: bytes("{t}").span)]), for: .handOver)
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
 
         for _ in 0..<2_000 {

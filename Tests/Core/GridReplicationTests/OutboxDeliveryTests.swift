@@ -50,7 +50,7 @@ struct OutboxDeliveryTests {
     @Test("A slot that is handed over is delivered when the new owner knows that it has all of it")
     func handOver() throws {
         try store.put(bytes("1"), a, version(1))
-        _ = outbox.enqueue(handingOver: SlotSet([commonSlot]))
+        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)
         let mark = outbox.mark
 
         #expect(outbox.beginComparison()?.reason == .handOver)
@@ -66,7 +66,7 @@ struct OutboxDeliveryTests {
 
     @Test("The news that a new owner has all of some slots is told again when it was lost")
     func lostNews() throws {
-        _ = outbox.enqueue(handingOver: SlotSet([commonSlot]))
+        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)
         let empty = try #require(outbox.beginComparison()).slots
         outbox.finishComparison(ofEmpty: empty, isHandOver: true)
         #expect(try outbox.takeBatch(1, from: store)?.completeSlots == [commonSlot])
@@ -98,7 +98,7 @@ struct OutboxDeliveryTests {
     @Test("What is sent because a slot was handed over, or sent again, has no lag, however old it is")
     func oldEntries() throws {
         try store.put(bytes("1"), a, version(1))
-        _ = outbox.enqueue(handingOver: SlotSet([commonSlot]))
+        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)
         #expect(try outbox.takeBatch(1, from: store)?.keys == [a])
         outbox.confirm(1, at: start + .seconds(1_000))
         _ = outbox.enqueue(a, in: commonSlot, isRepetition: true)

@@ -267,7 +267,7 @@ struct OutboxTests {
         let keys = (0..<300).map { bytes("{t}\($0)") }
         for key in keys { try store.put([UInt8](repeating: 1, count: 50), key, version(1)) }
         let outbox = makeOutbox()
-        _ = outbox.enqueue(handingOver: wholeSlot)
+        _ = outbox.enqueue(wholeSlot, for: .handOver)
 
         var batches: [SentBatch] = []
         while let batch = try outbox.takeBatch(UInt64(batches.count), from: store, byteLimit: 4_000) {
@@ -279,7 +279,7 @@ struct OutboxTests {
         #expect(batches.last?.completeSlots == [slotOfAll])
         #expect(Set(batches.flatMap(\.keys)) == Set(keys))
 
-        _ = outbox.enqueue(handingOver: wholeSlot)
+        _ = outbox.enqueue(wholeSlot, for: .handOver)
         #expect(try outbox.takeBatch(99, from: store, isSettled: false)?.completeSlots == [])
     }
 
@@ -288,7 +288,7 @@ struct OutboxTests {
         let outbox = makeOutbox()
         var slots = SlotSet()
         for index in 0..<5_000 { slots.insert(KeySlot(index: UInt16(index))) }
-        _ = outbox.enqueue(handingOver: slots)
+        _ = outbox.enqueue(slots, for: .handOver)
 
         var complete: [KeySlot] = []
         var number: UInt64 = 0
@@ -309,9 +309,9 @@ struct OutboxTests {
         let lacking = SlotSelection([keyVersion(a, 1)])
         let outbox = makeOutbox()
 
-        _ = outbox.enqueue(repairing: wholeSlot)
+        _ = outbox.enqueue(wholeSlot, for: .repair)
         let repair = try outbox.takeBatch(1, from: store, lacking: lacking)
-        _ = outbox.enqueue(handingOver: wholeSlot)
+        _ = outbox.enqueue(wholeSlot, for: .handOver)
         let handOver = try outbox.takeBatch(2, from: store, lacking: lacking)
 
         #expect(repair?.keys == [a])
@@ -324,7 +324,7 @@ struct OutboxTests {
     func comparison() throws {
         try store.put(bytes("1"), a, version(1))
         let outbox = makeOutbox()
-        _ = outbox.enqueue(repairing: wholeSlot)
+        _ = outbox.enqueue(wholeSlot, for: .repair)
 
         let batch = outbox.beginComparison()
         #expect(batch?.slots.sorted == [slotOfAll])
@@ -354,8 +354,8 @@ struct OutboxTests {
         try store.put(bytes("1"), a, version(1))
         let outbox = makeOutbox()
         let other = SlotSet([KeySlot(index: slotOfAll.index ^ 1)])
-        _ = outbox.enqueue(handingOver: other, afterOthers: true)
-        _ = outbox.enqueue(handingOver: wholeSlot)
+        _ = outbox.enqueue(other, for: .laterHandOver)
+        _ = outbox.enqueue(wholeSlot, for: .handOver)
 
         #expect(outbox.beginComparison()?.slots == wholeSlot)
         outbox.finishComparison(of: slotOfAll, isHandOver: true, lacking: .everything)
@@ -371,7 +371,7 @@ struct OutboxTests {
         let keys = (0..<300).map { bytes("{t}\($0)") }
         for key in keys { try store.put([UInt8](repeating: 1, count: 50), key, version(1)) }
         let outbox = makeOutbox()
-        _ = outbox.enqueue(handingOver: wholeSlot)
+        _ = outbox.enqueue(wholeSlot, for: .handOver)
         _ = try outbox.takeBatch(1, from: store, byteLimit: 4_000)
         _ = try outbox.takeBatch(2, from: store, byteLimit: 4_000)
 
@@ -389,7 +389,7 @@ struct OutboxTests {
             try store.put([UInt8](repeating: 1, count: 100_000), bytes("{t}\(index)"), version(1))
         }
         let outbox = makeOutbox()
-        _ = outbox.enqueue(handingOver: wholeSlot)
+        _ = outbox.enqueue(wholeSlot, for: .handOver)
 
         var received: [[UInt8]] = []
         var largest = 0
@@ -427,7 +427,7 @@ struct OutboxTests {
     @Test("Nothing is enqueued for an empty set of slots")
     func noSlots() {
         let outbox = makeOutbox()
-        #expect(outbox.enqueue(handingOver: SlotSet()) == .queued)
+        #expect(outbox.enqueue(SlotSet(), for: .handOver) == .queued)
         #expect(outbox.isEmpty)
     }
 }

@@ -118,7 +118,7 @@ struct Handoff: Sendable {
         settledAt = replica.clock.stamp(at: now.wall)
         // What was on its way while the owners changed may have reached some of them only.
         for case let outbox? in ownership.outboxes.dropFirst(Int(ownership.localIndex ?? 0)) {
-            outbox.markUrgent(.all)
+            _ = outbox.enqueue(.all, for: .suspicion)
         }
         if !keepsStrays, !ownership.others.isEmpty {
             disposal.begin(at: now.instant + configuration.dataPlane.writeTimeout)
@@ -138,7 +138,7 @@ struct Handoff: Sendable {
         let suspected = replica.slots.drainingSlots
         if let slots = disposal.takeSlotsToOffer(from: replica.store, except: ownership.localSlots, at: now) {
             replica.slots.disposed(of: suspected.subtracting(slots))
-            effects.wokenOutboxes += ownership.offer(slots)
+            effects.wokenOutboxes += ownership.enqueue(ownership.shares(of: slots), for: .doubt)
         }
         guard disposal.isDelivered(by: outboxes, at: now.instant) else { return }
         ownedRecently = ownership.localSlots

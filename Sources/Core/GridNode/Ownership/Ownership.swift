@@ -140,7 +140,7 @@ package final class Ownership: Sendable {
     }
 
     /// For each member those of some slots that it owns; none for this node.
-    private func shares(of slots: SlotSet) -> [SlotSet] {
+    func shares(of slots: SlotSet) -> [SlotSet] {
         var shares = [SlotSet](repeating: SlotSet(), count: table.members.count)
         for slot in slots.sorted {
             for owner in table.owners(of: slot) where owner != localIndex { shares[Int(owner)].insert(slot) }
@@ -148,38 +148,23 @@ package final class Ownership: Sendable {
         return shares
     }
 
-    /// Has the owners of slots compare what they hold with this node's copies, and get what they lack and have not evicted.
-    ///
-    /// - Returns: the outboxes whose flusher must be woken.
-    func offer(_ slots: SlotSet) -> [Outbox] {
-        zip(outboxes, shares(of: slots)).compactMap { outbox, share in
-            outbox?.enqueue(offering: share) == .wakesFlusher ? outbox : nil
+    /// Has each member compare its share of slots with this node's copies; returns the outboxes whose flusher must be woken.
+    func enqueue(_ shares: [SlotSet], for reason: RepairReason) -> [Outbox] {
+        zip(outboxes, shares).compactMap { outbox, share in
+            outbox?.enqueue(share, for: reason) == .wakesFlusher ? outbox : nil
         }
     }
 
     /// Has these slots compared with their other owners at the next check, even if entries were evicted from them.
-    func markUrgent(_ slots: SlotSet) {
-        guard !slots.isEmpty else { return }
-        for (outbox, share) in zip(outboxes, shares(of: slots.intersection(localSlots))) {
-            outbox?.markUrgent(share)
-        }
+    func suspect(_ slots: SlotSet) {
+        if !slots.isEmpty { _ = enqueue(shares(of: slots.intersection(localSlots)), for: .suspicion) }
     }
 
-    /// Tells the owners of a slot that one of them does not get a change from here.
-    ///
-    /// - Returns: the outboxes whose flusher must be woken.
+    /// Tells the owners of a slot that one of them does not get a change from here; returns the outboxes to be woken.
     func tellOfGap(in slot: KeySlot) -> [Outbox] {
-        table.owners(of: slot).compactMap { outboxes[Int($0)] }.filter {
-            $0.enqueue(gapIn: slot) == .wakesFlusher
-        }
-    }
-
-    /// Has each member compare its share, and get what it lacks, if need be when others have had time to hand it over.
-    ///
-    /// - Returns: the outboxes whose flusher must be woken.
-    func handOver(_ shares: [SlotSet], afterOthers: Bool = false) -> [Outbox] {
-        zip(outboxes, shares).compactMap { outbox, share in
-            outbox?.enqueue(handingOver: share, afterOthers: afterOthers) == .wakesFlusher ? outbox : nil
+        let gap = SlotSet([slot])
+        return table.owners(of: slot).compactMap { outboxes[Int($0)] }.filter {
+            $0.enqueue(gap, for: .gap) == .wakesFlusher
         }
     }
 

@@ -59,7 +59,7 @@ struct OwnershipChange {
                 if isFirst { first[Int(owner)].insert(slot) } else { later[Int(owner)].insert(slot) }
             }
         }
-        return new.handOver(first) + new.handOver(later, afterOthers: true)
+        return new.enqueue(first, for: .handOver) + new.enqueue(later, for: .laterHandOver)
     }
 
     /// The owners of a slot who did not own it before, by their index in the new placement.

@@ -30,7 +30,7 @@ struct CheckSchedule: Sendable {
     /// Begins a round if one is due; returns the outboxes of the members to be asked.
     mutating func takeDue(at now: Instant, from outboxes: [Outbox], local: NodeID) -> [Outbox] {
         guard let interval, let due = nextRoundAt, due <= now else { return [] }
-        let candidates = outboxes.filter { local < $0.peer || $0.hasUrgentSlots }
+        let candidates = outboxes.filter { local < $0.peer || $0.hasSuspicions }
         nextRoundAt = outboxes.isEmpty ? nil : now + interval
         guard !candidates.isEmpty else { return [] }
         let first = askedCount % candidates.count

@@ -40,7 +40,8 @@ struct RepairScheduler: Sendable {
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
     private var comparison = Comparison()
-    private var uncertain = UncertainSlots()
+    /// The slots with evictions that the latest check had compared.
+    private var evicted = SlotSet()
     private var patience = BatchPatience()
 
     init(for outbox: Outbox, replica: Replica, configuration: DataPlaneConfiguration) {
@@ -134,8 +135,7 @@ struct RepairScheduler: Sendable {
         guard let checked = RepairResponder(replica: replica).digest(sharedWith: outbox.peer, asOf: cutoff)
         else { return nil }
         guard !checked.slots.isEmpty else {
-            outbox.finishCheck(at: now.wall)
-            _ = outbox.takeUrgentSlots()
+            _ = outbox.finishCheck(differing: SlotSet(), evicted: [], at: now.wall)
             return nil
         }
         (comparison.cutoff, comparison.checked) = (cutoff, checked)
@@ -178,10 +178,8 @@ struct RepairScheduler: Sendable {
             }
         guard let marks else { return 0 }
         let differing = SlotSet(digest.differences(from: marks).map { slots[$0] })
-        _ = outbox.enqueue(repairing: differing)
-        let evicted = digest.differences(from: marks, withEvictions: true).map { slots[$0] }
-        _ = outbox.enqueue(repairing: uncertain.next(of: evicted, urgent: outbox.takeUrgentSlots()))
-        outbox.finishCheck(at: now.wall)
+        let uncertain = digest.differences(from: marks, withEvictions: true).map { slots[$0] }
+        evicted = outbox.finishCheck(differing: differing, evicted: uncertain, at: now.wall)
         return differing.count
     }
 
@@ -202,8 +200,7 @@ struct RepairScheduler: Sendable {
                 EntryRequest(slot: outcome.slot, selection: difference.toRequest))
         }
         // The repair may be lost, and a third owner may lack the same.
-        let uncertain = uncertain.latest
-        let repaired = outcomes.filter { $0.difference != SlotDifference() && uncertain.contains($0.slot) }
-        replica.ownership.markUrgent(SlotSet(repaired.map(\.slot)))
+        let repaired = outcomes.filter { $0.difference != SlotDifference() && evicted.contains($0.slot) }
+        replica.ownership.suspect(SlotSet(repaired.map(\.slot)))
     }
 }

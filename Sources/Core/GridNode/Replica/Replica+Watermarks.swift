@@ -23,13 +23,10 @@ extension Replica {
     func compare(with outbox: Outbox, since stamp: HybridTimestamp, at wall: WallTime) -> Outbox.Admission {
         let ownership = ownership
         guard let peer = ownership.table.index(of: outbox.peer) else { return .queued }
-        func slots() -> SlotSet {
-            let others = self.slots.drainingSlots.sorted.filter {
-                ownership.table.owners(of: $0).contains(peer)
-            }
-            return SlotSet(ownership.slots(sharedWith: peer) + others)
-        }
-        return outbox.enqueue(comparing: slots(), since: stamp, at: clock.stamp(at: wall))
+        return outbox.enqueue(
+            comparing: ownership.shares(of: slots.drainingSlots)[Int(peer)].union(
+                SlotSet(ownership.slots(sharedWith: peer))),
+            since: stamp, at: clock.stamp(at: wall))
     }
 
     /// What this node says to the owner behind `outbox`.

@@ -67,7 +67,7 @@ struct ReplicationReceiver: ~Copyable {
         effects.wokenOutboxes += relayed
 
         let remarks = try reader.readBatchRemarks(batchByteCount: byteCount)
-        replica.ownership.markUrgent(remarks.gaps)
+        replica.ownership.suspect(remarks.gaps)
         let pause =
             remarks.slotByteCount > 0
             ? pulledBytes.pause(afterSpending: remarks.slotByteCount, at: now.instant) : nil

@@ -29,21 +29,6 @@ package final class Outbox: Sendable {
         package init() {}
     }
 
-    /// Slots that are compared together.
-    package struct SlotBatch: Hashable, Sendable {
-        package enum Reason: Hashable, Sendable {
-            /// The owner is to hold all of them, because it has become their owner.
-            case handOver
-            /// The owner lacks something, or probably does.
-            case repair
-            /// The owner probably lacks nothing.
-            case doubt
-        }
-
-        package let slots: SlotSet
-        package let reason: Reason
-    }
-
     /// What the caller of an `enqueue` has to do.
     package enum Admission: Hashable, Sendable {
         /// Nothing: the flusher knows already.
@@ -107,27 +92,9 @@ package final class Outbox: Sendable {
         state.withLock { $0.carryOn(key, in: slot, form) }
     }
 
-    /// Remembers that the owner needs all of these slots, because it has become their owner.
-    ///
-    /// With `afterOthers` another member hands them over, and this one looks later whether anything is missing.
-    package func enqueue(handingOver slots: SlotSet, afterOthers: Bool = false) -> Admission {
-        guard !slots.isEmpty else { return .queued }
-        return state.withLock { $0.enqueue(handingOver: slots, afterOthers: afterOthers) }
-    }
-
-    /// Remembers that the owner may lack something of these slots.
-    package func enqueue(repairing slots: SlotSet) -> Admission {
-        guard !slots.isEmpty else { return .queued }
-        return state.withLock { $0.enqueue(repairing: slots) }
-    }
-
-    /// Remembers that the owner probably lacks nothing of these slots, and that it has to be known.
-    package func enqueue(offering slots: SlotSet) -> Admission {
-        guard !slots.isEmpty else { return .queued }
-        return state.withLock { state in
-            state.slots.doubts.formUnion(slots)
-            return state.wake()
-        }
+    /// Has these slots compared with the owner's copies.
+    package func enqueue(_ slots: SlotSet, for reason: RepairReason) -> Admission {
+        state.withLock { $0.enqueue(slots, for: reason) }
     }
 
     /// Remembers that the owner asked for entries of a slot.
@@ -142,14 +109,6 @@ package final class Outbox: Sendable {
         state.withLock { $0.enqueue(news) }
     }
 
-    /// Remembers that a change in this slot does not get from here to all its owners.
-    package func enqueue(gapIn slot: KeySlot) -> Admission {
-        state.withLock { state in
-            state.gaps.insert(slot)
-            return state.wake()
-        }
-    }
-
     /// Removes and returns the news that waits.
     package func takeNews() -> [ChangeNews] {
         state.withLock { $0.takeNews() }
@@ -159,45 +118,48 @@ package final class Outbox: Sendable {
 
     /// Whether slots wait to be compared, or are being compared, or the owner is to be asked whether any differ.
     package var needsComparison: Bool {
-        state.withLock { $0.needsComparison }
+        state.withLock { $0.slots.isCheckDue || $0.slots.count > 0 }
     }
 
     /// It is time to ask the owner whether its copy differs from this node's.
     package func requestCheck() -> Admission {
-        state.withLock { $0.requestCheck() }
+        state.withLock { state in
+            state.slots.requestCheck()
+            return state.wake()
+        }
     }
 
     /// Returns whether the owner is to be asked now; it is then up to the caller.
     package func takeCheck() -> Bool {
-        state.withLock { $0.takeCheck() }
+        state.withLock { $0.slots.takeCheck() }
     }
 
-    /// The owner has answered a check, and the slots that differ wait to be repaired.
-    package func finishCheck(at wall: WallTime) { state.withLock { $0.record.latestCheck = wall } }
+    /// The owner has answered a check: the slots that differ are to be repaired, and some of those from which entries were `evicted`.
+    ///
+    /// - Returns: which of the latter.
+    package func finishCheck(differing: SlotSet, evicted: [KeySlot], at wall: WallTime) -> SlotSet {
+        state.withLock { state in
+            state.record.latestCheck = wall
+            let due = state.slots.finishCheck(differing: differing, evicted: evicted)
+            if !differing.isEmpty || !due.isEmpty { _ = state.wake() }
+            return due
+        }
+    }
 
     /// When the owner last answered a check whose repairs have been delivered; see ``watermark(at:_:)``.
     package func checkedAt(asOf now: HybridTimestamp, _ writes: DirectWrites) -> WallTime {
         state.withLock { $0.record(at: now, writes).checked }
     }
 
-    /// Has these slots compared if the next check finds that they differ, even if entries were evicted from them.
-    package func markUrgent(_ slots: SlotSet) { state.withLock { $0.slots.urgent.formUnion(slots) } }
-
-    package var hasUrgentSlots: Bool {
-        state.withLock { !$0.slots.urgent.isEmpty || !$0.slots.checkedUrgent.isEmpty }
-    }
-
-    /// Removes and returns the slots that were marked as urgent before the latest check began.
-    package func takeUrgentSlots() -> SlotSet {
-        state.withLock { exchange(&$0.slots.checkedUrgent, with: SlotSet()) }
-    }
+    /// Whether slots wait for a check because they are suspected.
+    package var hasSuspicions: Bool { state.withLock { $0.slots.hasSuspicions } }
 
     /// Returns the next slots to compare with the owner's copies, or `nil` when there are none.
     ///
     /// What changes in them from now on is remembered by its key, so look at them only after this.
     ///
     /// - Precondition: the slots that were returned before are finished or abandoned.
-    package func beginComparison() -> SlotBatch? {
+    package func beginComparison() -> (slots: SlotSet, reason: RepairReason)? {
         state.withLock { $0.beginComparison() }
     }
 
@@ -214,7 +176,7 @@ package final class Outbox: Sendable {
 
     /// The owner did not answer: the slots that are being compared wait again.
     package func abandonComparison() {
-        state.withLock { $0.abandonComparison() }
+        state.withLock { $0.slots.abandon() }
     }
 
     // MARK: Sending
@@ -283,7 +245,12 @@ package final class Outbox: Sendable {
     package func enqueue(
         comparing slots: @autoclosure () -> SlotSet, since stamp: HybridTimestamp, at now: HybridTimestamp
     ) -> Admission {
-        state.withLock { $0.enqueue(comparing: slots, since: stamp, at: now) }
+        state.withLock { state in
+            guard state.record.latestComparison < stamp else { return .queued }
+            state.record.latestComparison = now
+            state.slots.insert(slots(), for: .doubt)
+            return state.wake()
+        }
     }
 
     /// Whether a change of this key waits, or was sent and is not confirmed.

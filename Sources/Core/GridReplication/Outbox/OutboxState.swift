@@ -30,20 +30,18 @@ struct OutboxState: Sendable {
     /// No entry that is carried expires earlier.
     private var firstExpiry = WallTime.maximum
     private var keyByteCount = 0
-    var slots = ComparedSlots()
+    var slots = RepairQueue()
     /// What comparisons found that the owner lacks, or what it asked for.
-    var deliveries = Deliveries()
+    private var deliveries = Deliveries()
     /// The slots that were handed over, and of which the owner lacks nothing; it does not know yet.
-    var complete = SlotSet()
-    /// The gaps of which the owner has yet to hear; see ``BatchRemarks``.
-    var gaps = SlotSet()
+    private var complete = SlotSet()
     /// When the owner last confirmed a batch.
     private(set) var confirmedAt = WallTime(milliseconds: 0)
     /// What has changed of the keys that the member copied.
     private var news: [ChangeNews] = []
     /// The slot that was sent in part.
     private var scan: OutboxItem?
-    var flights: [Flight] = []
+    private var flights: [Flight] = []
     private var isFlusherAwake = false
     private var overflowCount: UInt64 = 0
     private(set) var mark: UInt64 = 0
@@ -60,7 +58,7 @@ struct OutboxState: Sendable {
 
     /// How much can be sent at once; slots have to be compared first.
     var waitingCount: Int {
-        keys.count + slotCountToSend + (complete.isEmpty ? 0 : 1) + (gaps.isEmpty ? 0 : 1)
+        keys.count + slotCountToSend + (complete.isEmpty ? 0 : 1) + (slots[.gap].isEmpty ? 0 : 1)
     }
 
     /// Of how many slots entries wait to be sent, the one that was sent in part included.
@@ -78,7 +76,7 @@ struct OutboxState: Sendable {
 
     var holdsOnlySlots: Bool { keys.isEmpty && (scan != nil || deliveries.count > 0) }
 
-    var isAtRest: Bool { !isFlusherAwake && waitingCount == 0 && slots.isEmpty && flights.isEmpty }
+    var isAtRest: Bool { !isFlusherAwake && waitingCount == 0 && slots.count == 0 && flights.isEmpty }
 
     var statistics: OutboxStatistics {
         var statistics = OutboxStatistics()
@@ -126,7 +124,7 @@ struct OutboxState: Sendable {
 
     /// Everything that was put in before this mark has been delivered; `nil` while nobody can say how much.
     var frontier: UInt64? {
-        guard slots.isEmpty, deliveries.count == 0, scan == nil, complete.isEmpty,
+        guard slots.count == 0, deliveries.count == 0, scan == nil, complete.isEmpty,
             !flights.contains(where: \.hasSlots)
         else { return nil }
         return keyFrontier
@@ -144,7 +142,7 @@ struct OutboxState: Sendable {
         let current = keys[key]
         if added.carried == nil {
             // It will be compared as it is then.
-            if slots.handOvers.contains(added.slot) { return wake() }
+            if slots[.handOver].contains(added.slot) { return wake() }
             let isFull =
                 keys.count >= limits.keyCount || keyByteCount + key.count > limits.keyByteCount
             if isFull, current == nil { return overflow(into: added.slot) }
@@ -182,27 +180,18 @@ struct OutboxState: Sendable {
         keys.updateValue(waiting, forKey: key)
     }
 
-    /// The owner needs all of these slots.
-    mutating func enqueue(handingOver slots: SlotSet, afterOthers: Bool = false) -> Outbox.Admission {
-        if afterOthers {
-            self.slots.laterHandOvers.formUnion(slots)
-        } else {
-            self.slots.handOvers.formUnion(slots)
-        }
-        return wake()
-    }
-
-    /// The owner may lack something of these slots.
-    mutating func enqueue(repairing slots: SlotSet) -> Outbox.Admission {
-        self.slots.repairs.formUnion(slots)
-        return wake()
+    mutating func enqueue(_ added: SlotSet, for reason: RepairReason) -> Outbox.Admission {
+        guard !added.isEmpty else { return .queued }
+        slots.insert(added, for: reason)
+        // The next check comes by itself.
+        return reason == .suspicion ? .queued : wake()
     }
 
     /// The owner asks for these entries of a slot.
     mutating func enqueue(_ selection: SlotSelection, of slot: KeySlot) -> Outbox.Admission {
         guard selection != .nothing else { return .queued }
         if deliveries.entryCount + selection.count > limits.keyCount {
-            slots.repairs.insert(slot)
+            slots.insert(slot, for: .repair)
         } else {
             deliveries.append(SlotDelivery(slot: slot, selection: selection, isHandOver: false))
         }
@@ -226,8 +215,8 @@ struct OutboxState: Sendable {
         overflowCount += 1
         if PlantedDefect.silentOverflow.isPlanted { return wake() }
         // By then the entry may have been evicted here.
-        gaps.insert(slot)
-        slots.repairs.insert(slot)
+        slots.insert(slot, for: .gap)
+        slots.insert(slot, for: .repair)
         return wake()
     }
 
@@ -239,8 +228,35 @@ struct OutboxState: Sendable {
 
     mutating func rest(isComparing: Bool) -> Bool {
         isFlusherAwake =
-            waitingCount > 0 || !news.isEmpty || (!isComparing && (slots.hasWaiting || slots.isCheckDue))
+            waitingCount > 0 || !news.isEmpty
+            || (!isComparing && (slots.waitingCount > 0 || slots.isCheckDue))
         return isFlusherAwake
+    }
+
+    // MARK: Comparing
+
+    mutating func beginComparison() -> (slots: SlotSet, reason: RepairReason)? {
+        slots.take(isSending: slotCountToSend > 0 || flights.contains(where: \.hasSlots))
+    }
+
+    mutating func finishComparison(of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection) {
+        slots.finish(slot)
+        if selection != .nothing {
+            deliveries.append(SlotDelivery(slot: slot, selection: selection, isHandOver: isHandOver))
+        } else if isHandOver {
+            complete.insert(slot)
+        }
+    }
+
+    mutating func finishComparison(ofEmpty slots: SlotSet, isHandOver: Bool) {
+        self.slots.finish(slots)
+        if isHandOver { complete.formUnion(slots) }
+    }
+
+    /// What the owner has, as far as is known at `now`.
+    mutating func record(at now: HybridTimestamp, _ writes: DirectWrites) -> DeliveryRecord {
+        record.advance(to: now, writes, mark: mark, frontier: frontier)
+        return record
     }
 
     // MARK: Taking
@@ -277,7 +293,7 @@ struct OutboxState: Sendable {
             return .carried(key: key, waiting.slot, form, isRepetition: isRepetition)
         }
         takenNumber = .max
-        if !gaps.isEmpty { return .gaps(exchange(&gaps, with: SlotSet())) }
+        if !slots[.gap].isEmpty { return .gaps(slots.takeGaps()) }
         guard includingSlots else { return nil }
         if let item = scan {
             scan = nil
@@ -369,16 +385,12 @@ struct OutboxState: Sendable {
         case .slot(let delivery, _):
             if case .slot(delivery, _) = scan { scan = nil }
             // What the owner has received of it does not differ any more.
-            if delivery.isHandOver {
-                slots.handOvers.insert(delivery.slot)
-            } else {
-                slots.repairs.insert(delivery.slot)
-            }
+            slots.insert(delivery.slot, for: delivery.isHandOver ? .handOver : .repair)
             _ = wake()
-        case .gaps(let slots):
-            gaps.formUnion(slots)
+        case .gaps(let gaps):
+            slots.insert(gaps, for: .gap)
         case .complete(let finished):
-            _ = enqueue(handingOver: finished)
+            _ = enqueue(finished, for: .handOver)
         }
     }
 }

@@ -1,0 +1,135 @@
+import GridIdentity
+
+/// Why a slot is to be compared with the copy of another owner; the earlier reason is taken up first.
+package enum RepairReason: Int, CaseIterable, Hashable, Sendable {
+    /// The owner needs all of the slot: it has become one.
+    case handOver
+    /// The same, but another member hands it over: this one looks for more once it has sent its own share.
+    case laterHandOver
+    /// The owner lacks something, or probably does.
+    case repair
+    /// The owner probably lacks nothing, and that has to be known.
+    case doubt
+    /// Something may be lost, which matters if the next check finds a difference that evictions could explain.
+    case suspicion
+    /// A change does not get from here to all owners: the owner is told, and suspects the slot at the others.
+    case gap
+}
+
+/// The slots that wait to be compared with the copy of one owner, each with its reasons, and those that are being compared.
+///
+/// The digests of a slot from which one of the two has evicted something differ anyway, so what else differs is found by comparing
+/// the versions. Such slots take turns, unless they are suspected; see <doc:Replication>.
+struct RepairQueue: Sendable {
+    /// After how many checks every slot has had its turn: ten minutes as a rule, and deletions are remembered for longer.
+    private static let roundCount = 60
+
+    /// Whether it is time to ask the owner whether anything differs at all.
+    private(set) var isCheckDue = false
+    private var waiting = [SlotSet](repeating: SlotSet(), count: RepairReason.allCases.count)
+    /// Those that were suspected when a check began, and no check has been answered since.
+    private var checkedSuspicions = SlotSet()
+    /// The slot with evictions whose turn it was last.
+    private var lastTurn: UInt16 = 0
+    private var current = (slots: SlotSet(), reason: RepairReason.repair)
+
+    private(set) subscript(reason: RepairReason) -> SlotSet {
+        get { waiting[reason.rawValue] }
+        _modify { yield &waiting[reason.rawValue] }
+    }
+
+    /// How many wait for no check.
+    var waitingCount: Int {
+        self[.handOver].count + self[.laterHandOver].count + self[.repair].count + self[.doubt].count
+    }
+
+    var count: Int { waitingCount + current.slots.count }
+
+    /// How many the owner needs, or probably needs.
+    var missingCount: Int {
+        count - self[.doubt].count - (current.reason == .doubt ? current.slots.count : 0)
+    }
+
+    var hasSuspicions: Bool { !self[.suspicion].isEmpty || !checkedSuspicions.isEmpty }
+
+    mutating func insert(_ slot: KeySlot, for reason: RepairReason) { self[reason].insert(slot) }
+
+    mutating func insert(_ slots: SlotSet, for reason: RepairReason) { self[reason].formUnion(slots) }
+
+    mutating func takeGaps() -> SlotSet { exchange(&self[.gap], with: SlotSet()) }
+
+    // MARK: Checks
+
+    mutating func requestCheck() { isCheckDue = true }
+
+    /// Returns whether the owner is to be asked now.
+    mutating func takeCheck() -> Bool {
+        if isCheckDue { checkedSuspicions.formUnion(exchange(&self[.suspicion], with: SlotSet())) }
+        return exchange(&isCheckDue, with: false)
+    }
+
+    /// A check found differences; returns those of the `evicted` slots, which ascend, that are compared this time.
+    mutating func finishCheck(differing: SlotSet, evicted: [KeySlot]) -> SlotSet {
+        var due = SlotSet(evicted).intersection(exchange(&checkedSuspicions, with: SlotSet()))
+        let start = evicted.firstIndex { $0.index > lastTurn } ?? 0
+        for position in start..<start + (evicted.count + Self.roundCount - 1) / Self.roundCount {
+            due.insert(evicted[position % evicted.count])
+            lastTurn = evicted[position % evicted.count].index
+        }
+        insert(differing.union(due), for: .repair)
+        return due
+    }
+
+    // MARK: Comparisons
+
+    /// Takes all slots of the first reason that has any.
+    ///
+    /// `isSending`: whether the owner has yet to get what it lacks of slots that were compared before.
+    ///
+    /// - Precondition: none are being compared.
+    mutating func take(isSending: Bool) -> (slots: SlotSet, reason: RepairReason)? {
+        precondition(current.slots.isEmpty, "an outbox compares the slots of two batches at once")
+        if self[.handOver].isEmpty, !isSending {
+            self[.handOver] = exchange(&self[.laterHandOver], with: SlotSet())
+        }
+        guard let reason = [.handOver, .repair, .doubt].first(where: { !self[$0].isEmpty }) else {
+            return nil
+        }
+        current = (exchange(&self[reason], with: SlotSet()), reason)
+        return current
+    }
+
+    mutating func finish(_ slot: KeySlot) { current.slots.remove(slot) }
+
+    mutating func finish(_ slots: SlotSet) { current.slots = current.slots.subtracting(slots) }
+
+    /// The owner did not answer: what is being compared waits again.
+    mutating func abandon() { insert(exchange(&current.slots, with: SlotSet()), for: current.reason) }
+}
+
+/// What is to be sent of slots, in order.
+struct Deliveries: Sendable {
+    private var waiting: [SlotDelivery] = []
+    private var first = 0
+    /// How many entries are named.
+    private(set) var entryCount = 0
+
+    var count: Int { waiting.count - first }
+
+    mutating func append(_ delivery: SlotDelivery) {
+        waiting.append(delivery)
+        entryCount += delivery.selection.count
+    }
+
+    mutating func popFirst() -> SlotDelivery? {
+        guard first < waiting.count else { return nil }
+        let delivery = waiting[first]
+        first += 1
+        entryCount -= delivery.selection.count
+        if first * 2 > waiting.count {
+            waiting.removeFirst(first)
+            first = 0
+        }
+        return delivery
+    }
+}
