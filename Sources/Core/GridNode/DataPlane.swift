@@ -75,36 +75,49 @@ package struct DataPlane: ~Copyable, LinkOwner {
     package func checkInvariants() {
         sender.checkInvariants(over: rpc)
         queries.checkInvariants()
+        precondition(
+            rpc.effects.links.isEmpty && rpc.effects.completed.isEmpty, "effects are kept from the driver")
+        let waits = [
+            (reads.count, reads.nextDeadline), (boundedReads.count, boundedReads.nextDeadline),
+            (writes.count, writes.nextDeadline), (fences.count, fences.nextDeadline),
+        ]
+        precondition(waits.allSatisfy { $0 == 0 || $1 != .distantFuture }, "an operation has no deadline")
     }
 
     // MARK: Events
 
     /// Does what is due; early, late and repeated calls are harmless.
     package mutating func reachedDeadline(at now: Moment, into effects: inout DataPlaneEffects) {
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
         while min(rpc.nextAlarm, sender.nextDeadline) <= now.instant {
             switch rpc.nextAlarm <= sender.nextDeadline ? rpc.takeAlarm(at: now.instant) : nil {
             case .request(let key):
                 guard let request = rpc.take(key) else { continue }
                 sender.noteTimeout(of: request, at: now)
-                fail(request, key, wasSent: true, at: now, into: &effects)
+                fail(request, key, wasSent: true, at: now)
             case .disconnect(let address):
-                if !ownership.addresses.contains(address) { disconnect(address, at: now, into: &effects) }
-            case nil: sender.flushNext(over: &rpc, at: now, into: &effects)
+                if !ownership.addresses.contains(address) { disconnect(address, at: now) }
+            case nil: sender.flushNext(over: &rpc, at: now)
             }
         }
-        superviseLinks(at: now, into: &effects)
-        writes.reachedDeadline(over: &rpc, at: now, into: &effects)
-        resumeDegradedReads(at: now, into: &effects)
-        reads.reachedDeadline(over: &rpc, at: now, into: &effects)
-        boundedReads.reachedDeadline(over: &rpc, at: now, into: &effects)
-        fences.reachedDeadline(over: &rpc, at: now, into: &effects)
-        queries.reachedDeadline(over: &rpc, at: now, into: &effects)
-        links.flush(into: &effects.links)
+        for lost in rpc.links.superviseLinks(at: now.instant, into: &rpc.effects.links) {
+            failRequests(on: lost.link, wereSent: lost.wasEstablished, at: now)
+        }
+        writes.reachedDeadline(over: &rpc, at: now)
+        resumeDegradedReads(at: now)
+        reads.reachedDeadline(over: &rpc, at: now)
+        boundedReads.reachedDeadline(over: &rpc, at: now)
+        fences.reachedDeadline(over: &rpc, at: now)
+        queries.reachedDeadline(over: &rpc, at: now)
+        rpc.flush()
     }
 
     /// Something waits in an outbox that this plane flushes.
     package mutating func outboxWoke(_ outbox: Outbox, at now: Moment, into effects: inout DataPlaneEffects) {
-        sender.wake(outbox, over: &rpc, at: now, into: &effects)
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
+        sender.wake(outbox, over: &rpc, at: now)
     }
 
     /// Another ownership was published.
@@ -113,6 +126,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
     package mutating func ownershipChanged(
         to ownership: Ownership, at now: Moment, into effects: inout DataPlaneEffects
     ) {
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
         let departed = ownership.addressesGone(since: self.ownership)
         let formerIndexes = ownership.table.indexes(in: self.ownership.table)
         self.ownership = ownership
@@ -122,26 +137,30 @@ package struct DataPlane: ~Copyable, LinkOwner {
             if rpc.awaitsOrder(at: address), !rpc.isSilent(address, at: now) {
                 rpc.set(.disconnect(address), at: now.instant + configuration.probeDelay)
             } else {
-                disconnect(address, at: now, into: &effects)
+                disconnect(address, at: now)
             }
         }
         var dropped: [LinkID] = []
         if let index = ownership.localIndex {
-            dropped += links.introduce(as: ownership.table.members[Int(index)].id, into: &effects.links)
+            dropped += rpc.links.introduce(
+                as: ownership.table.members[Int(index)].id, into: &rpc.effects.links)
         }
         for (index, former) in formerIndexes.enumerated() where former == nil {
             // A member that was started again may have the address of its former process.
-            dropped += links.drop(
-                ownership.addresses[index], except: ownership.table.members[index].id, into: &effects.links)
+            dropped += rpc.links.drop(
+                ownership.addresses[index], except: ownership.table.members[index].id,
+                into: &rpc.effects.links)
         }
-        for link in dropped { failRequests(on: link, wereSent: true, at: now, into: &effects) }
+        for link in dropped { failRequests(on: link, wereSent: true, at: now) }
         sender.ownershipChanged(to: ownership)
-        links.flush(into: &effects.links)
+        rpc.flush()
     }
 
     package mutating func linkWasLost(_ lost: LostLink, at now: Moment, into effects: inout DataPlaneEffects)
     {
-        failRequests(on: lost.link, wereSent: lost.wasEstablished, at: now, into: &effects)
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
+        failRequests(on: lost.link, wereSent: lost.wasEstablished, at: now)
     }
 
     // MARK: Requests of users
@@ -153,18 +172,17 @@ package struct DataPlane: ~Copyable, LinkOwner {
         _ request: CacheRequest, tracedBy trace: TraceContext? = nil, at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> BegunOperation {
-        begin(at: now, into: &effects) { (plane, id, effects) throws(OperationFailure) in
+        begin(at: now, into: &effects) { (plane, id) throws(OperationFailure) in
             let (decision, concern): (Decision, WriteConcern)
             var terms = OrderTerms()
             switch request {
             case .read(let key, let level, let floor):
                 let query = ReadCoordinator.Query(id: id, key: key, level: level, floor: floor, trace: trace)
-                return try plane.beginRead(query, at: now, into: &effects)
+                return try plane.beginRead(query, at: now)
             case .boundedRead(let key, let staleness):
                 if let overload = plane.overload { throw overload }
                 return try plane.boundedReads.begin(
-                    id, key: key, maximumStaleness: staleness, tracedBy: trace, over: &plane.rpc, at: now,
-                    into: &effects)
+                    id, key: key, maximumStaleness: staleness, tracedBy: trace, over: &plane.rpc, at: now)
             case .orderedRead(let key, let watches):
                 (decision, concern) = (.read(key: key, isThorough: true), .one)
                 terms.watches = watches
@@ -177,7 +195,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 decision, concern, for: .user(id), terms: terms, tracedBy: trace,
                 timeout: plane.configuration.writeTimeout,
                 at: now.instant)
-            try plane.writes.begin(order, over: &plane.rpc, at: now, into: &effects)
+            try plane.writes.begin(order, over: &plane.rpc, at: now)
         }
     }
 
@@ -188,11 +206,11 @@ package struct DataPlane: ~Copyable, LinkOwner {
         of key: [UInt8], at owner: UInt16, in ownership: Ownership, at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> BegunOperation {
-        begin(at: now, into: &effects) { (plane, id, effects) throws(OperationFailure) in
+        begin(at: now, into: &effects) { (plane, id) throws(OperationFailure) in
             try plane.replica.check(key: key)
             if let overload = plane.overload { throw overload }
             let query = ReadCoordinator.Query(id: id, key: key, isInspection: true)
-            plane.reads.inspect(query, at: owner, in: ownership, over: &plane.rpc, at: now, into: &effects)
+            plane.reads.inspect(query, at: owner, in: ownership, over: &plane.rpc, at: now)
         }
     }
 
@@ -200,18 +218,20 @@ package struct DataPlane: ~Copyable, LinkOwner {
     package mutating func begin(
         _ survey: ClusterSurvey, at now: Moment, into effects: inout DataPlaneEffects
     ) -> SurveyID {
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
         let id = SurveyID(rawValue: nextNumber)
         nextNumber += 1
         do throws(OperationFailure) {
             try queries.checkCapacity()
             if case .flush(let space) = survey {
-                fences.begin(id, of: space, over: &rpc, at: now, into: &effects)
+                fences.begin(id, of: space, over: &rpc, at: now)
             } else {
-                queries.begin(id, survey, over: &rpc, at: now, into: &effects)
+                queries.begin(id, survey, over: &rpc, at: now)
             }
-            links.flush(into: &effects.links)
+            rpc.flush()
         } catch {
-            effects.surveyed.append(CompletedSurvey(survey: id, result: .failure(error)))
+            rpc.effects.surveyed.append(CompletedSurvey(survey: id, result: .failure(error)))
         }
         return id
     }
@@ -220,13 +240,15 @@ package struct DataPlane: ~Copyable, LinkOwner {
     package mutating func publish(
         _ message: ChannelMessage, at now: Moment, into effects: inout DataPlaneEffects
     ) {
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
         let ownership = replica.ownership
         for index in ownership.others {
-            rpc.tell(ownership.addresses[Int(index)], kind: DataKind.publish, at: now, into: &effects) {
+            rpc.tell(ownership.addresses[Int(index)], kind: DataKind.publish, at: now) {
                 $0.write(message)
             }
         }
-        links.flush(into: &effects.links)
+        rpc.flush()
     }
 
     /// Why no further operation may begin, if that is so.
@@ -241,43 +263,43 @@ package struct DataPlane: ~Copyable, LinkOwner {
     @inline(__always)
     private mutating func begin(
         at now: Moment, into effects: inout DataPlaneEffects,
-        _ start: (inout DataPlane, OperationID, inout DataPlaneEffects) throws(OperationFailure) -> Void
+        _ start: (inout DataPlane, OperationID) throws(OperationFailure) -> Void
     ) -> BegunOperation {
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
         let id = OperationID(rawValue: nextNumber)
         nextNumber += 1
         do throws(OperationFailure) {
             try replica.checkIsServing()
-            try start(&self, id, &effects)
+            try start(&self, id)
         } catch {
             rpc.statistics.failedOperationCount += 1
             return .answered(.failed(error))
         }
-        resumeDegradedReads(at: now, into: &effects)
-        links.flush(into: &effects.links)
-        guard effects.completed.last?.operation == id else {
+        resumeDegradedReads(at: now)
+        rpc.flush()
+        guard rpc.effects.completed.last?.operation == id else {
             rpc.statistics.remoteOperationCount += 1
             return .pending(id)
         }
-        return .answered(effects.completed.removeLast().answer)
+        return .answered(rpc.effects.completed.removeLast().answer)
     }
 
-    private mutating func beginRead(
-        _ query: consuming ReadCoordinator.Query, at now: Moment, into effects: inout DataPlaneEffects
-    ) throws(OperationFailure) {
+    private mutating func beginRead(_ query: consuming ReadCoordinator.Query, at now: Moment)
+        throws(OperationFailure)
+    {
         switch try router.route(&query, unless: overload, at: now) {
-        case .answered(let answer):
-            effects.completed.append(CompletedOperation(operation: query.id, answer: answer))
-        case .primary(let order): try writes.begin(order, over: &rpc, at: now, into: &effects)
+        case .answered(let answer): rpc.complete(query.id, with: answer)
+        case .primary(let order): try writes.begin(order, over: &rpc, at: now)
         case .owners(let ownership):
             reads.begin(
-                query, under: ownership, until: now.instant + configuration.readTimeout, over: &rpc, at: now,
-                into: &effects)
+                query, under: ownership, until: now.instant + configuration.readTimeout, over: &rpc, at: now)
         }
     }
 
-    private mutating func resumeDegradedReads(at now: Moment, into effects: inout DataPlaneEffects) {
+    private mutating func resumeDegradedReads(at now: Moment) {
         while let order = writes.takeDegradedRead() {
-            reads.begin(degraded: order, over: &rpc, at: now, into: &effects)
+            reads.begin(degraded: order, over: &rpc, at: now)
         }
     }
 
@@ -287,6 +309,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         kind: UInt8, _ payload: Span<UInt8>, on link: LinkID, at now: Moment,
         into effects: inout DataPlaneEffects
     ) throws(WireError) {
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
         var reader = WireReader(payload)
         let header = try reader.readDataHeader()
         let isClockAcceptable = replica.observe(header.clock, at: now.wall)
@@ -295,83 +319,76 @@ package struct DataPlane: ~Copyable, LinkOwner {
         rpc.statistics.receivedMessageCount += 1
         let trace = traces.take(for: header.request, on: link)
         if let trace, let request = TracedRequest.Kind(messageKind: kind) {
-            effects.report(trace, request, from: links.peer(of: link))
+            rpc.effects.report(trace, request, from: links.peer(of: link))
         }
         switch kind {
         case DataKind.read: try router.serve(message, &reader, over: &rpc, at: now)
         case DataKind.replicate:
-            try receiver.serveBatch(
-                message, &reader, from: links.peer(of: link), over: &rpc, at: now, into: &effects)
+            try receiver.serveBatch(message, &reader, from: links.peer(of: link), over: &rpc, at: now)
         case DataKind.replicateIndirectly:
-            try receiver.serveIndirectBatch(message, &reader, over: &rpc, at: now, into: &effects)
+            try receiver.serveIndirectBatch(message, &reader, over: &rpc, at: now)
         case DataKind.news: try receiver.serveNews(&reader)
         case DataKind.order, DataKind.update, DataKind.transaction:
-            try writes.serveOrder(
-                message, &reader, tracedBy: trace, unless: overload, over: &rpc, at: now, into: &effects)
+            try writes.serveOrder(message, &reader, tracedBy: trace, unless: overload, over: &rpc, at: now)
         case DataKind.inquiry: try writes.serveInquiry(message, &reader, over: &rpc, at: now)
         case DataKind.flush: try fences.serve(message, &reader, over: &rpc, at: now)
         case DataKind.survey, DataKind.barrier:
-            try queries.serve(message, &reader, over: &rpc, at: now, into: &effects)
+            try queries.serve(message, &reader, over: &rpc, at: now)
         case DataKind.boundedRead:
-            try boundedReads.serve(&reader, header, on: link, over: &rpc, at: now, into: &effects)
+            try boundedReads.serve(&reader, header, on: link, over: &rpc, at: now)
         case DataKind.watermark:
-            try boundedReads.serveWatermark(message, &reader, over: &rpc, at: now, into: &effects)
-        case DataKind.check: try responder.serveCheck(message, &reader, over: &rpc, at: now, into: &effects)
+            try boundedReads.serveWatermark(message, &reader, over: &rpc, at: now)
+        case DataKind.check: try responder.serveCheck(message, &reader, over: &rpc, at: now)
         case DataKind.compare: try responder.serveQuestions(message, &reader, over: &rpc, at: now)
-        case DataKind.request: try responder.serveRequests(message, &reader, over: rpc, into: &effects)
-        case DataKind.publish: effects.messages.append(try reader.readChannelMessage())
+        case DataKind.request: try responder.serveRequests(message, &reader, over: &rpc)
+        case DataKind.publish: rpc.effects.messages.append(try reader.readChannelMessage())
         case DataKind.trace: traces.announce(header.request, on: link, try reader.readTraceContext())
-        case _ where DataKind.isAnswer(kind): try receiveAnswer(message, &reader, at: now, into: &effects)
+        case _ where DataKind.isAnswer(kind): try receiveAnswer(message, &reader, at: now)
         default: rpc.decline(kind: kind, header, on: link, at: now)
         }
-        resumeDegradedReads(at: now, into: &effects)
+        resumeDegradedReads(at: now)
     }
 
     private var responder: RepairResponder { RepairResponder(replica: replica) }
 
     /// Hands an answer to whoever asked; one that cannot be read, or does not fit the question, counts as a failure of the peer.
-    private mutating func receiveAnswer(
-        _ message: PeerMessage, _ reader: inout WireReader, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) throws(WireError) {
+    private mutating func receiveAnswer(_ message: PeerMessage, _ reader: inout WireReader, at now: Moment)
+        throws(WireError)
+    {
         let (kind, key) = (message.kind, PeerRequest.Key(rawValue: message.header.request))
         guard let request = rpc.take(key) else { return }
         var isTaken = false
         defer {
-            if !isTaken { fail(request, key, wasSent: kind != DataKind.unsupported, at: now, into: &effects) }
+            if !isTaken { fail(request, key, wasSent: kind != DataKind.unsupported, at: now) }
         }
         switch request.purpose {
         case .write(let question):
             guard
-                try writes.receive(
-                    kind: kind, &reader, message.header, to: question, over: &rpc, at: now, into: &effects)
+                try writes.receive(kind: kind, &reader, message.header, to: question, over: &rpc, at: now)
             else { return }
         case .read(let read, let node) where kind == DataKind.readAnswer:
-            try reads.receive(
-                &reader, from: node, sentAt: request.sentAt, for: read, over: &rpc, at: now, into: &effects)
+            try reads.receive(&reader, from: node, sentAt: request.sentAt, for: read, over: &rpc, at: now)
         case .boundedRead(let read, let node) where kind == DataKind.boundedAnswer:
-            boundedReads.receive(
-                try reader.readBoundedAnswer(), from: node, for: read, over: &rpc, at: now, into: &effects)
+            boundedReads.receive(try reader.readBoundedAnswer(), from: node, for: read, over: &rpc, at: now)
         case .watermark where kind == DataKind.watermarkAnswer:
-            boundedReads.receive(try reader.readWatermark(), to: key, over: &rpc, at: now, into: &effects)
+            boundedReads.receive(try reader.readWatermark(), to: key, over: &rpc, at: now)
         case .flush(let flush, let node) where kind == DataKind.flushAnswer:
-            fences.receive(
-                try reader.readFlushAnswer(), from: node, for: flush, over: &rpc, at: now, into: &effects)
+            fences.receive(try reader.readFlushAnswer(), from: node, for: flush, over: &rpc, at: now)
         case .barrier(let wait, let node) where kind == DataKind.barrierAnswer:
-            queries.receive(from: node, at: wait, over: &rpc, at: now, into: &effects)
+            queries.receive(from: node, at: wait, over: &rpc, at: now)
         case .survey(let survey) where kind == DataKind.surveyAnswer:
-            queries.receive(try reader.readMemberAnswer(), for: survey, over: &rpc, at: now, into: &effects)
+            queries.receive(try reader.readMemberAnswer(), for: survey, over: &rpc, at: now)
         case .batch(let outbox, let isIndirect) where kind == DataKind.replicated:
             sender.receive(
                 try receiver.readAnswer(&reader), to: key, of: outbox, isIndirect: isIndirect,
-                sentAt: request.sentAt, over: &rpc, at: now, into: &effects)
+                sentAt: request.sentAt, over: &rpc, at: now)
         case .indirectBatch(let link, let asked) where kind == DataKind.replicated:
             receiver.answer(asked, on: link, with: try receiver.readAnswer(&reader), over: &rpc, at: now)
         case .comparison(let outbox) where kind == DataKind.checkAnswer || kind == DataKind.compareAnswer:
             sender.receive(
                 kind == DataKind.checkAnswer
                     ? .check(try reader.readDigestAnswer()) : .slots(try reader.readSlotAnswers()),
-                of: outbox, sentAt: request.sentAt, over: &rpc, at: now, into: &effects)
+                of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch, .indirectBatch, .comparison:
             return
         }
@@ -381,48 +398,42 @@ package struct DataPlane: ~Copyable, LinkOwner {
     // MARK: Failures
 
     /// A request will not be answered; `wasSent` tells whether the peer may have acted on it all the same.
-    private mutating func fail(
-        _ request: PeerRequest, _ key: PeerRequest.Key, wasSent: Bool, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    private mutating func fail(_ request: PeerRequest, _ key: PeerRequest.Key, wasSent: Bool, at now: Moment)
+    {
         switch request.purpose {
-        case .read(let read, let node): reads.fail(node, for: read, over: &rpc, at: now, into: &effects)
+        case .read(let read, let node): reads.fail(node, for: read, over: &rpc, at: now)
         case .boundedRead(let read, let node):
-            boundedReads.receive(nil, from: node, for: read, over: &rpc, at: now, into: &effects)
-        case .watermark: boundedReads.receive(nil, to: key, over: &rpc, at: now, into: &effects)
+            boundedReads.receive(nil, from: node, for: read, over: &rpc, at: now)
+        case .watermark: boundedReads.receive(nil, to: key, over: &rpc, at: now)
         case .write(let question):
-            writes.fail(question, wasSent: wasSent, over: &rpc, at: now, into: &effects)
+            writes.fail(question, wasSent: wasSent, over: &rpc, at: now)
         case .flush(let flush, let node):
-            fences.receive(nil, from: node, for: flush, over: &rpc, at: now, into: &effects)
+            fences.receive(nil, from: node, for: flush, over: &rpc, at: now)
         case .barrier(let wait, let node):
-            queries.receive(from: node, at: wait, over: &rpc, at: now, into: &effects)
-        case .survey(let survey): queries.receive(nil, for: survey, over: &rpc, at: now, into: &effects)
+            queries.receive(from: node, at: wait, over: &rpc, at: now)
+        case .survey(let survey): queries.receive(nil, for: survey, over: &rpc, at: now)
         case .batch(let outbox, let isIndirect):
             sender.fail(key, of: outbox, isIndirect: isIndirect, over: &rpc, at: now)
         case .indirectBatch(let link, let asked):
             receiver.answer(asked, on: link, with: BatchAnswer(receipt: .unreachable), over: &rpc, at: now)
         case .comparison(let outbox):
-            sender.receive(nil, of: outbox, sentAt: request.sentAt, over: &rpc, at: now, into: &effects)
+            sender.receive(nil, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         }
     }
 
-    private mutating func disconnect(
-        _ address: NodeAddress, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    private mutating func disconnect(_ address: NodeAddress, at now: Moment) {
         let wasConnected = links.isConnected(to: address)
-        for link in links.drop(address, into: &effects.links) {
-            failRequests(on: link, wereSent: wasConnected, at: now, into: &effects)
+        for link in rpc.links.drop(address, into: &rpc.effects.links) {
+            failRequests(on: link, wereSent: wasConnected, at: now)
         }
     }
 
     /// Fails everything that was asked on a connection and is not answered.
-    private mutating func failRequests(
-        on link: LinkID, wereSent: Bool, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    private mutating func failRequests(on link: LinkID, wereSent: Bool, at now: Moment) {
         for key in rpc.requests(where: { $0.link == link }) {
-            if let request = rpc.take(key) { fail(request, key, wasSent: wereSent, at: now, into: &effects) }
+            if let request = rpc.take(key) { fail(request, key, wasSent: wereSent, at: now) }
         }
-        resumeDegradedReads(at: now, into: &effects)
+        resumeDegradedReads(at: now)
     }
 }
 

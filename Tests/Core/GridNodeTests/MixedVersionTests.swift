@@ -59,7 +59,7 @@ struct MixedVersionTests {
         cluster.wire.run(0) { plane, now, effects in
             guard let outbox else { return }
             _ = plane.rpc.ask(
-                outbox.address, kind: kind, purpose: .comparison(outbox), at: now, into: &effects
+                outbox.address, kind: kind, purpose: .comparison(outbox), at: now
             ) {
                 // As an order: the terms, and a decision of a kind that does not exist yet.
                 for byte in [UInt8](repeating: 0, count: 13) + [99] { $0.write(byte) }

@@ -45,7 +45,7 @@ extension PlaneCluster {
         for owner in replicas.indices {
             for other in replicas.indices where other != owner {
                 wire.run(owner) { plane, now, effects in
-                    plane.rpc.probe(identity(other).address, at: now, into: &effects)
+                    plane.links.probe(identity(other).address, at: now.instant, into: &effects.links)
                     plane.links.flush(into: &effects.links)
                 }
             }

@@ -182,7 +182,9 @@ package struct Node: ~Copyable, LinkOwner {
     /// Does what is due; early, late and repeated calls are harmless.
     package mutating func reachedDeadline(at now: Moment, into effects: inout NodeEffects) {
         membership.reachedDeadline(at: now.instant, into: &membershipEffects)
-        superviseLinks(at: now, into: &effects)
+        for lost in links.superviseLinks(at: now.instant, into: &effects.links) {
+            linkWasLost(lost, at: now, into: &effects)
+        }
         perform(at: now, into: &effects)
         // Who is to take part first waits for nobody.
         if schedule.isDue(at: now.instant, in: membership, mayWait: isReady) {

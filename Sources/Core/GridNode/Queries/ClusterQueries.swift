@@ -43,24 +43,18 @@ struct ClusterQueries: ~Copyable {
     }
 
     /// Begins a survey; its answer is a ``CompletedSurvey``.
-    mutating func begin(
-        _ id: SurveyID, _ survey: ClusterSurvey, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    mutating func begin(_ id: SurveyID, _ survey: ClusterSurvey, over rpc: inout PeerRPC, at now: Moment) {
         let ownership = replica.ownership
         let operation = SurveyOperation(
             survey, in: ownership.table, localKeyCount: replica.store.liveEntryCount)
         let key = surveys.insert(
             Survey(id: id, ownership: ownership, operation: operation, needsBarrier: barrier.isNeeded))
-        resume(key, over: &rpc, at: now, into: &effects)
+        resume(key, over: &rpc, at: now)
     }
 
     /// A member has answered; `answer` is `nil` when it cannot.
-    mutating func receive(
-        _ answer: MemberAnswer?, for key: Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
-        if let answer { return advance(key, over: &rpc, at: now, into: &effects) { $0.receive(answer) } }
+    mutating func receive(_ answer: MemberAnswer?, for key: Key, over rpc: inout PeerRPC, at now: Moment) {
+        if let answer { return advance(key, over: &rpc, at: now) { $0.receive(answer) } }
         // When it has left meanwhile, the others have what it had.
         let latest = replica.ownership
         let isReplaced = surveys.update(key) { survey in
@@ -68,36 +62,32 @@ struct ClusterQueries: ~Copyable {
             survey.ownership = latest
             return true
         }
-        advance(key, over: &rpc, at: now, into: &effects) { operation in
+        advance(key, over: &rpc, at: now) { operation in
             isReplaced == true ? operation.restart(in: latest.table) : operation.fail()
         }
     }
 
     /// A member has passed a barrier, or cannot.
     mutating func receive(
-        from node: UInt16, at wait: DeliveryBarrier.Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        from node: UInt16, at wait: DeliveryBarrier.Key, over rpc: inout PeerRPC, at now: Moment
     ) {
-        let survey = barrier.receive(from: node, for: wait, over: &rpc, at: now, into: &effects)
-        resume(survey, over: &rpc, at: now, into: &effects)
+        let survey = barrier.receive(from: node, for: wait, over: &rpc, at: now)
+        resume(survey, over: &rpc, at: now)
     }
 
-    mutating func reachedDeadline(
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
-        for survey in barrier.reachedDeadline(over: &rpc, at: now, into: &effects) {
-            resume(survey, over: &rpc, at: now, into: &effects)
+    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
+        for survey in barrier.reachedDeadline(over: &rpc, at: now) {
+            resume(survey, over: &rpc, at: now)
         }
     }
 
     /// Answers the question of a peer, or lets it wait at a barrier.
     mutating func serve(
-        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         let (request, link) = (message.header.request, message.link)
         guard message.kind == DataKind.survey else {
-            return barrier.serve(request, on: link, over: &rpc, at: now, into: &effects)
+            return barrier.serve(request, on: link, over: &rpc, at: now)
         }
         let answer = MemberReport(replica: replica).answer(try reader.readMemberQuestion(), at: now.wall)
         rpc.reply(kind: DataKind.surveyAnswer, to: request, on: link, at: now) { $0.write(answer) }
@@ -109,15 +99,13 @@ struct ClusterQueries: ~Copyable {
 
     // MARK: Steps
 
-    private mutating func resume(
-        _ key: Key?, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
-        if let key { advance(key, over: &rpc, at: now, into: &effects) { $0.step } }
+    private mutating func resume(_ key: Key?, over rpc: inout PeerRPC, at now: Moment) {
+        if let key { advance(key, over: &rpc, at: now) { $0.step } }
     }
 
     /// Lets something happen to a survey and does what follows; what this node holds is looked up at once.
     private mutating func advance(
-        _ key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects,
+        _ key: Key, over rpc: inout PeerRPC, at now: Moment,
         _ event: (inout SurveyOperation) -> SurveyOperation.Step
     ) {
         let report = MemberReport(replica: replica)
@@ -135,23 +123,20 @@ struct ClusterQueries: ~Copyable {
         guard let (step, ownership) = advanced else { return }
         switch step {
         case nil:
-            resume(
-                barrier.begin(for: key, over: &rpc, at: now, into: &effects), over: &rpc, at: now,
-                into: &effects)
+            resume(barrier.begin(for: key, over: &rpc, at: now), over: &rpc, at: now)
         case .ask(let member, let question):
             let purpose = PeerRequest.Purpose.survey(key)
             let request = rpc.ask(
-                ownership.addresses[Int(member)], kind: DataKind.survey, purpose: purpose, at: now,
-                into: &effects
+                ownership.addresses[Int(member)], kind: DataKind.survey, purpose: purpose, at: now
             ) { $0.write(question) }
-            guard let request else { return receive(nil, for: key, over: &rpc, at: now, into: &effects) }
+            guard let request else { return receive(nil, for: key, over: &rpc, at: now) }
             rpc.set(.request(request), at: now.instant + configuration.readTimeout)
         case .finished(let findings):
-            finish(key, with: .success(findings), into: &effects)
+            finish(key, with: .success(findings), into: &rpc.effects)
         case .failed(let silent):
             let failure = OperationFailure.ownersUnreachable(
                 answered: 0, required: 1, unreachable: ownership.nodes(silent))
-            finish(key, with: .failure(failure), into: &effects)
+            finish(key, with: .failure(failure), into: &rpc.effects)
         }
     }
 

@@ -45,43 +45,35 @@ struct DeliveryBarrier: ~Copyable {
     var isNeeded: Bool { replica.recentWrites.removalCount > deliveredCount && !replica.slots.isAlone }
 
     /// Begins to wait for a survey; returns the survey if it may go on at once.
-    mutating func begin(
-        for survey: ClusterQueries.Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) -> ClusterQueries.Key? {
+    mutating func begin(for survey: ClusterQueries.Key, over rpc: inout PeerRPC, at now: Moment)
+        -> ClusterQueries.Key?
+    {
         let ownership = replica.ownership
         let others = ownership.others.filter { rpc.member($0, of: ownership, supports: .ordering) }
         let waiter = Waiter.survey(survey, removalCount: replica.recentWrites.removalCount)
-        return begin(
-            waiter, asking: others, in: ownership, for: patience, over: &rpc, at: now, into: &effects)
+        return begin(waiter, asking: others, in: ownership, for: patience, over: &rpc, at: now)
     }
 
     /// Begins to wait for a peer, a little less long than that waits itself.
-    mutating func serve(
-        _ request: UInt64, on link: LinkID, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    mutating func serve(_ request: UInt64, on link: LinkID, over rpc: inout PeerRPC, at now: Moment) {
         _ = begin(
             .peer(link, request: request), asking: [], in: replica.ownership, for: patience * 3 / 4,
-            over: &rpc, at: now, into: &effects)
+            over: &rpc, at: now)
     }
 
     /// A member has answered, or cannot; returns the survey if it may go on.
-    mutating func receive(
-        from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) -> ClusterQueries.Key? {
+    mutating func receive(from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment)
+        -> ClusterQueries.Key?
+    {
         _ = waits.update(key) { $0.round.noteAnswer(from: node, over: rpc) }
-        return advance(key, over: &rpc, at: now, into: &effects)
+        return advance(key, over: &rpc, at: now)
     }
 
     /// Returns the surveys that may go on.
-    mutating func reachedDeadline(
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) -> [ClusterQueries.Key] {
+    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) -> [ClusterQueries.Key] {
         var surveys: [ClusterQueries.Key] = []
         while let key = timetable.takeDue(at: now.instant) {
-            if let survey = advance(key, over: &rpc, at: now, into: &effects) { surveys.append(survey) }
+            if let survey = advance(key, over: &rpc, at: now) { surveys.append(survey) }
             if waits.contains(key) { timetable.add(key, at: now.instant + Self.pause) }
         }
         return surveys
@@ -89,8 +81,7 @@ struct DeliveryBarrier: ~Copyable {
 
     private mutating func begin(
         _ waiter: Waiter, asking nodes: [UInt16], in ownership: Ownership, for patience: Duration,
-        over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        over rpc: inout PeerRPC, at now: Moment
     ) -> ClusterQueries.Key? {
         let marks = ownership.outboxes.compactMap { $0 }.map { (outbox: $0, mark: $0.mark) }
         let key = waits.insert(
@@ -98,19 +89,16 @@ struct DeliveryBarrier: ~Copyable {
                 waiter: waiter, endsAt: now.instant + patience, marks: marks,
                 round: PeerRound(asking: nodes, in: ownership)))
         defer { if waits.contains(key) { timetable.add(key, at: now.instant + Self.pause) } }
-        return advance(key, over: &rpc, at: now, into: &effects)
+        return advance(key, over: &rpc, at: now)
     }
 
-    private mutating func advance(
-        _ key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) -> ClusterQueries.Key? {
+    private mutating func advance(_ key: Key, over rpc: inout PeerRPC, at now: Moment) -> ClusterQueries.Key?
+    {
         guard var wait = waits[key] else { return nil }
         let addresses = wait.round.ownership.addresses
-        wait.round.advance(isOverdue: false, over: &rpc, at: now, into: &effects) { node, rpc, effects in
-            rpc.ask(
-                addresses[Int(node)], kind: DataKind.barrier, purpose: .barrier(key, node: node), at: now,
-                into: &effects
-            ) { _ in }.map { [$0] }
+        wait.round.advance(isOverdue: false, over: &rpc, at: now) { node, rpc in
+            rpc.ask(addresses[Int(node)], kind: DataKind.barrier, purpose: .barrier(key, node: node), at: now)
+            { _ in }.map { [$0] }
         }
         wait.marks.removeAll { $0.outbox.hasDeliveredKeys(before: $0.mark) }
         guard wait.marks.isEmpty && wait.round.isOver || wait.endsAt <= now.instant else {

@@ -48,16 +48,13 @@ struct FlushCoordinator: ~Copyable {
     var nextDeadline: Instant { timetable.next }
 
     /// Begins to flush a key space, or all; the answer is a ``CompletedSurvey``.
-    mutating func begin(
-        _ id: SurveyID, of space: KeySpace?, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    mutating func begin(_ id: SurveyID, of space: KeySpace?, over rpc: inout PeerRPC, at now: Moment) {
         let round = roundOfEverybody()
         guard round.waitingNodes.allSatisfy({ rpc.member($0, of: round.ownership, supports: .flushFences) })
         else {
             var findings = SurveyFindings()
             findings.isUnsupported = true
-            return effects.surveyed.append(CompletedSurvey(survey: id, result: .success(findings)))
+            return rpc.effects.surveyed.append(CompletedSurvey(survey: id, result: .success(findings)))
         }
         let name = replica.clock.stamp(at: now.wall)
         hold(for: name, at: now)
@@ -66,22 +63,19 @@ struct FlushCoordinator: ~Copyable {
                 id: id, space: space, name: name, patienceEndsAt: now.instant + configuration.patience,
                 endsAt: now.instant + configuration.writeTimeout, round: round))
         timetable.add(key, at: now.instant + Self.pause)
-        advance(key, isOnTime: false, over: &rpc, at: now, into: &effects)
+        advance(key, isOnTime: false, over: &rpc, at: now)
     }
 
-    mutating func reachedDeadline(
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
         while let key = timetable.takeDue(at: now.instant) {
-            advance(key, isOnTime: true, over: &rpc, at: now, into: &effects)
+            advance(key, isOnTime: true, over: &rpc, at: now)
             if flushes.contains(key) { timetable.add(key, at: now.instant + Self.pause) }
         }
     }
 
     /// A member has answered; `answer` is `nil` when it cannot.
     mutating func receive(
-        _ answer: FlushAnswer?, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ answer: FlushAnswer?, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment
     ) {
         guard var flush = flushes[key] else { return }
         if let answer {
@@ -92,7 +86,7 @@ struct FlushCoordinator: ~Copyable {
             flush.round.giveUp(node, over: &rpc)
         }
         flushes[key] = flush
-        advance(key, isOnTime: false, over: &rpc, at: now, into: &effects)
+        advance(key, isOnTime: false, over: &rpc, at: now)
     }
 
     /// Takes a step of a flush that another member coordinates.
@@ -117,12 +111,9 @@ struct FlushCoordinator: ~Copyable {
     // MARK: Private
 
     /// Goes on as far as it can; a round is repeated only `isOnTime`, which leaves members the time to agree.
-    private mutating func advance(
-        _ key: Key, isOnTime: Bool, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    private mutating func advance(_ key: Key, isOnTime: Bool, over rpc: inout PeerRPC, at now: Moment) {
         guard var flush = flushes[key] else { return }
-        ask(&flush, key, isOverdue: isOnTime, over: &rpc, at: now, into: &effects)
+        ask(&flush, key, isOverdue: isOnTime, over: &rpc, at: now)
         if flush.fences == nil, flush.round.isOver {
             let isDisputed =
                 flush.isViewDisputed || replica.isPlacementDue || flush.round.ownership !== replica.ownership
@@ -134,7 +125,7 @@ struct FlushCoordinator: ~Copyable {
             if flush.fences != nil || isOnTime {
                 flush.isViewDisputed = false
                 flush.round = roundOfEverybody()
-                ask(&flush, key, isOverdue: false, over: &rpc, at: now, into: &effects)
+                ask(&flush, key, isOverdue: false, over: &rpc, at: now)
             }
         }
         flushes[key] = flush
@@ -149,19 +140,18 @@ struct FlushCoordinator: ~Copyable {
         }
         flush.round.giveUp(over: &rpc)
         flushes.remove(key)
-        effects.surveyed.append(CompletedSurvey(survey: flush.id, result: result))
+        rpc.effects.surveyed.append(CompletedSurvey(survey: flush.id, result: result))
     }
 
     private func ask(
-        _ flush: inout Flush, _ key: Key, isOverdue: Bool, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ flush: inout Flush, _ key: Key, isOverdue: Bool, over rpc: inout PeerRPC, at now: Moment
     ) {
         let (name, fences, ownership) = (flush.name, flush.fences, flush.round.ownership)
-        flush.round.advance(isOverdue: isOverdue, over: &rpc, at: now, into: &effects) { node, rpc, effects in
+        flush.round.advance(isOverdue: isOverdue, over: &rpc, at: now) { node, rpc in
             guard rpc.member(node, of: ownership, supports: .flushFences) else { return nil }
             let request = rpc.ask(
                 ownership.addresses[Int(node)], kind: DataKind.flush, purpose: .flush(key, node: node),
-                at: now, into: &effects
+                at: now
             ) { writer in
                 writer.write(name.packed)
                 writer.write(UInt8(fences == nil ? 0 : 1))

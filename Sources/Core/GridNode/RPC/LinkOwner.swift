@@ -103,13 +103,6 @@ extension LinkOwner where Self: ~Copyable {
         links.flush(into: &effects.links)
     }
 
-    /// Looks after connections that are due; the machine calls it when its deadline is reached.
-    mutating func superviseLinks(at now: Moment, into effects: inout Effects) {
-        for lost in links.superviseLinks(at: now.instant, into: &effects.links) {
-            linkWasLost(lost, at: now, into: &effects)
-        }
-    }
-
     private mutating func receiveFrame(
         kind: UInt8, _ payload: Span<UInt8>, on link: LinkID, at now: Moment, into effects: inout Effects
     ) throws(WireError) {

@@ -9,6 +9,7 @@ import GridWire
 /// The connections of one data plane, and the requests that wait for an answer on them.
 ///
 /// It stamps every message with the hybrid clock, knows what each peer understands, and tells a silent peer from a busy one.
+/// It is the only way out of a component: what the driver has to do is gathered here, too.
 struct PeerRPC: ~Copyable {
     enum Alarm: Hashable, Sendable {
         /// To give up a request.
@@ -20,6 +21,8 @@ struct PeerRPC: ~Copyable {
     var links: LinkTable
     /// What the plane has done; its components count here.
     var statistics = DataPlaneStatistics()
+    /// The driver's buffer, which the plane lends for the time of one event.
+    var effects = DataPlaneEffects()
 
     private let clock: HybridLogicalClock
     private let silenceLimit: Duration
@@ -37,16 +40,15 @@ struct PeerRPC: ~Copyable {
     /// Sends a request; returns `nil` when the member cannot be reached now, or too much waits for it.
     mutating func ask(
         _ address: NodeAddress, kind: UInt8, purpose: PeerRequest.Purpose,
-        tracedBy trace: TraceContext? = nil, at now: Moment,
-        into effects: inout DataPlaneEffects, _ payload: (inout WireWriter) -> Void
+        tracedBy trace: TraceContext? = nil, at now: Moment, _ payload: (inout WireWriter) -> Void
     ) -> PeerRequest.Key? {
         let request = reserve(purpose, at: now)
         if let trace {
-            _ = send(kind: DataKind.trace, as: request.rawValue, to: address, at: now, into: &effects) {
+            _ = send(kind: DataKind.trace, as: request.rawValue, to: address, at: now) {
                 $0.write(trace)
             }
         }
-        return ask(address, kind: kind, as: request, at: now, into: &effects, payload) ? request : nil
+        return ask(address, kind: kind, as: request, at: now, payload) ? request : nil
     }
 
     /// Names a request before its content is known; it has to be asked or cancelled.
@@ -57,9 +59,9 @@ struct PeerRPC: ~Copyable {
     /// Sends a request that was reserved; returns `false`, and forgets it, when it cannot be sent.
     mutating func ask(
         _ address: NodeAddress, kind: UInt8, as request: PeerRequest.Key, at now: Moment,
-        into effects: inout DataPlaneEffects, _ payload: (inout WireWriter) -> Void
+        _ payload: (inout WireWriter) -> Void
     ) -> Bool {
-        guard let link = send(kind: kind, as: request.rawValue, to: address, at: now, into: &effects, payload)
+        guard let link = send(kind: kind, as: request.rawValue, to: address, at: now, payload)
         else {
             requests.remove(request)
             return false
@@ -71,10 +73,9 @@ struct PeerRPC: ~Copyable {
 
     /// Sends a message whose answer nobody waits for; it is lost when the member cannot be reached now.
     mutating func tell(
-        _ address: NodeAddress, kind: UInt8, at now: Moment, into effects: inout DataPlaneEffects,
-        _ payload: (inout WireWriter) -> Void
+        _ address: NodeAddress, kind: UInt8, at now: Moment, _ payload: (inout WireWriter) -> Void
     ) {
-        guard send(kind: kind, as: 0, to: address, at: now, into: &effects, payload) != nil else { return }
+        guard send(kind: kind, as: 0, to: address, at: now, payload) != nil else { return }
         statistics.sentMessageCount += 1
     }
 
@@ -91,6 +92,15 @@ struct PeerRPC: ~Copyable {
         if isSent { statistics.sentMessageCount += 1 }
     }
 
+    /// Answers a user.
+    mutating func complete(_ operation: OperationID, with answer: CacheAnswer) {
+        if case .failed = answer { statistics.failedOperationCount += 1 }
+        effects.completed.append(CompletedOperation(operation: operation, answer: answer))
+    }
+
+    /// Hands what was written to the connections.
+    mutating func flush() { links.flush(into: &effects.links) }
+
     /// Skips a message that only a newer version understands, and tells its sender if that waits for an answer.
     mutating func decline(kind: UInt8, _ header: DataHeader, on link: LinkID, at now: Moment) {
         statistics.skippedMessageCount += 1
@@ -102,7 +112,6 @@ struct PeerRPC: ~Copyable {
 
     private mutating func send(
         kind: UInt8, as request: UInt64, to address: NodeAddress, at now: Moment,
-        into effects: inout DataPlaneEffects,
         _ payload: (inout WireWriter) -> Void
     ) -> LinkID? {
         let header = DataHeader(request: request, clock: clock.stamp(at: now.wall))
@@ -164,7 +173,7 @@ struct PeerRPC: ~Copyable {
     }
 
     /// Asks a member for a sign of life, because an answer takes long.
-    mutating func probe(_ address: NodeAddress, at now: Moment, into effects: inout DataPlaneEffects) {
+    mutating func probe(_ address: NodeAddress, at now: Moment) {
         links.probe(address, at: now.instant, into: &effects.links)
     }
 

@@ -32,8 +32,8 @@ struct PeerRound: Sendable {
     ///
     /// `ask` returns `nil` to be called again the next time. With `isOverdue` everybody who is waited for is probed.
     mutating func advance(
-        isOverdue: Bool, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects,
-        ask: (UInt16, inout PeerRPC, inout DataPlaneEffects) -> [PeerRequest.Key]?
+        isOverdue: Bool, over rpc: inout PeerRPC, at now: Moment,
+        ask: (UInt16, inout PeerRPC) -> [PeerRequest.Key]?
     ) {
         for member in waiting {
             let address = ownership.addresses[Int(member.node)]
@@ -42,9 +42,9 @@ struct PeerRound: Sendable {
                 continue
             }
             if member.requests == nil, let index = waiting.firstIndex(where: { $0.node == member.node }) {
-                waiting[index].requests = ask(member.node, &rpc, &effects)
+                waiting[index].requests = ask(member.node, &rpc)
             }
-            if isOverdue { rpc.probe(address, at: now, into: &effects) }
+            if isOverdue { rpc.probe(address, at: now) }
         }
     }
 

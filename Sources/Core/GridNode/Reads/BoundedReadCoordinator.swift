@@ -57,8 +57,7 @@ struct BoundedReadCoordinator: ~Copyable {
     /// Begins a read; its answer is a ``CompletedOperation``.
     mutating func begin(
         _ id: OperationID, key: [UInt8], maximumStaleness: Duration, tracedBy trace: TraceContext?,
-        over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        over rpc: inout PeerRPC, at now: Moment
     ) throws(OperationFailure) {
         try replica.check(key: key)
         let (ownership, slot) = (replica.ownership, KeySlot(of: key.span))
@@ -69,56 +68,50 @@ struct BoundedReadCoordinator: ~Copyable {
                 ownership: ownership, trace: trace,
                 unasked: (ownership.owns(slot) ? [localIndex] : []) + ownership.otherOwners(of: slot)))
         timetable.add((read, .expire), at: now.instant + configuration.readTimeout)
-        askNextOwner(for: read, over: &rpc, at: now, into: &effects)
+        askNextOwner(for: read, over: &rpc, at: now)
     }
 
     /// An owner has an answer of which it is sure, or cannot be sure; `answer` is `nil` when it says nothing.
     mutating func receive(
-        _ answer: BoundedAnswer?, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ answer: BoundedAnswer?, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment
     ) {
         guard var read = reads[key] else { return }
         switch answer ?? .incomplete(read.ownership.nodes([node])) {
         case .complete(.held(let form)):
-            complete(
-                key, with: replica.answer(from: form, ofKey: read.key.span, at: now.wall), over: &rpc,
-                into: &effects)
+            complete(key, with: replica.answer(from: form, ofKey: read.key.span, at: now.wall), over: &rpc)
         case .complete(.nothing):
-            complete(key, with: .missing, over: &rpc, into: &effects)
+            complete(key, with: .missing, over: &rpc)
         case .incomplete(let holders):
             read.waitingFor.removeAll { $0 == node }
             read.holders += holders.filter { !read.holders.contains($0) }
             reads[key] = read
-            askNextOwner(for: key, over: &rpc, at: now, into: &effects)
+            askNextOwner(for: key, over: &rpc, at: now)
         }
     }
 
     /// A member has told its watermark; `nil` when it cannot.
     mutating func receive(
-        _ watermark: Watermark?, to request: PeerRequest.Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ watermark: Watermark?, to request: PeerRequest.Key, over rpc: inout PeerRPC, at now: Moment
     ) {
-        tell(prover.receive(watermark, to: request, at: now), over: &rpc, at: now, into: &effects)
+        tell(prover.receive(watermark, to: request, at: now), over: &rpc, at: now)
     }
 
     /// Proves a read for a peer.
     mutating func serve(
         _ reader: inout WireReader, _ header: DataHeader, on link: LinkID, over rpc: inout PeerRPC,
-        at now: Moment,
-        into effects: inout DataPlaneEffects
+        at now: Moment
     ) throws(WireError) {
         let key = [UInt8](
             copying: try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount))
         let stamp = HybridTimestamp(packed: try reader.readUInt64())
         let proofs = prover.prove(
-            key, upTo: stamp, for: .peer(link, request: header.request), over: &rpc, at: now, into: &effects)
-        tell(proofs, over: &rpc, at: now, into: &effects)
+            key, upTo: stamp, for: .peer(link, request: header.request), over: &rpc, at: now)
+        tell(proofs, over: &rpc, at: now)
     }
 
     /// An owner asks for this node's watermark.
     func serveWatermark(
-        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         let placedAt = HybridTimestamp(packed: try reader.readUInt64())
         var watermark = Watermark.none
@@ -126,7 +119,7 @@ struct BoundedReadCoordinator: ~Copyable {
             watermark = replica.watermark(for: outbox, at: now.wall)
             let since = max(placedAt, watermark.placedAt)
             if watermark.placement != 0 {
-                effects.wake(outbox, after: replica.compare(with: outbox, since: since, at: now.wall))
+                rpc.effects.wake(outbox, after: replica.compare(with: outbox, since: since, at: now.wall))
             }
         }
         rpc.reply(kind: DataKind.watermarkAnswer, to: message.header.request, on: message.link, at: now) {
@@ -134,31 +127,27 @@ struct BoundedReadCoordinator: ~Copyable {
         }
     }
 
-    mutating func reachedDeadline(
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
         while let (key, task) = timetable.takeDue(at: now.instant) {
             switch task {
-            case .askNextOwner: askNextOwner(for: key, over: &rpc, at: now, into: &effects)
+            case .askNextOwner: askNextOwner(for: key, over: &rpc, at: now)
             case .expire:
                 if let read = reads[key] {
-                    complete(key, with: .failed(read.failure), over: &rpc, into: &effects)
+                    complete(key, with: .failed(read.failure), over: &rpc)
                 }
             }
         }
-        tell(prover.reachedDeadline(over: &rpc, at: now, into: &effects), over: &rpc, at: now, into: &effects)
+        tell(prover.reachedDeadline(over: &rpc, at: now), over: &rpc, at: now)
     }
 
     // MARK: Private
 
     /// Asks one more owner; when there is none left to wait for, nobody can prove the age of what it has.
-    private mutating func askNextOwner(
-        for key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    private mutating func askNextOwner(for key: Key, over rpc: inout PeerRPC, at now: Moment) {
         guard var read = reads[key] else { return }
         guard !read.unasked.isEmpty else {
             if read.waitingFor.isEmpty {
-                complete(key, with: .failed(read.failure), over: &rpc, into: &effects)
+                complete(key, with: .failed(read.failure), over: &rpc)
             }
             return
         }
@@ -167,46 +156,39 @@ struct BoundedReadCoordinator: ~Copyable {
         reads[key] = read
         guard node != read.ownership.localIndex else {
             let proofs = prover.prove(
-                read.key, upTo: read.stamp, for: .user(key, node: node), over: &rpc, at: now, into: &effects)
-            return tell(proofs, over: &rpc, at: now, into: &effects)
+                read.key, upTo: read.stamp, for: .user(key, node: node), over: &rpc, at: now)
+            return tell(proofs, over: &rpc, at: now)
         }
         // One that is silent does not keep the others from being asked.
         timetable.add((key, .askNextOwner), at: now.instant + prover.patience * 3 / 2)
         let request = rpc.ask(
             read.ownership.addresses[Int(node)], kind: DataKind.boundedRead,
-            purpose: .boundedRead(key, node: node), tracedBy: read.trace,
-            at: now, into: &effects
+            purpose: .boundedRead(key, node: node), tracedBy: read.trace, at: now
         ) { writer in
             writer.writeCountedBytes(read.key.span)
             writer.write(read.stamp.packed)
         }
         guard let request else {
-            return receive(nil, from: node, for: key, over: &rpc, at: now, into: &effects)
+            return receive(nil, from: node, for: key, over: &rpc, at: now)
         }
         _ = reads.update(key) { $0.requests.append(request) }
     }
 
-    private mutating func tell(
-        _ proofs: [StalenessProver.Proof], over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    private mutating func tell(_ proofs: [StalenessProver.Proof], over rpc: inout PeerRPC, at now: Moment) {
         for (origin, answer) in proofs {
             switch origin {
             case .user(let key, let node):
-                receive(answer, from: node, for: key, over: &rpc, at: now, into: &effects)
+                receive(answer, from: node, for: key, over: &rpc, at: now)
             case .peer(let link, let request):
                 rpc.reply(kind: DataKind.boundedAnswer, to: request, on: link, at: now) { $0.write(answer) }
             }
         }
     }
 
-    private mutating func complete(
-        _ key: Key, with answer: CacheAnswer, over rpc: inout PeerRPC, into effects: inout DataPlaneEffects
-    ) {
+    private mutating func complete(_ key: Key, with answer: CacheAnswer, over rpc: inout PeerRPC) {
         guard let read = reads.remove(key) else { return }
         for request in read.requests { rpc.take(request) }
         timetable.skip { [reads] in !reads.contains($0.key) }
-        if case .failed = answer { rpc.statistics.failedOperationCount += 1 }
-        effects.completed.append(CompletedOperation(operation: read.id, answer: answer))
+        rpc.complete(read.id, with: answer)
     }
 }

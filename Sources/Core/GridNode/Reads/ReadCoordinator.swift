@@ -74,8 +74,7 @@ struct ReadCoordinator: ~Copyable {
     /// With `avoidsPrimary` that has been waited for in vain, and is asked last.
     mutating func begin(
         _ query: Query, under ownership: Ownership, until end: Instant, avoidsPrimary: Bool = false,
-        over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        over rpc: inout PeerRPC, at now: Moment
     ) {
         let slot = KeySlot(of: query.key.span)
         var read = Read(
@@ -93,34 +92,28 @@ struct ReadCoordinator: ~Copyable {
         let key = reads.insert(read)
         timetable.add((key, .expire), at: end)
         timetable.add((key, .hedge), at: now.instant + hedging.delay(after: first, ownership))
-        perform(first, of: key, over: &rpc, at: now, into: &effects)
+        perform(first, of: key, over: &rpc, at: now)
     }
 
     /// Begins a read that the primary has not answered: any owner may now.
-    mutating func begin(
-        degraded order: Order, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    mutating func begin(degraded order: Order, over rpc: inout PeerRPC, at now: Moment) {
         guard case .user(let id) = order.client else { return }
         let query = Query(
             id: id, key: order.decision.key, copyRevision: order.copyRevision, trace: order.trace)
         let ownership = replica.ownership
         let primary = ownership.table.primary(of: order.slot).map { ownership.addresses[Int($0)] }
         let avoidsPrimary = primary.map { rpc.isSilent($0, at: now) } ?? false
-        begin(
-            query, under: ownership, until: order.endsAt, avoidsPrimary: avoidsPrimary, over: &rpc, at: now,
-            into: &effects)
+        begin(query, under: ownership, until: order.endsAt, avoidsPrimary: avoidsPrimary, over: &rpc, at: now)
     }
 
     /// Begins to read what one member holds; nobody else is asked, and nothing is repaired.
     mutating func inspect(
-        _ query: Query, at node: UInt16, in ownership: Ownership, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ query: Query, at node: UInt16, in ownership: Ownership, over rpc: inout PeerRPC, at now: Moment
     ) {
         guard node != ownership.localIndex else {
             let form = replica.answer(forKey: query.key.span, in: KeySlot(of: query.key.span)).form
             let answer = form.map { replica.inspectionAnswer(from: $0, ofKey: query.key.span, at: now.wall) }
-            return effects.completed.append(
-                CompletedOperation(operation: query.id, answer: answer ?? .missing))
+            return rpc.complete(query.id, with: answer ?? .missing)
         }
         var operation = ReadOperation(required: 1, owners: [node], others: [])
         let first = operation.start()
@@ -129,14 +122,13 @@ struct ReadCoordinator: ~Copyable {
                 query: query, slot: KeySlot(of: query.key.span), ownership: ownership,
                 kinshipRevision: replica.kinship.revision, operation: operation))
         timetable.add((key, .expire), at: now.instant + configuration.readTimeout)
-        perform(first, of: key, over: &rpc, at: now, into: &effects)
+        perform(first, of: key, over: &rpc, at: now)
     }
 
     /// Reads the answer of a node that was asked at `sentAt`.
     mutating func receive(
         _ reader: inout WireReader, from node: UInt16, sentAt: Instant, for key: Key, over rpc: inout PeerRPC,
-        at now: Moment,
-        into effects: inout DataPlaneEffects
+        at now: Moment
     ) throws(WireError) {
         let answer = try reader.readReplicaAnswer()
         let isOwner = try reader.readOwnerMark() || replica.isLeaving
@@ -146,44 +138,39 @@ struct ReadCoordinator: ~Copyable {
             let (ownership, slot, isFetch) = reads.read(key, { ($0.ownership, $0.slot, $0.operation == nil) })
         else { return }
         guard marks.isEmpty || replica.kinship.trusts(marks) else {
-            return fail(node, for: key, over: &rpc, at: now, into: &effects)
+            return fail(node, for: key, over: &rpc, at: now)
         }
         hedging.noteAnswer(of: node, in: ownership, after: now.instant.elapsed(since: sentAt))
         // Former owners are asked on purpose.
         if !isOwner, ownership.table.owns(node, slot) {
             let isCurrent = ownership === replica.ownership
-            if isCurrent { effects.dissenter = ownership.addresses[Int(node)] }
+            if isCurrent { rpc.effects.dissenter = ownership.addresses[Int(node)] }
             timetable.add(
                 (key, .askStrangers), at: now.instant + (isCurrent ? configuration.hedgeDelay : .zero))
         }
         switch answer {
         case .held(let form) where isFetch:
-            finish(key, with: .newest(form, stale: []), over: &rpc, at: now, into: &effects)
+            finish(key, with: .newest(form, stale: []), over: &rpc, at: now)
         case .nothing(isSettled: false) where isFetch:
             // Only now this node looks at what it has itself from before, and that may just have gone to the owner.
-            advance(key, over: &rpc, at: now, into: &effects) { _ in .ask([node]) }
+            advance(key, over: &rpc, at: now) { _ in .ask([node]) }
         case .held, .nothing:
-            advance(key, over: &rpc, at: now, into: &effects) {
+            advance(key, over: &rpc, at: now) {
                 $0.receive(answer, from: node, isOwner: isOwner)
             }
         }
     }
 
     /// A node that was asked cannot answer.
-    mutating func fail(
-        _ node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
-        advance(key, over: &rpc, at: now, into: &effects) { $0.fail(node) }
+    mutating func fail(_ node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment) {
+        advance(key, over: &rpc, at: now) { $0.fail(node) }
     }
 
-    mutating func reachedDeadline(
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
         while let (key, task) = timetable.takeDue(at: now.instant) {
             switch task {
-            case .hedge: advance(key, over: &rpc, at: now, into: &effects) { $0.hedge() }
-            case .askStrangers: askStrangers(of: key, over: &rpc, at: now, into: &effects)
+            case .hedge: advance(key, over: &rpc, at: now) { $0.hedge() }
+            case .askStrangers: askStrangers(of: key, over: &rpc, at: now)
             case .expire:
                 guard let read = reads[key] else { continue }
                 let primary = Array(read.ownership.table.owners(of: read.slot).prefix(1))
@@ -191,7 +178,7 @@ struct ReadCoordinator: ~Copyable {
                 let failure = OperationFailure.timedOut(
                     answered: progress.answered, required: progress.required,
                     silent: read.ownership.nodes(progress.silent))
-                complete(key, with: .failed(failure), over: &rpc, into: &effects)
+                complete(key, with: .failed(failure), over: &rpc)
             }
         }
     }
@@ -220,7 +207,7 @@ struct ReadCoordinator: ~Copyable {
 
     /// Feeds one event to the operation of a read, which is made now if there is none yet, and does what follows.
     private mutating func advance(
-        _ key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects,
+        _ key: Key, over rpc: inout PeerRPC, at now: Moment,
         _ event: (inout ReadOperation) -> ReadOperation.Step
     ) {
         // It is taken out meanwhile: with a second reference to them its lists would be copied.
@@ -229,7 +216,7 @@ struct ReadCoordinator: ~Copyable {
         else { return }
         let step = event(&operation)
         _ = reads.update(key) { $0.operation = operation }
-        perform(step, of: key, over: &rpc, at: now, into: &effects)
+        perform(step, of: key, over: &rpc, at: now)
     }
 
     private func widened(_ key: Key, at now: Moment) -> ReadOperation? {
@@ -243,21 +230,19 @@ struct ReadCoordinator: ~Copyable {
     }
 
     private mutating func perform(
-        _ step: ReadOperation.Step, of key: Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ step: ReadOperation.Step, of key: Key, over rpc: inout PeerRPC, at now: Moment
     ) {
         switch step {
         case .wait:
             return
         case .finished(let outcome):
-            finish(key, with: outcome, over: &rpc, at: now, into: &effects)
+            finish(key, with: outcome, over: &rpc, at: now)
         case .ask(let nodes):
             guard let (query, ownership) = reads.read(key, { ($0.query, $0.ownership) }) else { return }
             for node in nodes where reads.contains(key) {
                 let request = rpc.ask(
                     ownership.addresses[Int(node)], kind: DataKind.read, purpose: .read(key, node: node),
-                    tracedBy: query.trace, at: now,
-                    into: &effects
+                    tracedBy: query.trace, at: now
                 ) { writer in
                     writer.writeCountedBytes(query.key.span)
                     writer.write(UInt8(query.copyRevision == nil ? 0 : 1))
@@ -265,28 +250,24 @@ struct ReadCoordinator: ~Copyable {
                 if let request {
                     _ = reads.update(key) { $0.requests.append(request) }
                 } else {
-                    fail(node, for: key, over: &rpc, at: now, into: &effects)
+                    fail(node, for: key, over: &rpc, at: now)
                 }
             }
         }
     }
 
     /// Asks those again who did not take themselves for owners; when the slots were placed anew, all present owners instead.
-    private mutating func askStrangers(
-        of key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    private mutating func askStrangers(of key: Key, over rpc: inout PeerRPC, at now: Moment) {
         guard let read = reads[key], read.operation?.hasStrangers == true else { return }
         if read.ownership === replica.ownership {
-            advance(key, over: &rpc, at: now, into: &effects) { $0.askStrangers() }
+            advance(key, over: &rpc, at: now) { $0.askStrangers() }
         } else {
-            beginAgain(key, over: &rpc, at: now, into: &effects)
+            beginAgain(key, over: &rpc, at: now)
         }
     }
 
     /// Begins a read again under the present ownership, with the same deadline.
-    private mutating func beginAgain(
-        _ key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    private mutating func beginAgain(_ key: Key, over rpc: inout PeerRPC, at now: Moment) {
         let ownership = replica.ownership
         guard var read = reads[key], ownership.table.ownerCount > 0 else { return }
         for request in exchange(&read.requests, with: []) { rpc.take(request) }
@@ -296,12 +277,11 @@ struct ReadCoordinator: ~Copyable {
         read.operation = operation
         reads[key] = read
         timetable.add((key, .hedge), at: now.instant + hedging.delay(after: first, ownership))
-        perform(first, of: key, over: &rpc, at: now, into: &effects)
+        perform(first, of: key, over: &rpc, at: now)
     }
 
     private mutating func finish(
-        _ key: Key, with outcome: ReadOperation.Outcome, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ key: Key, with outcome: ReadOperation.Outcome, over rpc: inout PeerRPC, at now: Moment
     ) {
         guard let query = reads.read(key, { $0.query }) else { return }
         let answer: CacheAnswer
@@ -309,7 +289,7 @@ struct ReadCoordinator: ~Copyable {
         case .newest(let form, let stale):
             if !stale.isEmpty, let read = reads[key] {
                 rpc.statistics.repairedCopyCount += repair.send(
-                    form, to: stale, after: read, at: now, into: &effects)
+                    form, to: stale, after: read, at: now, into: &rpc.effects)
             }
             answer =
                 query.isInspection
@@ -325,21 +305,18 @@ struct ReadCoordinator: ~Copyable {
         case .unreachable(let answered, let required, let nodes):
             let unreachable = reads.read(key) { $0.ownership.nodes(nodes) } ?? []
             if !query.isInspection, replica.haveLeft(unreachable) {
-                return beginAgain(key, over: &rpc, at: now, into: &effects)
+                return beginAgain(key, over: &rpc, at: now)
             }
             answer = .failed(
                 .ownersUnreachable(answered: answered, required: required, unreachable: unreachable))
         }
-        complete(key, with: answer, over: &rpc, into: &effects)
+        complete(key, with: answer, over: &rpc)
     }
 
-    private mutating func complete(
-        _ key: Key, with answer: CacheAnswer, over rpc: inout PeerRPC, into effects: inout DataPlaneEffects
-    ) {
+    private mutating func complete(_ key: Key, with answer: CacheAnswer, over rpc: inout PeerRPC) {
         guard let read = reads.remove(key) else { return }
         for request in read.requests { rpc.take(request) }
         timetable.skip { [reads] in !reads.contains($0.key) }
-        if case .failed = answer { rpc.statistics.failedOperationCount += 1 }
-        effects.completed.append(CompletedOperation(operation: read.query.id, answer: answer))
+        rpc.complete(read.query.id, with: answer)
     }
 }

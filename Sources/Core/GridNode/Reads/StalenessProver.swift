@@ -48,8 +48,7 @@ struct StalenessProver: Sendable {
     /// Answers a read once this node has every write up to `stamp`, or says who keeps it from knowing.
     mutating func prove(
         _ key: [UInt8], upTo stamp: HybridTimestamp, for origin: Origin, over rpc: inout PeerRPC,
-        at now: Moment,
-        into effects: inout DataPlaneEffects
+        at now: Moment
     ) -> [Proof] {
         let slot = KeySlot(of: key.span)
         guard !replica.isComplete(slot, upTo: stamp) else {
@@ -64,7 +63,7 @@ struct StalenessProver: Sendable {
         readers.append(
             Reader(key: key, slot: slot, stamp: stamp, origin: origin, patienceEndsAt: now.instant + patience)
         )
-        return gather(over: &rpc, at: now, into: &effects)
+        return gather(over: &rpc, at: now)
     }
 
     /// A member has answered; `watermark` is `nil` when it cannot.
@@ -77,18 +76,14 @@ struct StalenessProver: Sendable {
         return takeProofs(at: now)
     }
 
-    mutating func reachedDeadline(
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) -> [Proof] {
+    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) -> [Proof] {
         guard nextDeadline <= now.instant else { return [] }
         nextDeadline = .distantFuture
-        return gather(over: &rpc, at: now, into: &effects)
+        return gather(over: &rpc, at: now)
     }
 
     /// Asks those members for their watermarks without whom the reads that wait cannot be answered.
-    private mutating func gather(
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) -> [Proof] {
+    private mutating func gather(over rpc: inout PeerRPC, at now: Moment) -> [Proof] {
         let ownership = replica.ownership
         if watermarks.ownership !== ownership {
             forgetRequests(over: &rpc)
@@ -103,8 +98,7 @@ struct StalenessProver: Sendable {
         for member in watermarks.missing(upTo: latest)
         where !requests.contains(where: { $0.member == member }) {
             let request = rpc.ask(
-                ownership.addresses[Int(member)], kind: DataKind.watermark, purpose: .watermark, at: now,
-                into: &effects
+                ownership.addresses[Int(member)], kind: DataKind.watermark, purpose: .watermark, at: now
             ) {
                 $0.write(placedAt.packed)
             }

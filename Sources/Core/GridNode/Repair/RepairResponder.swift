@@ -26,8 +26,7 @@ struct RepairResponder {
     }
 
     func serveCheck(
-        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         let cutoff = WallTime(milliseconds: UInt64(try reader.readUInt32()) * 1_000)
         let root = try reader.readUInt64()
@@ -36,7 +35,7 @@ struct RepairResponder {
             if !replica.store.prepareDigests(at: now.wall) {
                 // Going on with the digests is the first thing that a check of its own does.
                 if let outbox = replica.ownership.outbox(of: peer) {
-                    effects.wake(outbox, after: outbox.requestCheck())
+                    rpc.effects.wake(outbox, after: outbox.requestCheck())
                 }
             } else if let digest = digest(sharedWith: peer, asOf: cutoff)?.digest {
                 answer = digest.root == root ? .same : .different(basis: digest.basis, marks: digest.marks)
@@ -81,14 +80,13 @@ struct RepairResponder {
     }
 
     /// Another owner lacks some entries: they go where all changes for it go.
-    func serveRequests(
-        _ message: PeerMessage, _ reader: inout WireReader, over rpc: borrowing PeerRPC,
-        into effects: inout DataPlaneEffects
-    ) throws(WireError) {
+    func serveRequests(_ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC)
+        throws(WireError)
+    {
         let requests = try reader.readEntryRequests()
         guard let outbox = rpc.outbox(behind: message.link, in: replica.ownership) else { return }
         for request in requests {
-            effects.wake(outbox, after: outbox.enqueue(request.selection, of: request.slot))
+            rpc.effects.wake(outbox, after: outbox.enqueue(request.selection, of: request.slot))
         }
     }
 

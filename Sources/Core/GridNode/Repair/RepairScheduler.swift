@@ -53,26 +53,22 @@ struct RepairScheduler: Sendable {
     var isUnderWay: Bool { comparison.request != nil }
 
     /// Asks what is to be asked next, unless a question is open; returns after how long to try again if that is not possible now.
-    mutating func advance(over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects)
-        -> Duration?
-    {
+    mutating func advance(over rpc: inout PeerRPC, at now: Moment) -> Duration? {
         guard !isUnderWay, outbox.needsComparison else { return nil }
         guard replica.store.prepareDigests(at: now.wall) else { return configuration.batchWindow }
         if comparison.slots.isEmpty, !takeUpSlots(at: now) {
-            return outbox.takeCheck() ? check(over: &rpc, at: now, into: &effects) : nil
+            return outbox.takeCheck() ? check(over: &rpc, at: now) : nil
         }
         let (questions, cutoff) = (comparison.slots.ask(), comparison.cutoff)
-        return ask(DataKind.compare, over: &rpc, at: now, into: &effects) { writer in
+        return ask(DataKind.compare, over: &rpc, at: now) { writer in
             writer.write(cutoff.milliseconds)
             writer.write(questions)
         }
     }
 
     /// Takes the answer to the open question; returns `false` when there is none that fits, and all slots wait again.
-    mutating func receive(
-        _ answer: Answer?, sentAt: Instant, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) -> Bool {
+    mutating func receive(_ answer: Answer?, sentAt: Instant, over rpc: inout PeerRPC, at now: Moment) -> Bool
+    {
         comparison.request = nil
         if answer != nil { patience.confirmed(after: now.instant.elapsed(since: sentAt)) }
         switch answer {
@@ -85,7 +81,7 @@ struct RepairScheduler: Sendable {
             else { break }
             // When the message is lost, the next check finds the difference again.
             let requests = exchange(&comparison.lacking, with: [])
-            rpc.tell(outbox.address, kind: DataKind.request, at: now, into: &effects) { $0.write(requests) }
+            rpc.tell(outbox.address, kind: DataKind.request, at: now) { $0.write(requests) }
         case .check, nil:
             abandon()
             return false
@@ -127,9 +123,7 @@ struct RepairScheduler: Sendable {
     }
 
     /// Asks whether the copy of the other owner differs from this one.
-    private mutating func check(over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects)
-        -> Duration?
-    {
+    private mutating func check(over rpc: inout PeerRPC, at now: Moment) -> Duration? {
         let seconds = (now.wall + SharedDigest.margin).milliseconds / 1_000
         let cutoff = WallTime(milliseconds: seconds * 1_000)
         guard let checked = RepairResponder(replica: replica).digest(sharedWith: outbox.peer, asOf: cutoff)
@@ -140,18 +134,17 @@ struct RepairScheduler: Sendable {
         }
         (comparison.cutoff, comparison.checked) = (cutoff, checked)
         rpc.statistics.checkCount += 1
-        return ask(DataKind.check, over: &rpc, at: now, into: &effects) { writer in
+        return ask(DataKind.check, over: &rpc, at: now) { writer in
             writer.write(UInt32(truncatingIfNeeded: seconds))
             writer.write(checked.digest.root)
         }
     }
 
     private mutating func ask(
-        _ kind: UInt8, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects,
-        _ payload: (inout WireWriter) -> Void
+        _ kind: UInt8, over rpc: inout PeerRPC, at now: Moment, _ payload: (inout WireWriter) -> Void
     ) -> Duration? {
         comparison.request = rpc.ask(
-            outbox.address, kind: kind, purpose: .comparison(outbox), at: now, into: &effects, payload)
+            outbox.address, kind: kind, purpose: .comparison(outbox), at: now, payload)
         guard let request = comparison.request else {
             abandon()
             return configuration.retryDelay

@@ -24,8 +24,7 @@ struct ReplicationReceiver: ~Copyable {
     /// Takes a batch and answers it; `sender` accepted or held its entries.
     mutating func serveBatch(
         _ message: PeerMessage, _ reader: inout WireReader, from sender: NodeID?, over rpc: inout PeerRPC,
-        at now: Moment,
-        into effects: inout DataPlaneEffects
+        at now: Moment
     ) throws(WireError) {
         let isClockAcceptable = message.isClockAcceptable
         // As published: a plane that has not been told yet would pass entries on to those who were owners.
@@ -64,7 +63,7 @@ struct ReplicationReceiver: ~Copyable {
             relayed += relay.passOn(
                 key, metadata, stored, isNews: held.map { $0 < metadata.version } ?? true)
         }
-        effects.wokenOutboxes += relayed
+        rpc.effects.wokenOutboxes += relayed
 
         let remarks = try reader.readBatchRemarks(batchByteCount: byteCount)
         replica.ownership.suspect(remarks.gaps)
@@ -82,12 +81,11 @@ struct ReplicationReceiver: ~Copyable {
 
     /// Takes a batch that another member sends through this node, or has sent through a third one.
     mutating func serveIndirectBatch(
-        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         let (source, target) = (try reader.readNodeID(), try reader.readNodeID())
         guard target != rpc.links.local.node else {
-            return try serveBatch(message, &reader, from: source, over: &rpc, at: now, into: &effects)
+            return try serveBatch(message, &reader, from: source, over: &rpc, at: now)
         }
         let batch = [UInt8](copying: try reader.readBytes(reader.remainingByteCount))
         let (link, asked) = (message.link, message.header.request)
@@ -97,7 +95,7 @@ struct ReplicationReceiver: ~Copyable {
         {
             let request = rpc.ask(
                 outbox.address, kind: DataKind.replicateIndirectly,
-                purpose: .indirectBatch(link, request: asked), at: now, into: &effects
+                purpose: .indirectBatch(link, request: asked), at: now
             ) {
                 $0.write(source)
                 $0.write(target)

@@ -60,9 +60,7 @@ struct ReplicationSender: ~Copyable {
     }
 
     /// Something waits in an outbox: it goes at once if nothing was sent lately, and otherwise waits for company.
-    mutating func wake(
-        _ outbox: Outbox, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    mutating func wake(_ outbox: Outbox, over rpc: inout PeerRPC, at now: Moment) {
         let index = index(of: outbox) ?? flushes.count
         if index == flushes.count {
             // The published ownership may be newer than the one that this plane was told of.
@@ -76,37 +74,36 @@ struct ReplicationSender: ~Copyable {
         guard isQuiet || outbox.isOverThreshold else {
             return schedule(index, after: configuration.batchWindow, at: now)
         }
-        flush(index, over: &rpc, at: now, into: &effects)
-        rpc.links.flush(into: &effects.links)
+        flush(index, over: &rpc, at: now)
+        rpc.flush()
     }
 
     /// Looks after the outbox that is due first; an earlier deadline may have taken the place of this one.
-    mutating func flushNext(over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects) {
+    mutating func flushNext(over rpc: inout PeerRPC, at now: Moment) {
         guard let number = timetable.takeDue(at: now.instant),
             let index = flushes.firstIndex(where: { $0.outbox.number == number }),
             flushes[index].dueAt <= now.instant
         else { return }
         flushes[index].dueAt = .distantFuture
-        flush(index, over: &rpc, at: now, into: &effects)
+        flush(index, over: &rpc, at: now)
     }
 
     /// An owner answered a batch, or a member that was to pass it on.
     mutating func receive(
         _ answer: BatchAnswer, to batch: PeerRequest.Key, of outbox: Outbox, isIndirect: Bool,
-        sentAt: Instant,
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+        sentAt: Instant, over rpc: inout PeerRPC, at now: Moment
     ) {
         let index = index(of: outbox)
         switch answer.receipt {
         case .merged, .refusedEntries:
             outbox.confirm(batch.rawValue, at: now.wall)
             replica.backPressure.observe(outbox, at: now.wall)
-            if !answer.isOwner { effects.dissenter = outbox.address }
+            if !answer.isOwner { rpc.effects.dissenter = outbox.address }
             guard let index else { return }
             flushes[index].patience.confirmed(after: now.instant.elapsed(since: sentAt))
             flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
             flushes[index].inFlightCount -= 1
-            flush(index, over: &rpc, at: now, into: &effects)
+            flush(index, over: &rpc, at: now)
         case .clockTooFarAhead, .tooOld:
             // Until it is welcome there is no hurry.
             if let index { flushes[index].pausedUntil = now.instant + configuration.clockRetryDelay }
@@ -133,15 +130,14 @@ struct ReplicationSender: ~Copyable {
     /// An owner answered a question about its copy; `answer` is `nil` when it cannot.
     mutating func receive(
         _ answer: RepairScheduler.Answer?, of outbox: Outbox, sentAt: Instant, over rpc: inout PeerRPC,
-        at now: Moment,
-        into effects: inout DataPlaneEffects
+        at now: Moment
     ) {
         guard let index = index(of: outbox) else { return }
-        guard flushes[index].repair.receive(answer, sentAt: sentAt, over: &rpc, at: now, into: &effects)
+        guard flushes[index].repair.receive(answer, sentAt: sentAt, over: &rpc, at: now)
         else {
             return schedule(index, after: configuration.retryDelay, at: now)
         }
-        flush(index, over: &rpc, at: now, into: &effects)
+        flush(index, over: &rpc, at: now)
     }
 
     /// A request was not answered in time; the next one of its kind gets longer.
@@ -174,9 +170,7 @@ struct ReplicationSender: ~Copyable {
     private func index(of outbox: Outbox) -> Int? { flushes.firstIndex { $0.outbox === outbox } }
 
     /// Sends as many batches as may be in flight.
-    private mutating func flush(
-        _ index: Int, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    private mutating func flush(_ index: Int, over rpc: inout PeerRPC, at now: Moment) {
         let (outbox, pausedUntil) = (flushes[index].outbox, flushes[index].pausedUntil)
         guard pausedUntil <= now.instant else {
             return schedule(index, after: pausedUntil.elapsed(since: now.instant), at: now)
@@ -184,9 +178,9 @@ struct ReplicationSender: ~Copyable {
         // When the member cannot be reached, its copies of hot keys grow old.
         let news = outbox.takeNews()
         if !news.isEmpty {
-            rpc.tell(outbox.address, kind: DataKind.news, at: now, into: &effects) { $0.write(news) }
+            rpc.tell(outbox.address, kind: DataKind.news, at: now) { $0.write(news) }
         }
-        if let delay = flushes[index].repair.advance(over: &rpc, at: now, into: &effects) {
+        if let delay = flushes[index].repair.advance(over: &rpc, at: now) {
             schedule(index, after: delay, at: now)
         }
         while flushes[index].inFlightCount < configuration.maximumBatchesInFlight {
@@ -195,7 +189,7 @@ struct ReplicationSender: ~Copyable {
                 // Looked at again soon, because single changes do not wait for slots.
                 return schedule(index, after: configuration.batchWindow, at: now)
             }
-            guard let isSent = sendBatch(at: index, over: &rpc, at: now, into: &effects) else {
+            guard let isSent = sendBatch(at: index, over: &rpc, at: now) else {
                 if outbox.rest(isComparing: flushes[index].repair.isUnderWay) {
                     schedule(index, after: configuration.batchWindow, at: now)
                 }
@@ -238,9 +232,7 @@ struct ReplicationSender: ~Copyable {
     }
 
     /// Sends one batch; returns `nil` when nothing waits, and `false` when the owner cannot be reached.
-    private mutating func sendBatch(
-        at index: Int, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) -> Bool? {
+    private mutating func sendBatch(at index: Int, over rpc: inout PeerRPC, at now: Moment) -> Bool? {
         let outbox = flushes[index].outbox
         guard let address = recipient(at: index, over: rpc, at: now.instant) else {
             return outbox.isEmpty ? nil : false
@@ -264,7 +256,7 @@ struct ReplicationSender: ~Copyable {
         let (source, placement) = (rpc.links.local.node, placement)
         let isSent = rpc.ask(
             address, kind: isIndirect ? DataKind.replicateIndirectly : DataKind.replicate, as: request,
-            at: now, into: &effects
+            at: now
         ) { writer in
             if isIndirect {
                 writer.write(source)

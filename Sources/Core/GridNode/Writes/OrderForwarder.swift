@@ -72,10 +72,8 @@ struct OrderForwarder: ~Copyable {
     var nextDeadline: Instant { timetable.next }
 
     /// Sends an order on its way, or says that it is to be decided here.
-    mutating func route(
-        _ order: Order, rival: UInt16?, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) -> OrderStep? {
+    mutating func route(_ order: Order, rival: UInt16?, over rpc: inout PeerRPC, at now: Moment) -> OrderStep?
+    {
         var order = order
         if let answer = takeAnswerOfAbandoned(&order) { return .answer(order, answer) }
         // It lies within the permitted offset, unless a clock is wrong; a stand-in then stamps as it can.
@@ -108,7 +106,7 @@ struct OrderForwarder: ~Copyable {
         guard order.isForUser || order.terms.hopCount < Self.maximumHopCount else {
             return .retry(order, after: .notPrimary)
         }
-        return send(order, choice, route, over: &rpc, at: now, into: &effects)
+        return send(order, choice, route, over: &rpc, at: now)
     }
 
     /// Tries again soon after an answer that is no decision, or passes it on to the peer that is to do so.
@@ -139,8 +137,7 @@ struct OrderForwarder: ~Copyable {
 
     /// Takes the answer to an attempt; `clock` is that of its sender.
     mutating func receive(
-        _ answer: OrderAnswer, clock: HybridTimestamp, for key: Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ answer: OrderAnswer, clock: HybridTimestamp, for key: Key, over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
         guard let sent = takeSent(key, abandonedWith: answer) else { return nil }
         var order = sent.order
@@ -160,7 +157,7 @@ struct OrderForwarder: ~Copyable {
         case .unsettled:
             return order.decision.isPlainRead ? .answer(order, answer) : timeOut(order)
         case .notPrimary:
-            effects.dissenter = sent.ownership.addresses[Int(sent.node)]
+            rpc.effects.dissenter = sent.ownership.addresses[Int(sent.node)]
             return .retry(order, after: answer)
         case .again, .inDoubt:
             return .retry(order, after: answer)
@@ -182,17 +179,14 @@ struct OrderForwarder: ~Copyable {
     }
 
     /// Does one thing that is due; returns `false` when there is none.
-    mutating func takeDue(
-        into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) -> Bool {
+    mutating func takeDue(into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         guard let key = timetable.takeDue(at: now.instant) else { return false }
         switch attempts[key] {
         case .pausing(let order):
             attempts.remove(key)
             step = .route(order)
         case .sent(let sent):
-            step = supervise(sent, key, over: &rpc, at: now, into: &effects)
+            step = supervise(sent, key, over: &rpc, at: now)
         case .abandoned, nil:
             break
         }
@@ -210,8 +204,7 @@ struct OrderForwarder: ~Copyable {
 
     private mutating func send(
         _ order: consuming Order, _ choice: OrderRoute.Choice, _ route: OrderRoute, over rpc: inout PeerRPC,
-        at now: Moment,
-        into effects: inout DataPlaneEffects
+        at now: Moment
     ) -> OrderStep? {
         let (ownership, address) = (route.ownership, route.ownership.addresses[Int(choice.node)])
         order.history.target = ownership.table.members[Int(choice.node)].id
@@ -219,7 +212,7 @@ struct OrderForwarder: ~Copyable {
         if isLegacy, case .read = order.decision { return .answer(order, .notPrimary) }
         if isLegacy, order.history.doubt(inheriting: order.terms) != nil { return timeOut(order) }
         if wouldOvertake(order, at: ownership.outboxes[Int(choice.node)], at: now) {
-            rpc.probe(address, at: now, into: &effects)
+            rpc.probe(address, at: now)
             return pause(order, at: now)
         }
         if order.isForUser { order.terms.wantsCopies = ownership.owns(order.slot) }
@@ -245,12 +238,12 @@ struct OrderForwarder: ~Copyable {
         let key = attempts.insert(.abandoned(PeerRequest.Key(rawValue: 0), answer: nil))
         let request = rpc.ask(
             address, kind: isLegacy ? legacyKind : DataKind.order, purpose: .write(.order(key)),
-            tracedBy: order.trace, at: now, into: &effects
+            tracedBy: order.trace, at: now
         ) { if isLegacy { $0.write(legacy: message) } else { $0.write(message) } }
         guard let request else {
             // The connection is full: the order waits for room.
             attempts.remove(key)
-            rpc.probe(address, at: now, into: &effects)
+            rpc.probe(address, at: now)
             return pause(order, at: now)
         }
         timetable.add(key, at: min(now.instant + configuration.probeDelay, order.endsAt))
@@ -282,10 +275,9 @@ struct OrderForwarder: ~Copyable {
     }
 
     /// Looks after an attempt that takes long.
-    private mutating func supervise(
-        _ sent: Sent, _ key: Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) -> OrderStep? {
+    private mutating func supervise(_ sent: Sent, _ key: Key, over rpc: inout PeerRPC, at now: Moment)
+        -> OrderStep?
+    {
         guard now.instant < sent.order.endsAt else {
             attempts.remove(key)
             rpc.take(sent.request)
@@ -309,9 +301,9 @@ struct OrderForwarder: ~Copyable {
             return .route(order)
         }
         // The next ones may be behind the same partition, and there is time to wait for one silence only.
-        rpc.probe(address, at: now, into: &effects)
+        rpc.probe(address, at: now)
         for node in route.candidates where node != route.ownership.localIndex {
-            rpc.probe(route.ownership.addresses[Int(node)], at: now, into: &effects)
+            rpc.probe(route.ownership.addresses[Int(node)], at: now)
         }
         timetable.add(key, at: min(now.instant + configuration.probeDelay / 2, sent.order.endsAt))
         return nil

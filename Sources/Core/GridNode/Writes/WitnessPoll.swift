@@ -69,9 +69,7 @@ struct WitnessPoll: ~Copyable {
 
     /// Begins a poll; `source` is the only member to be asked for copies.
     mutating func begin(
-        _ order: Order, because reason: Reason, source: NodeID? = nil, over rpc: inout PeerRPC,
-        at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ order: Order, because reason: Reason, source: NodeID? = nil, over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
         let ownership = replica.ownership
         let stamp = replica.clock.stamp(at: now.wall)
@@ -83,7 +81,7 @@ struct WitnessPoll: ~Copyable {
             // It is not waited for once more, but hears of this when it is back.
             nodes.removeAll { $0 == primary }
             if rpc.member(primary, of: ownership, supports: .ordering) {
-                rpc.tell(ownership.addresses[Int(primary)], kind: DataKind.inquiry, at: now, into: &effects) {
+                rpc.tell(ownership.addresses[Int(primary)], kind: DataKind.inquiry, at: now) {
                     $0.write(Inquiry(key: order.decision.key, isOfStandIn: true))
                 }
             }
@@ -95,14 +93,13 @@ struct WitnessPoll: ~Copyable {
                 round: PeerRound(asking: nodes, in: ownership), findings: Findings(ownership: ownership),
                 entries: inquiries.map { _ in nil }, isSettled: order.slots.allSatisfy(replica.isSettled),
                 tally: TakeoverTally(ownership, witnessCount: nodes.count)))
-        return advance(key, over: &rpc, at: now, into: &effects)
+        return advance(key, over: &rpc, at: now)
     }
 
     /// A witness has answered an inquiry; `testimony` is `nil` when it cannot.
     mutating func receive(
         _ testimony: Testimony?, from node: UInt16, about index: Int, for key: Key, over rpc: inout PeerRPC,
-        at now: Moment,
-        into effects: inout DataPlaneEffects
+        at now: Moment
     ) -> OrderStep? {
         let kinship = replica.kinship
         let isOver = polls.update(key) { poll in
@@ -124,16 +121,13 @@ struct WitnessPoll: ~Copyable {
             }
             return poll.round.isOver
         }
-        return isOver == true ? conclude(key, at: now, into: &effects) : nil
+        return isOver == true ? conclude(key, at: now, into: &rpc.effects) : nil
     }
 
     /// Does one thing that is due; returns `false` when there is none.
-    mutating func takeDue(
-        into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) -> Bool {
+    mutating func takeDue(into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         guard let key = timetable.takeDue(at: now.instant) else { return false }
-        step = advance(key, over: &rpc, at: now, into: &effects)
+        step = advance(key, over: &rpc, at: now)
         return true
     }
 
@@ -164,9 +158,7 @@ struct WitnessPoll: ~Copyable {
         }
     }
 
-    private mutating func advance(
-        _ key: Key, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) -> OrderStep? {
+    private mutating func advance(_ key: Key, over rpc: inout PeerRPC, at now: Moment) -> OrderStep? {
         guard var poll = polls[key] else { return nil }
         let (ownership, inquiries, trace) = (poll.round.ownership, poll.inquiries, poll.order.trace)
         guard now.instant < poll.order.endsAt else {
@@ -179,8 +171,8 @@ struct WitnessPoll: ~Copyable {
         let age = now.instant.elapsed(since: poll.beganAt)
         let lacking =
             age < configuration.patience ? inquiries.filter { $0.wantsEntry && $0.known == nil } : []
-        poll.round.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now, into: &effects) {
-            node, rpc, effects in
+        poll.round.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now) {
+            node, rpc in
             // What this node has written and evicted since must arrive first, or the witness would answer with what it replaced.
             if let outbox = ownership.outboxes[Int(node)],
                 lacking.contains(where: { outbox.isSending($0.key) })
@@ -188,11 +180,10 @@ struct WitnessPoll: ~Copyable {
                 return nil
             }
             return Self.ask(
-                inquiries, of: node, in: ownership, for: key, tracedBy: trace, over: &rpc, at: now,
-                into: &effects)
+                inquiries, of: node, in: ownership, for: key, tracedBy: trace, over: &rpc, at: now)
         }
         polls[key] = poll
-        guard !poll.round.isOver else { return conclude(key, at: now, into: &effects) }
+        guard !poll.round.isOver else { return conclude(key, at: now, into: &rpc.effects) }
         let delay = poll.round.hasUnasked ? Self.pause : configuration.probeDelay / 2
         timetable.add(key, at: min(now.instant + delay, poll.order.endsAt))
         return nil
@@ -201,16 +192,14 @@ struct WitnessPoll: ~Copyable {
     /// Returns `nil`, and waits for nothing, when the connection has no room for all inquiries.
     private static func ask(
         _ inquiries: [Inquiry], of node: UInt16, in ownership: Ownership, for key: Key,
-        tracedBy trace: TraceContext?,
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+        tracedBy trace: TraceContext?, over rpc: inout PeerRPC, at now: Moment
     ) -> [PeerRequest.Key]? {
         let isLegacy = !rpc.member(node, of: ownership, supports: .ordering)
         var requests: [PeerRequest.Key] = []
         for (index, inquiry) in inquiries.enumerated() {
             let request = rpc.ask(
                 ownership.addresses[Int(node)], kind: isLegacy ? DataKind.read : DataKind.inquiry,
-                purpose: .write(.inquiry(key, node: node, index: index)), tracedBy: trace, at: now,
-                into: &effects
+                purpose: .write(.inquiry(key, node: node, index: index)), tracedBy: trace, at: now
             ) { if isLegacy { $0.writeCountedBytes(inquiry.key.span) } else { $0.write(inquiry) } }
             guard let request else {
                 for request in requests { rpc.take(request) }

@@ -62,8 +62,7 @@ struct WriteConfirmer: ~Copyable {
     /// - Precondition: there are writes.
     mutating func begin(
         _ order: Order, _ writes: [OrderJudge.DecidedWrite], answer: OrderAnswer, over rpc: inout PeerRPC,
-        at now: Moment,
-        into effects: inout DataPlaneEffects
+        at now: Moment
     ) -> OrderStep? {
         let parts = writes.map {
             Part(key: $0.key, write: $0.write, copies: WriteOperation($0.write, order.concern))
@@ -76,10 +75,9 @@ struct WriteConfirmer: ~Copyable {
         timetable.add(.expire(key), at: order.endsAt)
         var step: OrderStep?
         for index in parts.indices {
-            effects.wokenOutboxes += parts[index].write.wokenByNews
+            rpc.effects.wokenOutboxes += parts[index].write.wokenByNews
             step =
-                send(
-                    index, of: key, to: parts[index].copies.waitingNodes, over: &rpc, at: now, into: &effects)
+                send(index, of: key, to: parts[index].copies.waitingNodes, over: &rpc, at: now)
                 ?? step
         }
         return step
@@ -88,38 +86,34 @@ struct WriteConfirmer: ~Copyable {
     /// An owner has answered; `receipt` is `nil` when it cannot, and `isOwner` tells whether it takes itself for one.
     mutating func receive(
         _ receipt: ReplicationReceipt?, isOwner: Bool = true, from node: UInt16, about index: Int,
-        for key: Key, over rpc: inout PeerRPC,
-        at now: Moment, into effects: inout DataPlaneEffects
+        for key: Key, over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
         guard let (name, write) = confirmations.read(key, { ($0.parts[index].key, $0.parts[index].write) })
         else { return nil }
         if receipt?.isForNow ?? true {
-            leaveToOutbox(write, key: name, nodes: [node], into: &effects)
+            leaveToOutbox(write, key: name, nodes: [node], into: &rpc.effects)
         } else {
             write.ownership.outboxes[Int(node)]?.noteArrival(of: write.version, at: now.wall)
         }
         if !isOwner {
             let isCurrent = write.ownership === replica.ownership
-            if isCurrent { effects.dissenter = write.ownership.addresses[Int(node)] }
+            if isCurrent { rpc.effects.dissenter = write.ownership.addresses[Int(node)] }
             timetable.add(
                 .askStrangers(key, part: index),
                 at: now.instant + (isCurrent ? configuration.hedgeDelay : .zero))
         }
-        return advance(index, of: key, over: &rpc, into: &effects) { copies in
+        return advance(index, of: key, over: &rpc) { copies in
             receipt.map { copies.receive($0, from: node, isOwner: isOwner) } ?? copies.fail(node)
         }
     }
 
     /// Does one thing that is due; returns `false` when there is none.
-    mutating func takeDue(
-        into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) -> Bool {
+    mutating func takeDue(into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         guard let task = timetable.takeDue(at: now.instant) else { return false }
         switch task {
-        case .expire(let key): step = expire(key, over: &rpc, into: &effects)
+        case .expire(let key): step = expire(key, over: &rpc)
         case .askStrangers(let key, let index):
-            step = askStrangers(index, of: key, over: &rpc, at: now, into: &effects)
+            step = askStrangers(index, of: key, over: &rpc, at: now)
         }
         return true
     }
@@ -127,8 +121,7 @@ struct WriteConfirmer: ~Copyable {
     // MARK: Private
 
     private mutating func send(
-        _ index: Int, of key: Key, to nodes: [UInt16], over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ index: Int, of key: Key, to nodes: [UInt16], over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
         guard let (part, trace) = confirmations.read(key, { ($0.parts[index], $0.order.trace) }) else {
             return nil
@@ -140,8 +133,7 @@ struct WriteConfirmer: ~Copyable {
             let request = form.flatMap { form in
                 rpc.ask(
                     ownership.addresses[Int(node)], kind: DataKind.replicate,
-                    purpose: .write(.confirmation(key, node: node, index: index)),
-                    tracedBy: trace, at: now, into: &effects
+                    purpose: .write(.confirmation(key, node: node, index: index)), tracedBy: trace, at: now
                 ) {
                     $0.write(ownership.table.fingerprint)
                     $0.write(marks: [])
@@ -152,11 +144,11 @@ struct WriteConfirmer: ~Copyable {
                 _ = confirmations.update(key) { $0.parts[index].requests.append(request) }
             } else {
                 step =
-                    receive(nil, from: node, about: index, for: key, over: &rpc, at: now, into: &effects)
+                    receive(nil, from: node, about: index, for: key, over: &rpc, at: now)
                     ?? step
             }
         }
-        return advance(index, of: key, over: &rpc, into: &effects) { $0.start() } ?? step
+        return advance(index, of: key, over: &rpc) { $0.start() } ?? step
     }
 
     /// The entry as it is stored now: a later version is as good as the one that was written.
@@ -166,7 +158,7 @@ struct WriteConfirmer: ~Copyable {
 
     /// Feeds one event to the count of a part and does what follows.
     private mutating func advance(
-        _ index: Int, of key: Key, over rpc: inout PeerRPC, into effects: inout DataPlaneEffects,
+        _ index: Int, of key: Key, over rpc: inout PeerRPC,
         _ event: (inout WriteOperation) -> WriteOperation.Step
     ) -> OrderStep? {
         var step: OrderStep?
@@ -187,14 +179,13 @@ struct WriteConfirmer: ~Copyable {
             if !wasComplete, confirmation.parts[index].copies.isComplete { confirmation.unfinishedCount -= 1 }
             return confirmation.unfinishedCount == 0
         }
-        if isFinished == true { finish(key, over: &rpc, into: &effects) }
+        if isFinished == true { finish(key, over: &rpc) }
         return step
     }
 
-    private mutating func askStrangers(
-        _ index: Int, of key: Key, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) -> OrderStep? {
+    private mutating func askStrangers(_ index: Int, of key: Key, over rpc: inout PeerRPC, at now: Moment)
+        -> OrderStep?
+    {
         guard var part = confirmations.read(key, { $0.parts[index] }), part.copies.hasStrangers else {
             return nil
         }
@@ -208,17 +199,15 @@ struct WriteConfirmer: ~Copyable {
             nodes = part.copies.waitingNodes
         }
         _ = confirmations.update(key) { $0.parts[index] = part }
-        return send(index, of: key, to: nodes, over: &rpc, at: now, into: &effects)
+        return send(index, of: key, to: nodes, over: &rpc, at: now)
     }
 
-    private mutating func expire(_ key: Key, over rpc: inout PeerRPC, into effects: inout DataPlaneEffects)
-        -> OrderStep?
-    {
+    private mutating func expire(_ key: Key, over rpc: inout PeerRPC) -> OrderStep? {
         guard let confirmation = confirmations[key] else { return nil }
         for part in confirmation.parts where !part.copies.waitingNodes.isEmpty {
-            leaveToOutbox(part.write, key: part.key, nodes: part.copies.waitingNodes, into: &effects)
+            leaveToOutbox(part.write, key: part.key, nodes: part.copies.waitingNodes, into: &rpc.effects)
         }
-        finish(key, over: &rpc, into: &effects)
+        finish(key, over: &rpc)
         guard let answer = confirmation.answer,
             let part = confirmation.parts.first(where: {
                 $0.copies.progress.answered < $0.copies.progress.required
@@ -230,14 +219,14 @@ struct WriteConfirmer: ~Copyable {
         return .answer(confirmation.order, answer.failing(failure))
     }
 
-    private mutating func finish(_ key: Key, over rpc: inout PeerRPC, into effects: inout DataPlaneEffects) {
+    private mutating func finish(_ key: Key, over rpc: inout PeerRPC) {
         guard let confirmation = confirmations.remove(key) else { return }
         timetable.skip { [confirmations] in !confirmations.contains($0.key) }
         for part in confirmation.parts {
             for request in part.requests { rpc.take(request) }
             // Members that became owners meanwhile were not asked.
             if part.write.ownership !== replica.ownership {
-                leaveToOutbox(part.write, key: part.key, nodes: [], into: &effects)
+                leaveToOutbox(part.write, key: part.key, nodes: [], into: &rpc.effects)
             }
         }
         replica.directWrites.end(confirmation.directWrite)

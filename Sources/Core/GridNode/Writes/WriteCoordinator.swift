@@ -60,10 +60,9 @@ struct WriteCoordinator: ~Copyable {
     // MARK: Events
 
     /// Begins an order of a user; its answer is a ``CompletedOperation``.
-    mutating func begin(
-        _ order: consuming Order, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) throws(OperationFailure) {
+    mutating func begin(_ order: consuming Order, over rpc: inout PeerRPC, at now: Moment)
+        throws(OperationFailure)
+    {
         var order = order
         if !order.decision.isPlainRead {
             order.terms.wantsNews =
@@ -75,21 +74,18 @@ struct WriteCoordinator: ~Copyable {
         guard case .update(let update) = order.decision, update.isBlind,
             isImmediate(order, ownership, over: rpc, at: now)
         else {
-            return proceed(.route(order), over: &rpc, at: now, into: &effects)
+            return proceed(.route(order), over: &rpc, at: now)
         }
         let write = try replica.accept(update, at: now.wall)
         replica.recentWrites.noteUnordered(at: now.wall)
-        effects.wokenOutboxes += try replica.replicate(write, key: update.key, to: write.owners)
-        proceed(
-            .pace(order, .decided(.updated(UpdateResult(version: write.version)))), over: &rpc, at: now,
-            into: &effects)
+        rpc.effects.wokenOutboxes += try replica.replicate(write, key: update.key, to: write.owners)
+        proceed(.pace(order, .decided(.updated(UpdateResult(version: write.version)))), over: &rpc, at: now)
     }
 
     /// Begins an order of a peer, unless there is an `overload`.
     mutating func serveOrder(
         _ message: PeerMessage, _ reader: inout WireReader, tracedBy trace: TraceContext?,
-        unless overload: OperationFailure?,
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
+        unless overload: OperationFailure?, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         let (kind, header, link) = (message.kind, message.header, message.link)
         let sent: OrderMessage
@@ -104,7 +100,7 @@ struct WriteCoordinator: ~Copyable {
             return rpc.decline(kind: kind, header, on: link, at: now)
         }
         if let trace, kind == DataKind.order {
-            effects.report(trace, TracedRequest.Kind(sent.decision), from: rpc.links.peer(of: link))
+            rpc.effects.report(trace, TracedRequest.Kind(sent.decision), from: rpc.links.peer(of: link))
         }
         if sent.terms.wantsNews, let holder = rpc.outbox(behind: link, in: replica.ownership) {
             for key in sent.decision.keys { replica.willBeCopied(key.span, by: holder, at: now.wall) }
@@ -126,7 +122,7 @@ struct WriteCoordinator: ~Copyable {
         } else {
             step = .route(order)
         }
-        proceed(step, over: &rpc, at: now, into: &effects)
+        proceed(step, over: &rpc, at: now)
     }
 
     /// Tells a member that is about to decide what this node knows of a key.
@@ -144,114 +140,97 @@ struct WriteCoordinator: ~Copyable {
     /// Reads the answer to a question; returns `false` when it is of a kind that does not answer it.
     mutating func receive(
         kind: UInt8, _ reader: inout WireReader, _ header: DataHeader, to question: Question,
-        over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) -> Bool {
         let step: OrderStep?
         switch (question, kind) {
         case (.order(let key), DataKind.orderAnswer):
             step = forwarder.receive(
-                try reader.readOrderAnswer(), clock: header.clock, for: key, over: &rpc, at: now,
-                into: &effects)
+                try reader.readOrderAnswer(), clock: header.clock, for: key, over: &rpc, at: now)
         case (.order(let key), DataKind.updateAnswer):
             let answer: OrderAnswer =
                 if case .decided(let answer) = try reader.readUpdateAnswer() { .decided(answer) } else {
                     .notPrimary
                 }
-            step = forwarder.receive(
-                answer, clock: header.clock, for: key, over: &rpc, at: now, into: &effects)
+            step = forwarder.receive(answer, clock: header.clock, for: key, over: &rpc, at: now)
         case (.inquiry(let key, let node, let index), DataKind.testimony):
             step = poll.receive(
-                try reader.readTestimony(), from: node, about: index, for: key, over: &rpc, at: now,
-                into: &effects)
+                try reader.readTestimony(), from: node, about: index, for: key, over: &rpc, at: now)
         case (.inquiry(let key, let node, let index), DataKind.readAnswer):
             let (answer, _, marks) = (
                 try reader.readReplicaAnswer(), try reader.readOwnerMark(), try reader.readMarks()
             )
             step = poll.receive(
-                Testimony(answer, marks: marks), from: node, about: index, for: key, over: &rpc, at: now,
-                into: &effects)
+                Testimony(answer, marks: marks), from: node, about: index, for: key, over: &rpc, at: now)
         case (.confirmation(let key, let node, let index), DataKind.replicated):
             let receipt = ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries
             let isOwner = try reader.readOwnerMark() || replica.isLeaving
             step = confirmer.receive(
-                receipt, isOwner: isOwner, from: node, about: index, for: key, over: &rpc, at: now,
-                into: &effects)
+                receipt, isOwner: isOwner, from: node, about: index, for: key, over: &rpc, at: now)
         case (.order, _), (.inquiry, _), (.confirmation, _):
             return false
         }
-        proceed(step, over: &rpc, at: now, into: &effects)
+        proceed(step, over: &rpc, at: now)
         return true
     }
 
     /// A question will not be answered; `wasSent` tells whether it may have been acted on all the same.
-    mutating func fail(
-        _ question: Question, wasSent: Bool, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    mutating func fail(_ question: Question, wasSent: Bool, over rpc: inout PeerRPC, at now: Moment) {
         let step =
             switch question {
             case .order(let key):
                 forwarder.fail(key, wasSent: wasSent, at: now)
             case .inquiry(let key, let node, let index):
-                poll.receive(nil, from: node, about: index, for: key, over: &rpc, at: now, into: &effects)
+                poll.receive(nil, from: node, about: index, for: key, over: &rpc, at: now)
             case .confirmation(let key, let node, let index):
-                confirmer.receive(
-                    nil, from: node, about: index, for: key, over: &rpc, at: now, into: &effects)
+                confirmer.receive(nil, from: node, about: index, for: key, over: &rpc, at: now)
             }
-        proceed(step, over: &rpc, at: now, into: &effects)
+        proceed(step, over: &rpc, at: now)
     }
 
-    mutating func reachedDeadline(
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
         while let (order, answer) = paced.takeDue(at: now.instant) {
-            finish(order, answer, isDecidedHere: true, over: &rpc, at: now, into: &effects)
+            finish(order, answer, isDecidedHere: true, over: &rpc, at: now)
         }
         var step: OrderStep?
-        while forwarder.takeDue(into: &step, over: &rpc, at: now, into: &effects)
-            || poll.takeDue(into: &step, over: &rpc, at: now, into: &effects)
-            || confirmer.takeDue(into: &step, over: &rpc, at: now, into: &effects)
+        while forwarder.takeDue(into: &step, over: &rpc, at: now)
+            || poll.takeDue(into: &step, over: &rpc, at: now)
+            || confirmer.takeDue(into: &step, over: &rpc, at: now)
         {
-            proceed(step.take(), over: &rpc, at: now, into: &effects)
+            proceed(step.take(), over: &rpc, at: now)
         }
     }
 
     // MARK: Steps
 
     /// Takes an order from step to step until it has to wait; whatever is tried again waits first, so this ends.
-    private mutating func proceed(
-        _ first: consuming OrderStep?, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    private mutating func proceed(_ first: consuming OrderStep?, over rpc: inout PeerRPC, at now: Moment) {
         var next = first
         while let step = next.take() {
             switch consume step {
             case .route(let order, let rival):
-                next = forwarder.route(order, rival: rival, over: &rpc, at: now, into: &effects)
+                next = forwarder.route(order, rival: rival, over: &rpc, at: now)
             case .decide(let order, let findings):
-                next = decide(order, after: findings, over: &rpc, at: now, into: &effects)
+                next = decide(order, after: findings, over: &rpc, at: now)
             case .fetchCopies(let order, let answer, let source):
-                next = poll.begin(
-                    order, because: .copying(answer), source: source, over: &rpc, at: now, into: &effects)
+                next = poll.begin(order, because: .copying(answer), source: source, over: &rpc, at: now)
             case .retry(let order, let answer):
                 next = forwarder.retry(order, after: answer, at: now)
             case .pace(let order, let answer):
-                pace(order, answer, over: &rpc, at: now, into: &effects)
+                pace(order, answer, over: &rpc, at: now)
             case .answer(let order, let answer):
-                finish(order, answer, isDecidedHere: false, over: &rpc, at: now, into: &effects)
+                finish(order, answer, isDecidedHere: false, over: &rpc, at: now)
             }
         }
     }
 
     private mutating func decide(
-        _ order: Order, after findings: WitnessPoll.Findings?, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ order: Order, after findings: WitnessPoll.Findings?, over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
         do throws(OperationFailure) {
             switch try judge.judge(order, after: findings, at: now) {
             case .made(let ruling):
-                return try spread(ruling, of: order, after: findings, over: &rpc, at: now, into: &effects)
+                return try spread(ruling, of: order, after: findings, over: &rpc, at: now)
             case .read(let answer):
                 return .pace(order, answer)
             case .needs(let reason):
@@ -260,8 +239,7 @@ struct WriteCoordinator: ~Copyable {
                 guard isPrimary || replica.ownership.owns(order.slot) else {
                     return .retry(order, after: .notPrimary)
                 }
-                return poll.begin(
-                    order, because: isPrimary ? reason : .standIn, over: &rpc, at: now, into: &effects)
+                return poll.begin(order, because: isPrimary ? reason : .standIn, over: &rpc, at: now)
             case .refused(let answer):
                 return .retry(order, after: answer)
             }
@@ -273,20 +251,19 @@ struct WriteCoordinator: ~Copyable {
     /// Replicates what was decided here.
     private mutating func spread(
         _ ruling: OrderJudge.Ruling, of order: Order, after findings: WitnessPoll.Findings?,
-        over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        over rpc: inout PeerRPC, at now: Moment
     ) throws(OperationFailure) -> OrderStep? {
         var unconfirmed: [OrderJudge.DecidedWrite] = []
         for made in ruling.writes {
             for holder in findings?.holders ?? [] where holder.key == made.key {
                 guard let outbox = findings?.ownership.outboxes[Int(holder.node)] else { continue }
-                effects.wake(
+                rpc.effects.wake(
                     outbox, after: outbox.enqueue(made.key, in: made.write.slot, version: made.write.version))
             }
             if made.write.needsConfirmation(for: order.concern) {
                 unconfirmed.append(made)
             } else {
-                effects.wokenOutboxes += try replica.replicate(
+                rpc.effects.wokenOutboxes += try replica.replicate(
                     made.write, key: made.key, to: made.write.owners)
             }
         }
@@ -294,19 +271,17 @@ struct WriteCoordinator: ~Copyable {
             order.terms.wantsCopies && !order.isForUser ? judge.copies(of: ruling, order.decision) : []
         let answer = OrderAnswer.decided(ruling.answer, copies: copies)
         guard !unconfirmed.isEmpty else { return .pace(order, answer) }
-        return confirmer.begin(order, unconfirmed, answer: answer, over: &rpc, at: now, into: &effects)
+        return confirmer.begin(order, unconfirmed, answer: answer, over: &rpc, at: now)
     }
 
     /// Answers at once, or after a while if it was a write and one of its owners is far behind.
-    private mutating func pace(
-        _ order: Order, _ answer: OrderAnswer, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    private mutating func pace(_ order: Order, _ answer: OrderAnswer, over rpc: inout PeerRPC, at now: Moment)
+    {
         let pressure =
             order.decision.isUpdate
             ? replica.backPressure.percentage(in: order.slot, replica.ownership, at: now.wall) : 0
         guard pressure > 0 else {
-            return finish(order, answer, isDecidedHere: true, over: &rpc, at: now, into: &effects)
+            return finish(order, answer, isDecidedHere: true, over: &rpc, at: now)
         }
         replica.counters.count(.writeSlowed)
         let pause = min(configuration.maximumWritePause, configuration.writeTimeout) * pressure / 100
@@ -314,8 +289,7 @@ struct WriteCoordinator: ~Copyable {
     }
 
     private mutating func finish(
-        _ order: Order, _ answer: OrderAnswer, isDecidedHere: Bool, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ order: Order, _ answer: OrderAnswer, isDecidedHere: Bool, over rpc: inout PeerRPC, at now: Moment
     ) {
         forwarder.forget(order.history, over: &rpc)
         switch order.client {
@@ -326,8 +300,7 @@ struct WriteCoordinator: ~Copyable {
                 if case .read = order.decision { return degradedReads.append(order) }
                 preconditionFailure("the change of a user ended with \(answer)")
             }
-            if case .failed = told { rpc.statistics.failedOperationCount += 1 }
-            effects.completed.append(CompletedOperation(operation: id, answer: told))
+            rpc.complete(id, with: told)
         case .peer(let link, let request):
             rpc.reply(kind: DataKind.orderAnswer, to: request, on: link, at: now) { $0.write(answer) }
         case .legacyPeer(let link, let request):
