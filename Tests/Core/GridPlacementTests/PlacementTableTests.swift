@@ -44,7 +44,7 @@ struct PlacementTableTests {
         #expect(table.primary(of: slot) == nil)
         #expect(!table.owns(0, slot))
         #expect(table.slotCount(of: 0) == 0)
-        #expect(table.ownedRanges(of: 0).isEmpty)
+        #expect(table.slots(ownedBy: 0).ranges.isEmpty)
         #expect(table.index(of: NodeID(name: "node-0", epoch: 1)) == nil)
     }
 
@@ -54,7 +54,7 @@ struct PlacementTableTests {
 
         #expect(table.slotCount(of: 0) == 16_384)
         #expect(table.primarySlotCount(of: 0) == 16_384)
-        #expect(table.ownedRanges(of: 0) == [KeySlot(index: 0)...KeySlot(index: 16_383)])
+        #expect(table.slots(ownedBy: 0).ranges == [0..<16_384])
     }
 
     @Test("The slots of a member are those in whose lists it is")
@@ -152,18 +152,14 @@ struct PlacementTableTests {
         let table = makeTable(makeMembers(9))
 
         for member in 0..<UInt16(9) {
-            let ranges = table.ownedRanges(of: member)
-            let slots = ranges.flatMap {
-                ($0.lowerBound.index...$0.upperBound.index).map(KeySlot.init(index:))
-            }
+            let ranges = table.slots(ownedBy: member).ranges
+            let slots = ranges.joined().map { KeySlot(index: UInt16($0)) }
             #expect(slots == allSlots.filter { table.owns(member, $0) })
             #expect(slots.count == table.slotCount(of: member))
             for (range, next) in zip(ranges, ranges.dropFirst()) {
-                #expect(Int(range.upperBound.index) + 1 < Int(next.lowerBound.index))
+                #expect(range.upperBound < next.lowerBound)
             }
-            let primaries = table.primaryRanges(of: member).reduce(0) {
-                $0 + Int($1.upperBound.index - $1.lowerBound.index) + 1
-            }
+            let primaries = allSlots.count { table.primary(of: $0) == member }
             #expect(primaries == table.primarySlotCount(of: member))
         }
     }
