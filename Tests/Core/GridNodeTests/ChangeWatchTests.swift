@@ -78,4 +78,31 @@ struct ChangeWatchTests {
         let wasTold = told.load(ordering: .relaxed)
         #expect(!wasTold)
     }
+
+    @Test("Every subscriber is told, also after another one has ended")
+    func subscribers() {
+        let told = Locked<[Int]>([])
+        let subscriptions = (0..<3).map { number in
+            replica.changeWatch.subscribe { _ in told.withLock { $0.append(number) } }
+        }
+
+        replica.changeWatch.note(.everything)
+        replica.changeWatch.cancel(subscriptions[1])
+        replica.changeWatch.note(.everything)
+
+        #expect(told.withLock { $0 } == [0, 1, 2, 0, 2])
+    }
+
+    @Test("Every observer of entries hears of an expiry, which is one change")
+    func entryObservers() throws {
+        let told = Locked<[EntryEvent]>([])
+        for _ in 0..<2 { replica.observeEntries { event, _ in told.withLock { $0.append(event) } } }
+        _ = try replica.accept(
+            EntryUpdate(key: key, value: .store(key), expiry: .at(start + .seconds(1))), at: start)
+
+        let changes = changes { _ = replica.store.sweep(budget: 1_000, at: start + .seconds(2)) }
+
+        #expect(told.withLock { $0 } == [.added, .added, .expired, .expired])
+        #expect(changes == [.key(key)])
+    }
 }

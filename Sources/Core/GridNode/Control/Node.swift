@@ -134,6 +134,7 @@ package struct Node: ~Copyable, LinkOwner {
     /// Traps when a component contradicts itself.
     package func checkInvariants() {
         membership.checkInvariants()
+        placer.checkInvariants()
         replica.slots.checkInvariants()
         handoff.checkInvariants()
         tombstones.checkInvariants()

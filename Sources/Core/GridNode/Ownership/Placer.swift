@@ -66,6 +66,12 @@ struct Placer: Sendable {
         absences.append((member, replica.clock.stamp(at: now.wall)))
     }
 
+    func checkInvariants() {
+        precondition(
+            outboxes.elementsEqual(replica.ownership.outboxes.compactMap { $0 }, by: ===),
+            "outboxes are not published")
+    }
+
     private mutating func outbox(for member: Member, formerly known: Outbox?) -> Outbox {
         if let known, known.address == member.address { return known }
         defer { nextOutboxNumber += 1 }

@@ -1,0 +1,128 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridMembership
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+import Testing
+
+@testable import GridNode
+
+private let start = Moment(instant: .zero + .seconds(1), wall: WallTime(milliseconds: 1_000_000_000_000))
+
+private func moment(after seconds: Int) -> Moment {
+    Moment(instant: start.instant + .seconds(seconds), wall: start.wall + .seconds(seconds))
+}
+
+/// The membership of a node that has founded a cluster.
+private func founder() -> Membership {
+    var membership = Membership(
+        local: Member(id: identity(0).node, address: identity(0).address),
+        configuration: MembershipConfiguration(), random: SeededRandom(seed: 1))
+    var effects = MembershipEffects()
+    membership.start(seeds: [], at: start.instant, into: &effects)
+    return membership
+}
+
+@Suite("The placer")
+struct PlacerTests {
+    @Test("The same members are not placed twice")
+    func once() throws {
+        let replica = makeReplica(0)
+        var placer = Placer(
+            replica: replica, configuration: NodeConfiguration(identity: identity(0)),
+            placements: PlacementMemory())
+        var membership = founder()
+
+        let first = placer.place(on: &membership, isLeaving: false, at: start)
+        replica.publish(try #require(first))
+        let second = placer.place(on: &membership, isLeaving: false, at: start)
+        let leaving = placer.place(on: &membership, isLeaving: true, at: start)
+
+        placer.checkInvariants()
+        #expect(first?.localSlots.count == 16_384)
+        #expect(second == nil)
+        #expect(leaving?.localSlots.count == 0)
+        #expect(leaving?.primarySlots.count == 16_384)
+    }
+}
+
+@Suite("The handoff of slots")
+struct HandoffTests {
+    private let replica = makeReplica(0)
+
+    /// The handoff of a node that has just joined two others.
+    private func joined() -> Handoff {
+        var handoff = Handoff(replica: replica, configuration: NodeConfiguration(identity: identity(0)))
+        var effects = NodeEffects()
+        handoff.publish(makeOwnership(local: 0, count: 3), at: start, into: &effects)
+        return handoff
+    }
+
+    @Test("Slots are settled only when nobody has handed anything over for ten seconds")
+    func quiet() {
+        var handoff = joined()
+        replica.slots.expectHandOver(at: moment(after: 4).instant)
+
+        let early = handoff.ownersToHear(in: founder(), at: moment(after: 10).instant)
+        #expect(early == nil)
+        #expect(handoff.nextDeadline == moment(after: 14).instant)
+
+        let owners = handoff.ownersToHear(in: founder(), at: moment(after: 14).instant)
+        handoff.settle(despite: [], keepsStrays: false, at: moment(after: 14))
+
+        handoff.checkInvariants()
+        #expect(owners == [identity(1).node, identity(2).node])
+        #expect(replica.slots.settledCount == replica.slots.ownedCount)
+        #expect(!handoff.isSettling)
+    }
+
+    @Test("The slots of a silent owner go on syncing, also after the node has stopped waiting")
+    func silent() {
+        var handoff = joined()
+
+        let waits = [10, 69, 70].map { seconds in
+            handoff.settle(despite: [identity(1).node], keepsStrays: true, at: moment(after: seconds))
+            return handoff.isSettling
+        }
+
+        #expect(waits == [true, true, false])
+        #expect(replica.slots.settledCount == replica.ownership.slots(sharedWith: 2).count)
+        #expect(handoff.nextDeadline == moment(after: 130).instant)
+    }
+}
+
+@Suite("The collection of tombstones")
+struct TombstoneGCTests {
+    @Test(
+        "An agreement lets tombstones go early only while no member is missing",
+        arguments: [(false, 0), (true, 1)])
+    func missing(isMissing: Bool, tombstoneCount: Int) throws {
+        let (replica, configuration) = (makeReplica(1), NodeConfiguration(identity: identity(1)))
+        let (ownership, key) = (makeOwnership(local: 1, count: 2), bytes("key"))
+        replica.publish(ownership)
+        let write = try replica.accept(EntryUpdate(key: key, value: .delete), at: start.wall)
+        var tombstones = TombstoneGC(replica: replica, configuration: configuration)
+        tombstones.ownershipChanged(to: ownership, at: start.instant)
+        if isMissing { replica.completeness.absentees = [identity(2).node] }
+        var writer = WireWriter()
+        writer.write(ownership.table.fingerprint)
+        writer.write(write.version.timestamp.packed)
+        let horizon = writer.takeBytes()
+        var reader = WireReader(horizon.span)
+        var links = LinkTable(local: identity(1), lane: .control, configuration: LinkConfiguration())
+        var effects = NodeEffects()
+
+        try tombstones.receiveHorizon(&reader, from: identity(0).node)
+        tombstones.reachedDeadline(
+            during: Handoff(replica: replica, configuration: configuration), outboxes: [], through: &links,
+            at: moment(after: 5), into: &effects)
+        _ = replica.store.sweep(budget: 1_000, at: moment(after: 5).wall)
+
+        tombstones.checkInvariants()
+        #expect(replica.store.statistics.tombstoneCount == tombstoneCount)
+    }
+}
