@@ -58,7 +58,7 @@ extension QuantityUnit {
 
 /// A number and the unit after it, which may be missing.
 struct QuantityTerm {
-    let number: DecimalNumber
+    let number: NumberLiteral
     let unit: Substring
 
     /// Splits `1h30m` or `1 h 30 m` into its terms; `nil` when the text is not numbers with units between them.
@@ -70,7 +70,7 @@ struct QuantityTerm {
             rest = rest[digits.endIndex...].drop(while: \.isWhitespace)
             let unit = rest.prefix { $0.isLetter || $0 == "%" }
             rest = rest[unit.endIndex...].drop(while: \.isWhitespace)
-            guard let number = DecimalNumber(digits) else { return nil }
+            guard let number = NumberLiteral(digits) else { return nil }
             terms.append(QuantityTerm(number: number, unit: unit))
         }
         return terms.isEmpty ? nil : terms

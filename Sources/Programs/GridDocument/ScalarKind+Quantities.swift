@@ -7,7 +7,7 @@ extension ScalarKind where Value == Duration {
             "a duration from \(ScalarSpelling.duration($0.lowerBound)) to \(ScalarSpelling.duration($0.upperBound))"
         }
         return ScalarKind(expected: expected ?? "a duration such as '5m', '1h30m' or '250ms'") { text in
-            if DecimalNumber(text[...])?.integer == 0 { return check(.zero) }
+            if NumberLiteral(text[...])?.integer == 0 { return check(.zero) }
             guard let terms = QuantityTerm.terms(of: text) else { return .mismatch(advice: advice) }
             var nanoseconds: Int64 = 0
             var unitsLeft = QuantityUnit.durations[...]

@@ -111,7 +111,7 @@ extension ScalarKind where Value: FixedWidthInteger {
         return ScalarKind(expected: expected) { text in
             let digits = text.hasPrefix("-") || text.hasPrefix("+") ? text.dropFirst() : text[...]
             if let advice = ambiguity(ofInteger: digits) { return .mismatch(advice: advice) }
-            guard let magnitude = DecimalNumber(digits)?.integer,
+            guard let magnitude = NumberLiteral(digits)?.integer,
                 let value = Value((text.hasPrefix("-") ? "-" : "") + String(magnitude)), range.contains(value)
             else { return .mismatch() }
             return .value(value)

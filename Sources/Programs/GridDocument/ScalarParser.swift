@@ -45,7 +45,7 @@ package enum ScalarParser {
             let isUnit =
                 word == "%" || QuantityUnit.duration(named: word) != nil
                 || QuantityUnit.size(named: word) != nil
-            if isUnit, let last = words.last, DecimalNumber(last.drop { $0 == "-" }) != nil {
+            if isUnit, let last = words.last, NumberLiteral(last.drop { $0 == "-" }) != nil {
                 words[words.count - 1] += word
             } else {
                 words.append(word.allSatisfy(\.isLetter) ? word.lowercased() : String(word))

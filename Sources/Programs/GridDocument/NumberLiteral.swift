@@ -1,7 +1,7 @@
-/// A non-negative decimal number, kept exactly.
+/// A non-negative decimal number as a setting spells it, kept exactly.
 ///
 /// Binary floating point would turn `0.1s` into something other than 100 ms.
-struct DecimalNumber {
+struct NumberLiteral {
     private let whole: UInt64
     private let fraction: UInt64
     /// The power of ten by which `fraction` is divided.
