@@ -192,7 +192,7 @@ let programs: [Target] = [
         ], resources: dashboardParts.map { .embedInCode("Page/\($0)") }),
     module(
         "Sources", "GridCacheConfiguration",
-        ["GridCache", "GridConfiguration", "GridIdentity", "GridReplication"]),
+        ["GridCache", "GridConfiguration", "GridDocument", "GridIdentity", "GridReplication"]),
     .executableTarget(
         name: "gridcached",
         dependencies: [
@@ -335,10 +335,9 @@ let testing: [Target] = [
     tests(
         "Programs", "gridcached",
         [
-            "GridCacheConfiguration", "GridCommands", "GridConfiguration", "GridDeterminism", "GridDriver",
-            "GridIdentity",
-            "GridLink", "GridMembership", "GridNode", "GridSidecar", "GridStore", "GridTLS", "GridTransport",
-            "gridcached",
+            "GridCacheConfiguration", "GridCommands", "GridConfiguration", "GridDeterminism", "GridDocument",
+            "GridDriver", "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridSidecar",
+            "GridStore", "GridTLS", "GridTransport", "gridcached",
         ]),
     tests(
         "Programs", "gridctl",

@@ -1,5 +1,6 @@
 public import GridCache
 private import GridConfiguration
+private import GridDocument
 
 extension GridCache.Options {
     /// Reads the options from a `gridcached` configuration file, in YAML or JSON.
@@ -21,7 +22,7 @@ extension GridCache.Options {
     public init(contentsOf path: String, onWarning: (String) -> Void) throws(GridCacheError) {
         let loader = ConfigurationLoader(
             arguments: ["--config", path], environment: environmentVariables(), hostName: hostName(),
-            readFile: readWholeFile)
+            readFile: readWholeFile, parse: DocumentReader.read)
         do throws(ConfigurationProblems) {
             guard case .run(let configuration) = try loader.load() else {
                 preconditionFailure("there is no flag that asks for a text")

@@ -1,4 +1,4 @@
-private import GridDocument
+package import GridDocument
 private import GridIdentity
 private import GridMembership
 private import GridStore
@@ -10,22 +10,24 @@ private import GridStore
 ///
 ///     let loader = ConfigurationLoader(
 ///         arguments: Array(CommandLine.arguments.dropFirst()), environment: environmentVariables(),
-///         hostName: hostName(), readFile: readWholeFile)
+///         hostName: hostName(), readFile: readWholeFile, parse: DocumentReader.read)
 package struct ConfigurationLoader: Sendable {
     private let arguments: [String]
     private let environment: [(String, String)]
     private let hostName: String
     private let readFile: @Sendable (String) throws(FileProblem) -> [UInt8]
+    private let parse: DocumentParser
 
     /// Names the sources; `arguments` do not include the name of the program.
     package init(
         arguments: [String], environment: [(String, String)], hostName: String,
-        readFile: @escaping @Sendable (String) throws(FileProblem) -> [UInt8]
+        readFile: @escaping @Sendable (String) throws(FileProblem) -> [UInt8], parse: @escaping DocumentParser
     ) {
         self.arguments = arguments
         self.environment = environment
         self.hostName = hostName
         self.readFile = readFile
+        self.parse = parse
     }
 
     /// Reads all sources and checks every value and their combination.
@@ -73,7 +75,7 @@ package struct ConfigurationLoader: Sendable {
 
     private func layer(of path: String, namedBy origin: SettingOrigin) -> SettingLayer {
         do throws(FileProblem) {
-            return FileScanner(try readFile(path), fileName: path).layer
+            return FileScanner(try readFile(path), fileName: path, parse: parse).layer
         } catch {
             let message = "the file \(path.quotedForMessage) \(error)"
             return SettingLayer(problems: [ConfigurationProblem(origin, message)])

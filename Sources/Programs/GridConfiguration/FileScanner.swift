@@ -16,10 +16,10 @@ struct FileScanner {
     }
 
     /// Reads all of `bytes`; `fileName` is repeated in messages.
-    init(_ bytes: [UInt8], fileName: String) {
+    init(_ bytes: [UInt8], fileName: String, parse: DocumentParser) {
         self.fileName = fileName
         let sink = DocumentProblemSink()
-        let document = DocumentReader.read(bytes, fileName: fileName, problems: sink)
+        let document = parse(bytes, fileName, sink)
         for problem in sink.problems {
             report(problem.position, problem.path.isEmpty ? nil : problem.path, problem.message)
         }

@@ -1,5 +1,5 @@
 /// A character that looks like ASCII, or like nothing, and usually comes from a web page or a word processor.
-enum StrayCharacter {
+package enum StrayCharacter {
     case space
     case invisible
     case quote
@@ -36,7 +36,7 @@ extension StrayCharacter {
     /// The stray character that probably caused a syntax error in `line`, with what to do about it.
     ///
     /// The parser often fails a line late, so the previous line with content is searched too.
-    static func cause(
+    package static func cause(
         ofErrorInLine line: Int, of bytes: ArraySlice<UInt8>
     ) -> (position: DocumentPosition, advice: String)? {
         let lines = String(decoding: bytes, as: UTF8.self)
@@ -69,7 +69,7 @@ extension String {
 
 extension Unicode.Scalar {
     /// As in `U+00A0`.
-    var codePointName: String {
+    package var codePointName: String {
         let digits = String(value, radix: 16, uppercase: true)
         return "U+" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits
     }

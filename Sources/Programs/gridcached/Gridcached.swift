@@ -1,4 +1,5 @@
 import GridConfiguration
+import GridDocument
 import GridRuntime
 
 #if canImport(Glibc)
@@ -21,7 +22,8 @@ import GridRuntime
         let task = ProgramTask(takingFrom: &arguments)
         let environment = environmentVariables()
         let loader = ConfigurationLoader(
-            arguments: arguments, environment: environment, hostName: hostName(), readFile: readWholeFile)
+            arguments: arguments, environment: environment, hostName: hostName(), readFile: readWholeFile,
+            parse: DocumentReader.read)
         do throws(ConfigurationProblems) {
             switch try loader.load() {
             case .print(let text): StandardStream.output.write(text)

@@ -1,4 +1,5 @@
 import GridConfiguration
+import GridDocument
 import Testing
 
 /// Invented flags, variables and files for a loader.
@@ -24,7 +25,8 @@ struct ConfigurationSources {
 
     func load() throws(ConfigurationProblems) -> ConfigurationOutcome {
         try ConfigurationLoader(
-            arguments: flags, environment: environment, hostName: hostName, readFile: read
+            arguments: flags, environment: environment, hostName: hostName, readFile: read,
+            parse: DocumentReader.read
         ).load()
     }
 

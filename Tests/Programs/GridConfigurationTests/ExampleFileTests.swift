@@ -1,5 +1,6 @@
 import Glibc
 import GridConfiguration
+import GridDocument
 import GridIdentity
 import Testing
 
@@ -20,7 +21,7 @@ struct ExampleFileTests {
         let outcome = try ConfigurationLoader(
             arguments: ["--config", "\(Self.root)/configs/sidecar/\(name)"], environment: [],
             hostName: "host",
-            readFile: readWholeFile
+            readFile: readWholeFile, parse: DocumentReader.read
         ).load()
         guard case .run(let configuration) = outcome else {
             throw ConfigurationSources.UnexpectedText(text: "\(outcome)")

@@ -2,6 +2,7 @@ import GridCache
 import GridCacheConfiguration
 import GridCommands
 import GridConfiguration
+import GridDocument
 import GridSidecar
 import Testing
 
@@ -79,7 +80,7 @@ struct MemberOptionsTests {
     private func load(_ arguments: String...) throws -> SidecarConfiguration {
         let loader = ConfigurationLoader(
             arguments: arguments, environment: [], hostName: "host",
-            readFile: { _ throws(FileProblem) in throw .absent })
+            readFile: { _ throws(FileProblem) in throw .absent }, parse: DocumentReader.read)
         guard case .run(let configuration) = try loader.load() else {
             throw Unexpected()
         }
