@@ -136,7 +136,8 @@ let programs: [Target] = [
         name: "CYAML", path: "Sources/Programs/CYAML", pkgConfig: "yaml-0.1",
         providers: [.apt(["libyaml-dev"]), .brew(["libyaml"])]),
     module("Sources/Programs", "GridCommandLine", ["GridIdentity"]),
-    module("Sources/Programs", "GridDocument", ["CYAML", "GridIdentity"]),
+    module("Sources/Programs", "GridDocument", ["GridIdentity"]),
+    module("Sources/Programs", "GridYAML", ["CYAML", "GridDocument"]),
     module(
         "Sources/Programs", "GridConfiguration",
         [
@@ -192,20 +193,20 @@ let programs: [Target] = [
         ], resources: dashboardParts.map { .embedInCode("Page/\($0)") }),
     module(
         "Sources", "GridCacheConfiguration",
-        ["GridCache", "GridConfiguration", "GridDocument", "GridIdentity", "GridReplication"]),
+        ["GridCache", "GridConfiguration", "GridIdentity", "GridReplication", "GridYAML"]),
     .executableTarget(
         name: "gridcached",
         dependencies: [
             "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCollections", "GridCommandLine",
             "GridCommands", "GridConfiguration", "GridDeterminism", "GridDocument", "GridDriver",
             "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication", "GridRuntime",
-            "GridSidecar", "GridTLS", "GridTransport",
+            "GridSidecar", "GridTLS", "GridTransport", "GridYAML",
         ], path: "Sources/Programs/gridcached", swiftSettings: memorySafe),
     .executableTarget(
         name: "gridctl",
         dependencies: [
             "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridHTTPClient", "GridIdentity", "GridRuntime", "GridTLS",
+            "GridHTTPClient", "GridIdentity", "GridRuntime", "GridTLS", "GridYAML",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),
 ]
@@ -224,12 +225,14 @@ let simulator: [Target] = [
             "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridStore",
             "GridVersioning", "GridWire",
         ], resources: pageParts.map { .embedInCode("Page/\($0)") }),
+    module(
+        "Simulator", "GridScenarioFiles", ["GridConfiguration", "GridDocument", "GridSimulator", "GridYAML"]),
     .target(name: "CGridScenarios", path: "Simulator/CGridScenarios"),
     .executableTarget(
         name: "gridsim",
         dependencies: [
             "CGridScenarios", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridIdentity", "GridSimulator",
+            "GridIdentity", "GridScenarioFiles", "GridSimulator",
         ],
         path: "Simulator/gridsim", swiftSettings: memorySafe),
 ]
@@ -309,9 +312,9 @@ let testing: [Target] = [
         ["GridDeterminism", "GridIdentity", "GridRuntime", "GridTLS", "GridTransport", quic]),
     tests(
         "Programs", "GridConfiguration",
-        ["GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity"]),
+        ["GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity", "GridYAML"]),
     tests("Programs", "GridCommandLine", ["GridCommandLine"]),
-    tests("Programs", "GridDocument", ["GridDeterminism", "GridDocument", "GridIdentity"]),
+    tests("Programs", "GridDocument", ["GridDeterminism", "GridDocument", "GridIdentity", "GridYAML"]),
     tests(
         "Programs", "GridCommands",
         [
@@ -335,13 +338,16 @@ let testing: [Target] = [
     tests(
         "Programs", "gridcached",
         [
-            "GridCacheConfiguration", "GridCommands", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridDriver", "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridSidecar",
-            "GridStore", "GridTLS", "GridTransport", "gridcached",
+            "GridCacheConfiguration", "GridCommands", "GridConfiguration", "GridDeterminism", "GridDriver",
+            "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridSidecar", "GridStore", "GridTLS",
+            "GridTransport", "GridYAML", "gridcached",
         ]),
     tests(
         "Programs", "gridctl",
-        ["GridCommandLine", "GridDeterminism", "GridDocument", "GridIdentity", "GridTLS", "gridctl"]),
+        [
+            "GridCommandLine", "GridDeterminism", "GridDocument", "GridIdentity", "GridTLS", "GridYAML",
+            "gridctl",
+        ]),
     .testTarget(
         name: "GridCacheTests",
         dependencies: [
@@ -360,7 +366,7 @@ let testing: [Target] = [
         name: "SimulationTests",
         dependencies: [
             "GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity", "GridMembership",
-            "GridNode", "GridReplication", "GridSimulator", "GridVersioning",
+            "GridNode", "GridReplication", "GridScenarioFiles", "GridSimulator", "GridVersioning", "GridYAML",
         ],
         path: "Tests/SimulationTests", swiftSettings: strict),
     .testTarget(

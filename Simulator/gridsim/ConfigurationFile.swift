@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDocument
+import GridScenarioFiles
 import GridSimulator
 
 /// A file for `gridcached`, whose settings the members of a scenario are given.

@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDocument
+import GridScenarioFiles
 import GridSimulator
 
 /// Repeats the runs that a file lists, and names all that fail.

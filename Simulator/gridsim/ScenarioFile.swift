@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDocument
+import GridScenarioFiles
 import GridSimulator
 
 /// A scenario and the file it was read from.

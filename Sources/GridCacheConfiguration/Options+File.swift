@@ -1,6 +1,6 @@
 public import GridCache
 private import GridConfiguration
-private import GridDocument
+private import GridYAML
 
 extension GridCache.Options {
     /// Reads the options from a `gridcached` configuration file, in YAML or JSON.

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridDocument
+import GridScenarioFiles
 import Testing
 
 @testable import GridSimulator

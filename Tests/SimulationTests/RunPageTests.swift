@@ -1,6 +1,7 @@
 import Foundation
 import GridDocument
 import GridSimulator
+import GridYAML
 import Testing
 
 @Suite("The page about a run")

@@ -3,6 +3,7 @@ import GridDocument
 import GridMembership
 import GridNode
 import GridReplication
+import GridScenarioFiles
 import GridSimulator
 import Testing
 

@@ -2,6 +2,7 @@ import Foundation
 import GridConfiguration
 import GridDocument
 import GridReplication
+import GridScenarioFiles
 import GridSimulator
 import Testing
 

@@ -1,4 +1,5 @@
 import GridDocument
+import GridScenarioFiles
 import GridSimulator
 import Testing
 

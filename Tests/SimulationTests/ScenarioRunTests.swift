@@ -1,5 +1,6 @@
 import Foundation
 import GridDocument
+import GridScenarioFiles
 import GridSimulator
 import Testing
 

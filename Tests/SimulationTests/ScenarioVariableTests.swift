@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDocument
+import GridScenarioFiles
 import GridSimulator
 import Testing
 

@@ -2,6 +2,7 @@ import GridConfiguration
 import GridDeterminism
 import GridDocument
 import GridReplication
+import GridScenarioFiles
 import GridSimulator
 import Testing
 

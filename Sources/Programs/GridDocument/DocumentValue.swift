@@ -1,4 +1,4 @@
-/// A document to be written: what ``DocumentReader`` would read back.
+/// A document to be written: what `DocumentReader` would read back.
 ///
 /// Values are written as JSON, which is YAML too, and which a reader finds incomplete when its end is missing.
 package indirect enum DocumentValue: Hashable, Sendable {

@@ -1,6 +1,6 @@
 import GridConfiguration
-import GridDocument
 import GridRuntime
+import GridYAML
 
 #if canImport(Glibc)
     private import Glibc

@@ -1,5 +1,6 @@
 import GridDocument
 import GridHTTPClient
+import GridYAML
 
 /// Asks a node by its HTTP port.
 struct NodeClient: Equatable {

@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDocument
+import GridYAML
 import Testing
 
 /// Invented flags, variables and files for a loader.

@@ -2,6 +2,7 @@ import Glibc
 import GridConfiguration
 import GridDocument
 import GridIdentity
+import GridYAML
 import Testing
 
 @Suite("Files in configs/sidecar")

@@ -1,4 +1,5 @@
 import GridDocument
+import GridYAML
 import Testing
 
 @Suite("Document reader")

@@ -1,4 +1,5 @@
 import GridDocument
+import GridYAML
 
 /// The lines that a user would see for `text` in a file called `a.yaml`.
 func problems(of text: String) -> [String] { problems(of: Array(text.utf8)) }

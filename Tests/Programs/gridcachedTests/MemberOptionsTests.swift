@@ -2,8 +2,8 @@ import GridCache
 import GridCacheConfiguration
 import GridCommands
 import GridConfiguration
-import GridDocument
 import GridSidecar
+import GridYAML
 import Testing
 
 @testable import gridcached

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridDocument
+import GridYAML
 import Testing
 
 @testable import gridctl

@@ -1,4 +1,5 @@
 package import GridDocument
+import GridYAML
 
 /// Runs that are worth repeating after every change, such as those that failed once.
 package struct RunList: Sendable {

@@ -1,3 +1,5 @@
+import GridDocument
+
 /// One step of the walk through a document.
 struct YAMLEvent {
     enum Kind: Hashable {

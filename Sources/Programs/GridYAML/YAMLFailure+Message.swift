@@ -1,3 +1,5 @@
+import GridDocument
+
 extension YAMLFailure {
     static let outOfMemoryMessage = "there is not enough memory to read the file"
 

@@ -1,4 +1,5 @@
 private import CYAML
+import GridDocument
 
 /// Walks through YAML 1.1 or JSON text by events.
 ///

@@ -1,5 +1,7 @@
 package import GridConfiguration
 package import GridDocument
+package import GridSimulator
+import GridYAML
 
 /// Reads scenarios from YAML or JSON; whatever is not understood is an error with its line.
 package struct ScenarioReader {

@@ -1,3 +1,5 @@
+import GridDocument
+
 /// Builds the tree of one document out of events.
 ///
 /// What only concerns one field is recorded and left out; the walk goes on. What makes the rest meaningless ends it.
