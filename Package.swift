@@ -146,10 +146,10 @@ let programs: [Target] = [
         ]),
     .systemLibrary(
         name: "CLua", path: "Sources/Programs/CLua", pkgConfig: "lua5.1",
-        providers: [.apt(["liblua5.1-0-dev"])]),
+        providers: [.apt(["liblua5.1-0-dev", "lua-bitop-dev"])]),
     .target(
         name: "CGridLua", dependencies: ["CLua", "COpenSSL"], path: "Sources/Programs/CGridLua",
-        linkerSettings: ["lua5.1", "crypto"].map { .linkedLibrary($0) }),
+        linkerSettings: ["lua5.1", "lua5.1-bitop", "crypto"].map { .linkedLibrary($0) }),
     module(
         "Sources/Programs", "GridCommands",
         [

@@ -79,9 +79,6 @@ void open_msgpack(lua_State *lua);
 // Opens the table `struct`.
 void open_struct(lua_State *lua);
 
-// Opens the table `bit`.
-void open_bits(lua_State *lua);
-
 // Replaces the functions of `string` that look for patterns.
 void open_patterns(lua_State *lua);
 

@@ -1,6 +1,8 @@
 #include "parts.h"
 
+#include <lua-bitop.h>
 #include <lualib.h>
+#include <stdint.h>
 #include <string.h>
 
 // What of Lua's basic library scripts do without: files, the output, and code that was compiled before.
@@ -106,6 +108,24 @@ static int insert(lua_State *lua) {
     return call_slow(lua);
 }
 
+// `bit.tohex`, for which a width of nil is the default. That of LuaBitOp 1.0.2 negates a width of -2³¹ and writes
+// beyond its buffer (CVE-2024-31449).
+static int spell_hexadecimal(lua_State *lua) {
+    luaL_checknumber(lua, 1);
+    if (lua_isnoneornil(lua, 2)) {
+        lua_settop(lua, 1);
+    } else {
+        // The width as the library will read it: rounded, and modulo 2³².
+        double shifted = luaL_checknumber(lua, 2) + 0x1.8p52;
+        uint64_t bits;
+        memcpy(&bits, &shifted, sizeof bits);
+        int32_t width = (int32_t)(uint32_t)bits;
+        lua_pushinteger(lua, width < -8 ? -8 : width);
+        lua_replace(lua, 2);
+    }
+    return lua_tocfunction(lua, lua_upvalueindex(1))(lua);
+}
+
 // Puts `function` in the place of one of a library, which becomes its upvalue.
 static void replace(lua_State *lua, const char *library, const char *name, lua_CFunction function) {
     lua_getglobal(lua, library);
@@ -137,7 +157,7 @@ void open_sandbox(lua_State *lua) {
     open_json(lua);
     open_msgpack(lua);
     open_struct(lua);
-    open_bits(lua);
+    open(lua, luaopen_bit, "bit");
     open_redis(lua);
     for (size_t index = 0; index < sizeof missing / sizeof *missing; index++) {
         lua_pushnil(lua);
@@ -147,6 +167,7 @@ void open_sandbox(lua_State *lua) {
     replace(lua, LUA_TABLIBNAME, "sort", sort);
     replace(lua, LUA_TABLIBNAME, "insert", insert);
     replace(lua, LUA_TABLIBNAME, "remove", call_slow);
+    replace(lua, "bit", "tohex", spell_hexadecimal);
     replace(lua, "_G", "collectgarbage", call_slow);
     lua_register(lua, "loadstring", load_string);
     lua_register(lua, "pcall", call_protected);

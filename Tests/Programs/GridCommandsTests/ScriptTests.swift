@@ -36,6 +36,18 @@ struct ScriptTests {
         #expect(harness.command("MGET {t}a {t}b") == "*2\r\n$1\r\n2\r\n$1\r\nx\r\n")
     }
 
+    @Test(
+        "bit.tohex gives at most eight digits, however the width is spelled",
+        arguments: [
+            ("-2147483648", "000000AB"), ("2^31", "000000AB"), ("3*2^31", "000000AB"),
+            ("-2^31-0.4", "000000AB"),
+            ("'0x80000000'", "000000AB"), ("2^31-1", "000000ab"), ("nil", "000000ab"), ("-2", "AB"),
+            ("2^32+3", "0ab"), ("0", ""),
+        ])
+    func hexadecimalWidth(width: String, digits: String) {
+        #expect(evaluate("return bit.tohex(171,\(width))", "0") == "$\(digits.count)\r\n\(digits)\r\n")
+    }
+
     @Test("A script that changes nothing asks nobody to change anything")
     func readingScript() {
         harness.command("SET a 1")

@@ -22,7 +22,7 @@ struct DeploymentFileTests {
     func libraries() throws {
         func libraries(in path: String) throws -> [String] {
             let text = try Self.lines(of: path).joined(separator: "\n")
-            return text.matches(of: /\ (lib[a-z0-9+-]*[0-9])/).map { String($0.output.1) }.sorted()
+            return text.matches(of: /\ (lib[a-z0-9+-]*[0-9]|lua-[a-z]+)/).map { String($0.output.1) }.sorted()
         }
 
         let installed = try libraries(in: "configs/deploy/README.md")
