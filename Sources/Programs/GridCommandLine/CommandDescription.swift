@@ -25,6 +25,9 @@ package struct CommandDescription: Equatable, Sendable {
         guard let operand else { return name }
         return operand.isRequired ? "\(name) \(operand.placeholder)" : "\(name) [\(operand.placeholder)]"
     }
+
+    /// The option of this name; `nil` if the command has none.
+    package func option(named name: String) -> CommandOption? { options.first { $0.name == name } }
 }
 
 extension String {

@@ -1,4 +1,4 @@
-/// A program's command line: the one source of its manual page and its shell completions.
+/// A program's command line: the one source of its parser, its help, its manual page and its shell completions.
 package struct ProgramDescription: Equatable, Sendable {
     /// Options that the manual page lists together.
     package struct OptionGroup: Equatable, Sendable {
@@ -25,6 +25,10 @@ package struct ProgramDescription: Equatable, Sendable {
     package var optionGroups: [OptionGroup] = []
     /// Sentences; empty when there is nothing to say.
     package var exitStatus = ""
+    /// Whether an option may be given more than once.
+    package var allowsRepeatedOptions = false
+    /// Whether the argument after an option is its value even if it starts with `--`, unless it is a known option.
+    package var allowsDashedValues = false
 
     package init(name: String, summary: String) {
         self.name = name
