@@ -141,8 +141,8 @@ let programs: [Target] = [
     module(
         "Sources/Programs", "GridConfiguration",
         [
-            "GridDocument", "GridIdentity", "GridMembership", "GridNode", "GridPlacement", "GridReplication",
-            "GridStore",
+            "GridCommandLine", "GridDocument", "GridIdentity", "GridMembership", "GridNode", "GridPlacement",
+            "GridReplication", "GridStore",
         ]),
     .systemLibrary(
         name: "CLua", path: "Sources/Programs/CLua", pkgConfig: "lua5.1",

@@ -1,10 +1,9 @@
+private import GridCommandLine
 private import GridDocument
 
 /// Reads `--name value`, `--name=value` and, for truth values, a bare `--name`.
 ///
-/// The table of settings supplies the names. The C library's `getopt_long` would need a second table in its own
-/// form, keeps its position in global variables and reorders the arguments; there are no short flags and no
-/// operands here for which that would be worth it.
+/// The table of settings supplies the names. Unlike a command, which stops at its first mistake, this reports all.
 struct FlagScanner {
     static let fileFlag = "--config"
     static let helpFlag = "--help"
@@ -16,24 +15,27 @@ struct FlagScanner {
     private(set) var asksForHelp = false
     private(set) var asksForVersion = false
 
-    private var rest: ArraySlice<String>
+    private var scanner: ArgumentScanner
     private var seenFlags: [String] = []
 
     /// Reads all of `arguments`, which do not include the name of the program.
     init(_ arguments: [String]) {
-        rest = arguments[...]
-        while let argument = rest.popFirst() { scan(argument) }
+        scanner = ArgumentScanner(arguments)
+        while let argument = scanner.next() {
+            switch argument {
+            case .option(let name, let inlineValue) where name.hasPrefix("--"): scanFlag(name, inlineValue)
+            case .option(let text, inlineValue: _), .word(let text): reportStray(text)
+            case .separator: reportStray("--")
+            }
+        }
     }
 
-    private mutating func scan(_ argument: String) {
-        guard argument.hasPrefix("--"), argument != "--" else {
-            let advice = argument.strayCharacterAdvice ?? "see gridcached --help"
-            report(nil, "\(argument.quotedForMessage) is not a flag or the value of one; \(advice)")
-            return
-        }
-        let name = String(argument.prefix { $0 != "=" })
-        let isInline = name.utf8.count < argument.utf8.count
-        let inlineValue = isInline ? String(argument.dropFirst(name.count + 1)) : nil
+    private mutating func reportStray(_ argument: String) {
+        let advice = argument.strayCharacterAdvice ?? "see gridcached --help"
+        report(nil, "\(argument.quotedForMessage) is not a flag or the value of one; \(advice)")
+    }
+
+    private mutating func scanFlag(_ name: String, _ inlineValue: String?) {
         if seenFlags.contains(name) { report(name, "the flag is given twice") }
         seenFlags.append(name)
         switch name {
@@ -49,7 +51,7 @@ struct FlagScanner {
             let all = [Self.fileFlag, Self.helpFlag, Self.versionFlag] + Setting.all.map(\.flag)
             report(name, unknownName(name, of: "flag", among: all, prefix: "--"))
             // What follows was meant as the value.
-            if inlineValue == nil, let next = rest.first, !next.hasPrefix("--") { rest.removeFirst() }
+            if inlineValue == nil { _ = scanner.takeValue() }
             return
         }
         let form = Setting.all[index].form
@@ -60,13 +62,10 @@ struct FlagScanner {
 
     /// The value of the flag `name`, which is part of the same argument or the next one.
     private mutating func value(of name: String, inline: String?, isBoolean: Bool = false) -> String? {
-        if let inline { return inline }
-        guard let next = rest.first, !next.hasPrefix("--") else {
-            if isBoolean { return "true" }
-            report(name, "missing value; write \(name) VALUE or \(name)=VALUE")
-            return nil
-        }
-        return rest.removeFirst()
+        if let value = inline ?? scanner.takeValue() { return value }
+        if isBoolean { return "true" }
+        report(name, "missing value; write \(name) VALUE or \(name)=VALUE")
+        return nil
     }
 
     private mutating func report(_ flag: String?, _ message: String) {
