@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridSimulator
 
 /// Runs one seed in two processes, or in two builds of the program, and compares what happened.
@@ -6,9 +7,9 @@ struct CheckCommand {
     /// The other build, if there is one.
     private let program: String?
 
-    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
-        program = try arguments.option("--with")
-        source = try SeededSource(&arguments)
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        program = arguments["--with"]
+        source = try SeededSource(arguments)
     }
 
     func run() throws(CommandProblem) -> ExitStatus {

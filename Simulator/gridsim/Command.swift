@@ -10,11 +10,6 @@ enum ExitStatus: Int32 {
     case badInput = 2
 }
 
-/// Why a command cannot be carried out, in one line for the person who typed it.
-struct CommandProblem: Error {
-    let message: String
-}
-
 /// What the program is asked to do.
 enum Command {
     case run(RunCommand)
@@ -31,38 +26,31 @@ enum Command {
     case text(String)
 
     init(arguments: [String]) throws(CommandProblem) {
-        guard let first = arguments.first else {
-            throw CommandProblem(message: "missing command; \(CommandName.choices)")
-        }
-        if first == "--version" {
+        if arguments.first == "--version" {
             self = .text("gridsim \(programVersion)")
         } else if arguments.contains("--help") || arguments.contains("-h") {
             let subject = arguments.first { !$0.hasPrefix("-") }
             self = .text(try Self.helpText(about: subject))
         } else {
-            let name = try CommandName(typed: first)
-            var rest = ArgumentReader(
-                Array(arguments.dropFirst()), options: name.description.options.map(\.name))
-            try self.init(name, &rest)
-            try rest.finish()
+            try self.init(ProgramDescription.gridsim.parse(arguments))
         }
     }
 
-    private init(_ name: CommandName, _ rest: inout ArgumentReader) throws(CommandProblem) {
-        switch name {
-        case .run: self = .run(try RunCommand(&rest))
-        case .swarm: self = .swarm(try SwarmCommand(&rest))
-        case .replay: self = .replay(try ReplayCommand(&rest))
-        case .repeat: self = .repeat(try RepeatCommand(&rest))
-        case .shrink: self = .shrink(try ShrinkCommand(&rest))
-        case .check: self = .check(try CheckCommand(&rest))
-        case .digest: self = .digest(try DigestCommand(&rest))
-        case .explain: self = .explain(try ExplainCommand(&rest))
-        case .measure: self = .measure(try MeasureCommand(&rest))
+    private init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        switch CommandName(arguments.description) {
+        case .run: self = .run(try RunCommand(arguments))
+        case .swarm: self = .swarm(try SwarmCommand(arguments))
+        case .replay: self = .replay(try ReplayCommand(arguments))
+        case .repeat: self = .repeat(try RepeatCommand(arguments))
+        case .shrink: self = .shrink(try ShrinkCommand(arguments))
+        case .check: self = .check(try CheckCommand(arguments))
+        case .digest: self = .digest(try DigestCommand(arguments))
+        case .explain: self = .explain(try ExplainCommand(arguments))
+        case .measure: self = .measure(try MeasureCommand(arguments))
         case .list: self = .list(ListCommand())
-        case .completion: self = .text(try Self.completionScript(for: rest.operand("SHELL")))
+        case .completion: self = .text(try Self.completionScript(for: arguments.requiredOperand))
         case .manual: self = .text(ProgramDescription.gridsim.manualPage)
-        case .help: self = .text(try Self.helpText(about: rest.optionalOperand()))
+        case .help: self = .text(try Self.helpText(about: arguments.operand))
         }
     }
 
@@ -87,7 +75,7 @@ enum Command {
     private static func helpText(about command: String?) throws(CommandProblem) -> String {
         let program = ProgramDescription.gridsim
         guard let command else { return program.helpText }
-        return program.helpText(of: try CommandName(typed: command).description)
+        return program.helpText(of: try program.command(startingWith: [command]))
     }
 
     private static func completionScript(for name: String) throws(CommandProblem) -> String {

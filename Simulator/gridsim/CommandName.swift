@@ -1,3 +1,5 @@
+import GridCommandLine
+
 /// The commands of `gridsim`, in the order of the help.
 enum CommandName: String, CaseIterable {
     case run
@@ -14,12 +16,9 @@ enum CommandName: String, CaseIterable {
     case manual
     case help
 
-    /// The end of a message about a missing or unknown command.
-    static let choices = "commands: \(allCases.map(\.rawValue).joined(separator: ", "))"
-
-    init(typed word: String) throws(CommandProblem) {
-        guard let name = CommandName(rawValue: word) else {
-            throw CommandProblem(message: "unknown command '\(word)'; \(Self.choices)")
+    init(_ description: CommandDescription) {
+        guard let name = CommandName(rawValue: description.name) else {
+            preconditionFailure("'\(description.name)' is not a command of gridsim")
         }
         self = name
     }

@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridConfiguration
 import GridDocument
 import GridScenarioFiles

@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridSimulator
 
 /// Lists the scenarios that can be run by name, with their descriptions.

@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridSimulator
 
 /// Measures clusters: how soon failures are found, how seldom by mistake, at what cost, and how old answers are.
@@ -5,10 +6,9 @@ struct MeasureCommand {
     private let measures: [ClusterQuestion]
     private let seed: UInt64
 
-    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
         seed = try arguments.number("--seed", atLeast: 0) ?? 1
-        let name = arguments.optionalOperand()
-        try arguments.finish()
+        let name = arguments.operand
         measures = ClusterQuestion.all.filter { name == nil || $0.name == name }
         guard !measures.isEmpty else {
             let names = ClusterQuestion.all.map(\.name).joined(separator: ", ")

@@ -1,13 +1,17 @@
 #if GRID_PLANTED_DEFECTS
+    import GridCommandLine
     import GridDeterminism
 
     /// `--defect NAME`, which only a build for the search of planted defects knows: makes one mistake on purpose.
     struct PlantedDefectOption {
+        static let description = CommandOption("--defect", "NAME", "Plant this defect in every node.")
+
         private let defect: PlantedDefect?
 
         /// Takes the option from the arguments of any command.
-        init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
-            guard let name = try arguments.option("--defect") else {
+        init(_ arguments: [String]) throws(CommandProblem) {
+            // Wrong arguments are reported by `Command`, which also knows those that ask for help.
+            guard let name = (try? ProgramDescription.gridsim.parse(arguments))?["--defect"] else {
                 defect = nil
                 return
             }

@@ -19,6 +19,7 @@ extension ProgramDescription {
             CommandOption("--version", "", "Print the version."),
         ]
         program.optionGroups = [OptionGroup(program.options)]
+        program.allowsDashedValues = true
         program.exitStatus =
             "The exit status is 0 on success, 1 if an invariant or expectation is violated, and 2 for invalid input."
         return program
@@ -94,7 +95,10 @@ extension CommandName {
     private func described(
         _ operand: CommandOperand?, _ options: [CommandOption], _ documentation: String
     ) -> CommandDescription {
-        CommandDescription(rawValue, followedBy: operand, options, documentation)
+        #if GRID_PLANTED_DEFECTS
+            let options = options + [PlantedDefectOption.description]
+        #endif
+        return CommandDescription(rawValue, followedBy: operand, options, documentation)
     }
 }
 

@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridConfiguration
 import GridDocument
 import GridScenarioFiles
@@ -15,11 +16,10 @@ struct RepeatCommand {
     private let jobCount: Int
     private let junitFile: OutputFile?
 
-    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
-        jobCount = Int(try arguments.number("--jobs", in: 1...256) ?? 1)
-        let junitPath = try arguments.option("--junit")
-        let path = try arguments.operand("FILE")
-        try arguments.finish()
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        jobCount = try arguments.number("--jobs", in: 1...256) ?? 1
+        let junitPath = arguments["--junit"]
+        let path = arguments.requiredOperand
         runs = try Self.read(path)
         self.path = path
         junitFile = try junitPath.map(OutputFile.init)

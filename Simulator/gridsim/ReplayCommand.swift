@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridSimulator
 
 /// Runs a recorded run again.
@@ -6,10 +7,9 @@ struct ReplayCommand {
     private let seed: UInt64
     private let output: RunOutput
 
-    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
-        output = try RunOutput(&arguments)
-        let path = try arguments.operand("FILE")
-        try arguments.finish()
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        output = try RunOutput(arguments)
+        let path = arguments.requiredOperand
         file = try ScenarioFile(named: path)
         guard let seed = file.scenario.seed, file.scenario.recording.digest != nil else {
             throw CommandProblem(

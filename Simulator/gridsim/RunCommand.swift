@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridSimulator
 
 /// Runs one seed of a scenario.
@@ -6,10 +7,10 @@ struct RunCommand {
     private let followedKey: Int?
     private let output: RunOutput
 
-    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
         followedKey = try arguments.number("--key", atLeast: 0).map { Int($0) }
-        output = try RunOutput(&arguments)
-        source = try SeededSource(&arguments)
+        output = try RunOutput(arguments)
+        source = try SeededSource(arguments)
     }
 
     func run() throws(CommandProblem) -> ExitStatus {

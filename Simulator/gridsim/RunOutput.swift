@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridDocument
 import GridSimulator
 
@@ -11,13 +12,13 @@ struct RunOutput {
     private let isVerbose: Bool
 
     /// Takes its options; files are opened when the run begins.
-    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
-        isVerbose = arguments.flag("--verbose")
-        window = try arguments.option("--html-window").map(Self.window)
-        recordPath = try arguments.option("--record")
-        tracePath = try arguments.option("--trace")
-        pagePath = try arguments.option("--html")
-        junitPath = try arguments.option("--junit")
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        isVerbose = arguments.contains("--verbose")
+        window = try arguments["--html-window"].map(Self.window)
+        recordPath = arguments["--record"]
+        tracePath = arguments["--trace"]
+        pagePath = arguments["--html"]
+        junitPath = arguments["--junit"]
         guard window == nil || pagePath != nil else {
             throw CommandProblem(message: "--html-window requires --html FILE")
         }

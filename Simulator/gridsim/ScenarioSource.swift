@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridSimulator
 
 /// Where the scenario of a run comes from.

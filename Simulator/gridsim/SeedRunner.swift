@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridDeterminism
 import GridSimulator
 
@@ -10,15 +11,14 @@ struct SeedRunner {
     let jobCount: Int
     let timeLimit: Duration?
 
-    /// Takes its options and the scenario from the arguments of a command, after those that the command takes itself.
-    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
+    /// Reads its options and the scenario from the arguments of a command.
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
         count = try arguments.number("--seeds", atLeast: 1)
         first = try arguments.number("--first", atLeast: 0) ?? 1
-        jobCount = Int(try arguments.number("--jobs", in: 1...256) ?? 1)
+        jobCount = try arguments.number("--jobs", in: 1...256) ?? 1
         timeLimit = try arguments.duration("--time", in: .seconds(1) ... .seconds(604_800))
-        let configuration = try arguments.option("--config")
-        let name = arguments.optionalOperand() ?? Scenario.randomName
-        try arguments.finish()
+        let configuration = arguments["--config"]
+        let name = arguments.operand ?? Scenario.randomName
         guard count != nil || timeLimit != nil else {
             throw CommandProblem(message: "--seeds N or --time DURATION is required")
         }

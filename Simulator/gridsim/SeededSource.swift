@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridSimulator
 
 /// The scenario and the seed that a command is about, as `SCENARIO [--seed N] [--config FILE]` names them.
@@ -6,12 +7,11 @@ struct SeededSource {
     /// The one that was asked for, or that of the scenario, or 1.
     let seed: UInt64
 
-    /// Takes all that is left of the arguments, after those that the command takes itself.
-    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
+    /// Reads the scenario, `--seed` and `--config` from the arguments of a command.
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
         let seed = try arguments.number("--seed", atLeast: 0)
-        let configuration = try arguments.option("--config")
-        let name = try arguments.operand("SCENARIO")
-        try arguments.finish()
+        let configuration = arguments["--config"]
+        let name = arguments.requiredOperand
         source = try ScenarioSource(named: name, configuration: configuration)
         self.seed = seed ?? source.seed ?? 1
     }

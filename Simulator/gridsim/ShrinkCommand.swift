@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridDocument
 import GridSimulator
 
@@ -7,10 +8,10 @@ struct ShrinkCommand {
     private let timeLimit: Duration
     private let outputPath: String
 
-    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
         timeLimit = try arguments.duration("--time", in: .seconds(1) ... .seconds(86_400)) ?? .seconds(60)
-        outputPath = try arguments.option("--output") ?? "shrunk.json"
-        source = try SeededSource(&arguments)
+        outputPath = arguments["--output"] ?? "shrunk.json"
+        source = try SeededSource(arguments)
     }
 
     func run() throws(CommandProblem) -> ExitStatus {

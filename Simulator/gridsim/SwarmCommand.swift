@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridSimulator
 
 /// Runs many seeds of a scenario, several at a time, until one fails or all are done.
@@ -6,10 +7,10 @@ struct SwarmCommand {
     private let collectsFailures: Bool
     private let junitFile: OutputFile?
 
-    init(_ arguments: inout ArgumentReader) throws(CommandProblem) {
-        collectsFailures = arguments.flag("--collect")
-        let junitPath = try arguments.option("--junit")
-        runner = try SeedRunner(&arguments)
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        collectsFailures = arguments.contains("--collect")
+        let junitPath = arguments["--junit"]
+        runner = try SeedRunner(arguments)
         junitFile = try junitPath.map(OutputFile.init)
     }
 

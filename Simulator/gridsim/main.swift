@@ -1,3 +1,5 @@
+import GridCommandLine
+
 #if canImport(Glibc)
     import Glibc
 #else
@@ -5,12 +7,11 @@
 #endif
 
 do throws(CommandProblem) {
+    let arguments = Array(CommandLine.arguments.dropFirst())
     #if GRID_PLANTED_DEFECTS
-        var arguments = ArgumentReader(Array(CommandLine.arguments.dropFirst()), options: ["--defect"])
-        let defect = try PlantedDefectOption(&arguments)
-        let status = try await defect.run(Command(arguments: arguments.rest))
+        let status = try await PlantedDefectOption(arguments).run(Command(arguments: arguments))
     #else
-        let status = try await Command(arguments: Array(CommandLine.arguments.dropFirst())).run()
+        let status = try await Command(arguments: arguments).run()
     #endif
     exit(status.rawValue)
 } catch {
