@@ -5,10 +5,17 @@ extension ProgramDescription {
         let parts =
             ["\(name): \(summary)", usage.joined(separator: "\n")] + paragraphs.map { wrapped($0) } + [
                 table("Commands", commands.map { ($0.name, $0.documentation.firstSentence) }),
-                table("Options", options.map { ($0.synopsis, $0.documentation) }),
+                table("Options", optionGroups.flatMap(\.options).map { ($0.synopsis, $0.documentation) }),
                 wrapped(exitStatus),
             ]
         return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
+    }
+
+    /// The help of the commands that `name` begins with or names in part; of the program when there are none.
+    package func helpText(about name: String) -> String {
+        let words = name.split(separator: " ").map(String.init)
+        let named = commands.filter { words.starts(with: $0.words) || $0.words.starts(with: words) }
+        return words.isEmpty || named.isEmpty ? helpText : named.map(helpText(of:)).joined(separator: "\n\n")
     }
 
     /// What `--help` prints after the name of a command: that command only.

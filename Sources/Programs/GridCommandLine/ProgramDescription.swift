@@ -35,6 +35,9 @@ package struct ProgramDescription: Equatable, Sendable {
         self.summary = summary
     }
 
+    /// Every option of a command, once and in the order of the commands.
+    package var commandOptions: [CommandOption] { commands.flatMap(\.options).withoutRepeats }
+
     /// The first word of every command, once and in order.
     var firstWords: [String] { commands.map { $0.words[0] }.withoutRepeats }
 

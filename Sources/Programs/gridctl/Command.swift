@@ -1,21 +1,23 @@
+import GridCommandLine
 import GridDeterminism
 
 /// What the program is asked to do: a command of the table with its arguments.
 struct Command {
     private let specification: CommandSpecification
-    private(set) var arguments: CommandArguments
+    let arguments: CommandArguments
 
     /// Understands the arguments of the program, which do not include its name.
     init(_ arguments: [String], at now: WallTime, hasColours: Bool = false) throws(CommandProblem) {
-        let typed = try TypedArguments(Self.spelledOut(arguments))
-        let words = typed.words
-        guard let command = CommandSpecification.all.first(where: { words.starts(with: $0.words) }) else {
-            throw Self.problem(with: words)
+        let typed = try ProgramDescription.gridctl.parse(Self.spelledOut(arguments))
+        if let operand = typed.description.operand, operand.isRequired, typed.requiredOperand.isEmpty {
+            throw .misuse("missing argument \(operand.placeholder)")
+        }
+        guard let command = CommandSpecification.all.first(where: { $0.description == typed.description })
+        else {
+            preconditionFailure("'\(typed.description.name)' is not in the table")
         }
         specification = command
-        self.arguments = try CommandArguments(
-            words.dropFirst(command.words.count), typed.options, of: command, at: now)
-        self.arguments.hasColours = hasColours
+        self.arguments = CommandArguments(typed, at: now, hasColours: hasColours)
     }
 
     /// The arguments with the commands that everybody tries first in the form that the table has.
@@ -30,22 +32,6 @@ struct Command {
 
     /// Does it, and returns what there is to say.
     func run() throws(CommandProblem) -> CommandResult {
-        var arguments = arguments
-        return try specification.run(&arguments)
-    }
-
-    /// Why there is no command of this name.
-    private static func problem(with words: [String]) -> CommandProblem {
-        guard let first = words.first else {
-            return .misuse("no command given; see 'gridctl --help'")
-        }
-        let followers = CommandSpecification.all.filter { $0.words.count > 1 && $0.words[0] == first }
-            .map { $0.words[1] }
-        guard let last = followers.last else {
-            return .misuse("unknown command '\(first)'; see 'gridctl --help'")
-        }
-        let choice =
-            followers.count == 1 ? last : "\(followers.dropLast().joined(separator: ", ")) or \(last)"
-        return .misuse("'\(first)' must be followed by \(choice), not '\(words.dropFirst().first ?? "")'")
+        try specification.run(arguments)
     }
 }

@@ -159,7 +159,7 @@ extension CommandSpecification {
         CommandSpecification(
             "help", followedBy: Operand(placeholder: "COMMAND", isRequired: false), [],
             "Prints the help for one command or for all. Same as --help after a command."
-        ) { arguments in CommandResult(text: helpText(about: arguments.operand)) },
+        ) { arguments in CommandResult(text: ProgramDescription.gridctl.helpText(about: arguments.operand)) },
         CommandSpecification("version", [], "Prints the version, as --version does.") { _ in
             CommandResult(text: "gridctl \(programVersion)")
         },

@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridDocument
 import GridHTTPClient
 import GridYAML

@@ -5,11 +5,10 @@ extension ProgramDescription {
     static var gridctl: ProgramDescription {
         var program = ProgramDescription(name: "gridctl", summary: "inspect and operate GridCache nodes")
         program.synopses = ["COMMAND [OPTION VALUE]..."]
-        program.commands = CommandSpecification.all.map {
-            CommandDescription($0.name, followedBy: $0.operand, $0.options, $0.documentation)
-        }
-        program.optionGroups = [OptionGroup(CommandSpecification.allOptions)]
-        program.exitStatus = CommandSpecification.exitStatus
+        program.commands = CommandSpecification.all.map(\.description)
+        program.optionGroups = [OptionGroup(program.commandOptions)]
+        program.exitStatus =
+            "Exit status: 0 on success, 1 if the command or its check fails, 2 for invalid arguments."
         return program
     }
 }

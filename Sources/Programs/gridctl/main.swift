@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridRuntime
 
 #if canImport(Glibc)

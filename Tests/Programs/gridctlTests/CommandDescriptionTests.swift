@@ -6,17 +6,18 @@ import Testing
 
 @Suite("Help, manual and completion of gridctl")
 struct CommandDescriptionTests {
-    private let commands = CommandSpecification.all
+    private let program = ProgramDescription.gridctl
 
     @Test("The help and the manual name every command and every option")
     func complete() {
-        let manual = ProgramDescription.gridctl.manualPage
+        let (commands, manual) = (program.commands, program.manualPage)
         for command in commands {
-            #expect(CommandSpecification.helpText.contains("gridctl \(command.synopsis)"))
+            #expect(program.helpText.contains("\n  \(command.name)  "))
+            #expect(program.helpText(about: command.name).contains("gridctl \(command.synopsis)"))
             #expect(manual.contains("\n.B \(command.synopsis.replacing("-", with: "\\-"))\n"))
         }
-        for option in CommandSpecification.allOptions {
-            #expect(CommandSpecification.helpText.contains("\(option.name) \(option.placeholder)\n"))
+        for option in commands.flatMap(\.options) {
+            #expect(program.helpText.contains("\n  \(option.name) \(option.placeholder)  "))
             #expect(
                 manual.contains("\n.B \(option.name.replacing("-", with: "\\-")) \(option.placeholder)\n"))
         }

@@ -1,4 +1,5 @@
 import Foundation
+import GridCommandLine
 import GridDeterminism
 import GridIdentity
 import GridTLS
@@ -80,36 +81,41 @@ struct CommandTests {
 
         #expect(try run("--help") == all)
         #expect(try run("help", "nothing") == all)
-        #expect(ring.hasPrefix("gridctl ring ") && !ring.contains("gridctl members"))
+        #expect(ring.hasPrefix("Usage: gridctl ring ") && !ring.contains("gridctl members"))
         #expect(try run("ring", "--help") == ring)
-        #expect(try run("pki", "issue", "-h").hasPrefix("gridctl pki issue "))
+        #expect(try run("pki", "issue", "-h").hasPrefix("Usage: gridctl pki issue "))
         #expect(try run("help", "pki").contains("gridctl pki show "))
         #expect(try run("--version").hasPrefix("gridctl "))
     }
 
+    private static let choices =
+        "commands: status, members, ring, stats, hotkeys, key, top, bench, safe-to-stop, drain, resume, leave, "
+        + "log-level, pki, completion, manual, help, version"
+
     @Test(
         "Wrong arguments are named",
         arguments: [
-            (["--address", "h:1"], "no command given; see 'gridctl --help'"),
-            (["frob"], "unknown command 'frob'; see 'gridctl --help'"),
+            (["--address", "h:1"], "missing command; \(choices)"),
+            (["frob"], "unknown command 'frob'; \(choices)"),
             (["key"], "'key' must be followed by explain, not ''"),
-            (["key", "explain"], "'key explain' must be followed by KEY"),
-            (["key", "explain", "--address", "h:1"], "'key explain' must be followed by KEY"),
-            (["status", "now"], "unexpected argument 'now'; write options as --name value"),
+            (["key", "explain"], "missing argument KEY"),
+            (["key", "explain", "--address", "h:1"], "missing argument KEY"),
+            (["key", "explain", ""], "missing argument KEY"),
+            (["status", "now"], "unexpected argument 'now'"),
             (["status", "-o", "xml"], "-o takes table or json, not 'xml'"),
-            (["top", "--interval", "0"], "--interval takes a number from 1 to 3600"),
+            (["top", "--interval", "0"], "--interval must be an integer from 1 to 3600, not '0'"),
             (["completion", "csh"], "'completion' takes bash, zsh or fish, not 'csh'"),
             (["pki"], "'pki' must be followed by init, issue or show, not ''"),
             (["pki", "init", "--directory", "d"], "--cluster is required"),
+            (["pki", "init", "--directory"], "--directory requires a value"),
             (
-                ["pki", "init", "--directory"],
-                "unexpected argument '--directory'; write options as --name value"
+                ["pki", "show", "--directory", "d", "--node", "n"],
+                "unknown option '--node'; options: --directory"
             ),
-            (["pki", "show", "--directory", "d", "--node", "n"], "--node is not an option of this command"),
-            (["pki", "show", "--directory", "d", "--directory", "e"], "--directory is given twice"),
+            (["pki", "show", "--directory", "d", "--directory", "e"], "--directory is repeated"),
             (
                 ["pki", "init", "--directory", "d", "--cluster", "c", "--days", "0"],
-                "--days takes a number from 1 to 36500"
+                "--days must be an integer from 1 to 36500, not '0'"
             ),
         ])
     func misuse(arguments: [String], message: String) {
