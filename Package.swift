@@ -241,19 +241,19 @@ let benchmarks: [Target] = [
     .executableTarget(
         name: "gridbench",
         dependencies: [
-            "GridAdmin", "GridCache", "GridCollections", "GridCommands", "GridDeterminism", "GridDriver",
-            "GridHTTPClient", "GridIdentity", "GridLink", "GridNode",
-            "GridPlacement", "GridReplication", "GridRuntime", "GridSimulator", "GridStore", "GridTLS",
-            "GridTransport", "GridVersioning", "GridWire", quic,
+            "GridAdmin", "GridCache", "GridCollections", "GridCommandLine", "GridCommands", "GridDeterminism",
+            "GridDriver", "GridHTTPClient", "GridIdentity", "GridLink", "GridNode", "GridPlacement",
+            "GridReplication", "GridRuntime", "GridSimulator", "GridStore", "GridTLS", "GridTransport",
+            "GridVersioning", "GridWire", quic,
         ],
         path: "Benchmarks/gridbench",
         swiftSettings: memorySafe),
     .executableTarget(
         name: "gridfuzz",
         dependencies: [
-            "GridCollections", "GridCommands", "GridDeterminism", "GridIdentity", "GridLink",
-            "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridRuntime", "GridStore",
-            "GridTLS", "GridTransport", "GridVersioning", "GridWire", quic,
+            "GridCollections", "GridCommandLine", "GridCommands", "GridDeterminism", "GridIdentity",
+            "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridRuntime",
+            "GridStore", "GridTLS", "GridTransport", "GridVersioning", "GridWire", quic,
         ],
         path: "Benchmarks/gridfuzz",
         swiftSettings: memorySafe),

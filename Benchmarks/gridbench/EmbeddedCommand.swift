@@ -1,4 +1,5 @@
 import GridCache
+import GridCommandLine
 
 /// Measures what an app pays for reads and writes of keys that its own member holds, through the library's interface.
 struct EmbeddedCommand {
@@ -13,10 +14,6 @@ struct EmbeddedCommand {
     private let keys = (0..<1_000).map { BenchmarkKey($0).text }
     private let value = [UInt8](repeating: 7, count: 100)
     private static let passCount = 100
-
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        guard arguments.isEmpty else { throw CommandProblem(message: "embedded has no options") }
-    }
 
     func run() async throws(CommandProblem) {
         let cluster = try await LoopbackCluster.start(1, replicaCount: 1)

@@ -3,10 +3,6 @@ import GridPlacement
 
 /// Prints how evenly the slots are placed, and how many move when a member joins.
 struct PlacementCommand {
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        guard arguments.isEmpty else { throw CommandProblem(message: "placement takes no options") }
-    }
-
     func run() {
         print(
             "the greatest load of a member against the mean, and what a join moves against the least possible"

@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridDeterminism
 import GridIdentity
 import GridLink
@@ -18,12 +19,8 @@ struct ReceivingCommand {
 
     private var roundCount = maximumRoundCount
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        guard let option = arguments.first else { return }
-        guard option == "--rounds", arguments.count == 2, let value = arguments.last else {
-            throw CommandProblem(message: "the only option is --rounds with a number")
-        }
-        roundCount = try StoreCommand.number(value, in: 1...Self.maximumRoundCount, option)
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        roundCount = try arguments.number("--rounds", in: 1...Self.maximumRoundCount) ?? roundCount
     }
 
     func run() throws(CommandProblem) {

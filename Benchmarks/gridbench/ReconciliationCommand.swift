@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridDeterminism
 import GridReplication
 import GridStore
@@ -8,18 +9,8 @@ struct ReconciliationCommand {
 
     private static let keyCounts = 1_092...100_000_000
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        var rest = arguments
-        while let option = rest.popFirst() {
-            guard option == "--keys", let value = rest.popFirst(), let count = Int(value),
-                Self.keyCounts.contains(count)
-            else {
-                let (least, most) = (Self.keyCounts.lowerBound, Self.keyCounts.upperBound)
-                throw CommandProblem(
-                    message: "the only option is --keys with a number from \(least) to \(most)")
-            }
-            keyCount = count
-        }
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        keyCount = try arguments.number("--keys", in: Self.keyCounts) ?? keyCount
     }
 
     func run() {

@@ -1,4 +1,5 @@
 import GridCollections
+import GridCommandLine
 import GridDeterminism
 import GridIdentity
 import GridNode
@@ -12,16 +13,8 @@ struct ReplicationCommand {
     private var byteCount = 100
     private static let entryCount = 200_000
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        var rest = arguments
-        while let option = rest.popFirst() {
-            guard option == "--bytes", let value = rest.popFirst(), let count = Int(value),
-                (1...100_000).contains(count)
-            else {
-                throw CommandProblem(message: "the only option is --bytes with a number from 1 to 100000")
-            }
-            byteCount = count
-        }
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        byteCount = try arguments.number("--bytes", in: 1...100_000) ?? byteCount
     }
 
     func run() throws(CommandProblem) {

@@ -1,5 +1,6 @@
 import GridAdmin
 import GridCache
+import GridCommandLine
 import GridDeterminism
 import GridDriver
 import GridHTTPClient
@@ -19,14 +20,8 @@ struct ScrapingCommand {
 
     private var roundCount = 200
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        guard let option = arguments.first else { return }
-        guard option == "--rounds", arguments.count == 2, let count = arguments.last.flatMap({ Int($0) }),
-            Self.roundCounts.contains(count)
-        else {
-            throw CommandProblem(message: "the only option is --rounds with a number from 1 to 10000")
-        }
-        roundCount = count
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        roundCount = try arguments.number("--rounds", in: Self.roundCounts) ?? roundCount
     }
 
     func run() async throws(CommandProblem) {

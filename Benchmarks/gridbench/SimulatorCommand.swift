@@ -1,3 +1,5 @@
+import GridCommandLine
+
 /// Runs the standard clusters of the simulator, several times in turn, and prints what they took.
 struct SimulatorCommand {
     private var roundCount = 5
@@ -5,26 +7,9 @@ struct SimulatorCommand {
 
     private static let roundCounts = 1...1_000
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        var rest = arguments
-        while let option = rest.popFirst() {
-            guard option == "--rounds" || option == "--only" else {
-                throw CommandProblem(
-                    message: "'\(option)' is not understood; the options are --rounds and --only")
-            }
-            guard let value = rest.popFirst() else {
-                throw CommandProblem(message: "\(option) needs a value")
-            }
-            if option == "--only" { try select(value) } else { try setRoundCount(value) }
-        }
-    }
-
-    private mutating func setRoundCount(_ text: String) throws(CommandProblem) {
-        guard let count = Int(text), Self.roundCounts.contains(count) else {
-            let (least, most) = (Self.roundCounts.lowerBound, Self.roundCounts.upperBound)
-            throw CommandProblem(message: "--rounds needs a number from \(least) to \(most), not '\(text)'")
-        }
-        roundCount = count
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        roundCount = try arguments.number("--rounds", in: Self.roundCounts) ?? roundCount
+        for text in arguments.values(of: "--only") { try select(text) }
     }
 
     private mutating func select(_ text: String) throws(CommandProblem) {

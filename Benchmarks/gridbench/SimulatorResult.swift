@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridDeterminism
 import GridSimulator
 

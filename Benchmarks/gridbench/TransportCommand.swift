@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridTLS
 import GridTransport
 
@@ -19,19 +20,9 @@ struct TransportCommand {
 
     private static let roundCounts = 1...1_000
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        timesProbes = arguments.first == "--probes"
-        let arguments = timesProbes ? arguments.dropFirst() : arguments
-        guard let option = arguments.first else { return }
-        guard option == "--rounds", arguments.count == 2, let count = arguments.last.flatMap({ Int($0) }),
-            Self.roundCounts.contains(count)
-        else {
-            throw CommandProblem(
-                message:
-                    "the options are --probes and, behind it, --rounds with a number from \(Self.roundCounts.lowerBound) to "
-                    + "\(Self.roundCounts.upperBound)")
-        }
-        roundCount = count
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        timesProbes = arguments.contains("--probes")
+        roundCount = try arguments.number("--rounds", in: Self.roundCounts) ?? roundCount
     }
 
     func run() throws(CommandProblem) {

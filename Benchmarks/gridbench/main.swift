@@ -1,3 +1,5 @@
+import GridCommandLine
+
 #if canImport(Glibc)
     import Glibc
 #else

@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridTLS
 
 #if canImport(Glibc)
@@ -21,15 +22,21 @@ enum Gridfuzz {
 
     /// Makes what is behind the entrance that the arguments name, or explains them and ends the process.
     static func openEntrance() -> (Span<UInt8>) -> Void {
-        let arguments = CommandLine.arguments.dropFirst()
-        guard arguments.count >= argumentCount,
-            let entrance = arguments.first.flatMap(Entrance.init(rawValue:))
+        var program = ProgramDescription(name: "gridfuzz", summary: "fuzz what a node receives")
+        program.commands = Entrance.allCases.map {
+            CommandDescription($0.rawValue, followedBy: CommandOperand(placeholder: "SECRET_FILE"), [], "")
+        }
+        // All options are libFuzzer's. The usage explains every mistake, so the parser's message is not needed.
+        guard
+            let command = try? program.parse(
+                ["--"] + CommandLine.arguments.dropFirst().prefix(argumentCount)),
+            let entrance = Entrance(rawValue: command.description.name)
         else {
             print(usage)
             exit(2)
         }
         do throws(CredentialProblem) {
-            return try entrance.open(secretPath: arguments[arguments.startIndex + 1])
+            return try entrance.open(secretPath: command.requiredOperand)
         } catch {
             print("gridfuzz: \(error)")
             exit(2)

@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridRuntime
 
 /// Measures what clients cost our server, next to `redis-server` and `memcached` under the same load.
@@ -7,6 +8,7 @@ struct ClientsCommand {
     private static let clientCount = 50
     private static let depths = [1, 16]
     private static let idleClientCount = 10_000
+    private static let counts = 1...10_000_000
 
     private var roundCount = 5
     private var batchCount = 50_000
@@ -16,34 +18,18 @@ struct ClientsCommand {
     private var operations = ClientWorkload.Kind.uniform
     private var countsIdle = false
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        var arguments = arguments
-        while let option = arguments.popFirst() {
-            if option == "--idle" {
-                countsIdle = true
-                continue
-            }
-            if option == "--ycsb" {
-                operations = ClientWorkload.Kind.allCases.filter { !ClientWorkload.Kind.uniform.contains($0) }
-                continue
-            }
-            guard let count = arguments.popFirst().flatMap({ Int($0) }), (1...10_000_000).contains(count)
-            else {
-                throw CommandProblem(message: "\(option) needs a number from 1 to 10000000")
-            }
-            switch option {
-            case "--rounds": roundCount = count
-            case "--batches": batchCount = count
-            case "--threads": threadCount = count
-            case "--keys": workload = ClientWorkload(keyCount: count)
-            case "--bytes": valueByteCount = try StoreCommand.number("\(count)", in: 1...4_096, option)
-            default:
-                throw CommandProblem(
-                    message:
-                        "there is no option \(option); there are --rounds, --batches, --threads, --keys, --bytes, --ycsb and --idle"
-                )
-            }
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        roundCount = try arguments.number("--rounds", in: Self.counts) ?? roundCount
+        batchCount = try arguments.number("--batches", in: Self.counts) ?? batchCount
+        threadCount = try arguments.number("--threads", in: Self.counts) ?? threadCount
+        valueByteCount = try arguments.number("--bytes", in: 1...4_096) ?? valueByteCount
+        if let count = try arguments.number("--keys", in: Self.counts) {
+            workload = ClientWorkload(keyCount: count)
         }
+        if arguments.contains("--ycsb") {
+            operations = ClientWorkload.Kind.allCases.filter { !ClientWorkload.Kind.uniform.contains($0) }
+        }
+        countsIdle = arguments.contains("--idle")
     }
 
     func run() throws(CommandProblem) {

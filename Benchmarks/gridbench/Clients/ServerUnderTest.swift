@@ -1,4 +1,5 @@
 import Foundation
+import GridCommandLine
 import GridCommands
 
 /// A server that clients speak to: our own, or one to compare it with.

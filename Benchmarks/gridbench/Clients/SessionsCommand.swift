@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridCommands
 import GridDeterminism
 import GridNode
@@ -26,20 +27,11 @@ struct SessionsCommand {
         load("SET, sixteen at a time", of: 16) { form.write($0) },
     ]
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        var rest = arguments
-        while let option = rest.popFirst() {
-            guard let value = rest.popFirst() else {
-                throw CommandProblem(message: "\(option) needs a value, or is not understood")
-            }
-            switch option {
-            case "--rounds": roundCount = try StoreCommand.number(value, in: Self.roundCounts, option)
-            case "--only":
-                loads.removeAll { !$0.name.contains(value) }
-                if loads.isEmpty { throw CommandProblem(message: "no load has '\(value)' in its name") }
-            default:
-                throw CommandProblem(message: "'\(option)' is not understood; there are --rounds and --only")
-            }
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        roundCount = try arguments.number("--rounds", in: Self.roundCounts) ?? roundCount
+        for text in arguments.values(of: "--only") {
+            loads.removeAll { !$0.name.contains(text) }
+            if loads.isEmpty { throw CommandProblem(message: "no load has '\(text)' in its name") }
         }
     }
 

@@ -1,4 +1,5 @@
 import GridCache
+import GridCommandLine
 
 /// Measures a cluster of real members: reads of what others own, and how soon a write has reached every owner.
 struct ClusterCommand {
@@ -12,21 +13,14 @@ struct ClusterCommand {
     private var seconds = 3
     private var measures = Measure.allCases
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        var rest = arguments
-        while let option = rest.popFirst() {
-            let value = rest.popFirst() ?? ""
-            if option == "--seconds", let count = Int(value), (1...600).contains(count) {
-                seconds = count
-            } else if option == "--only", let measure = Measure(rawValue: value) {
-                measures = [measure]
-            } else {
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        seconds = try arguments.number("--seconds", in: 1...600) ?? seconds
+        for name in arguments.values(of: "--only") {
+            guard let measure = Measure(rawValue: name) else {
                 let names = Measure.allCases.map(\.rawValue).joined(separator: ", ")
-                throw CommandProblem(
-                    message:
-                        "the options are --seconds with a number from 1 to 600, and --only with one of \(names)"
-                )
+                throw .misuse("--only must be one of \(names), not '\(name)'")
             }
+            measures = [measure]
         }
     }
 

@@ -1,4 +1,5 @@
 import GridCache
+import GridCommandLine
 
 /// Members of one cluster in this process, which talk to each other over loopback.
 struct LoopbackCluster {

@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridDeterminism
 import GridIdentity
 import GridStore
@@ -8,12 +9,6 @@ struct EvictionCommand {
     private static let memoryLimitInBytes = 4 << 20
     /// About how many entries of the benchmark that is.
     private static let capacity = 26_000
-
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        if let argument = arguments.first {
-            throw CommandProblem(message: "'\(argument)' is not understood; eviction has no options")
-        }
-    }
 
     func run() throws(CommandProblem) {
         print("requests of a hundred that find their key")

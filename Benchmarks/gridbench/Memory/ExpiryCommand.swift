@@ -1,4 +1,5 @@
 import GridCache
+import GridCommandLine
 import GridDeterminism
 import GridRuntime
 
@@ -15,12 +16,8 @@ struct ExpiryCommand {
     private var entryCount = 10_000_000
     private let clock = SystemClock()
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        guard let option = arguments.first else { return }
-        guard option == "--entries", arguments.count == 2, let value = arguments.last else {
-            throw CommandProblem(message: "the only option is --entries with a number")
-        }
-        entryCount = try StoreCommand.number(value, in: Self.entryCounts, option)
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        entryCount = try arguments.number("--entries", in: Self.entryCounts) ?? entryCount
     }
 
     func run() async throws(CommandProblem) {

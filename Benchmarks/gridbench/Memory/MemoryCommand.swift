@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridDeterminism
 import GridIdentity
 import GridStore
@@ -7,14 +8,8 @@ import GridVersioning
 struct MemoryCommand {
     private var limitInMebibytes = 256
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        var rest = arguments
-        while let option = rest.popFirst() {
-            guard option == "--limit", let value = rest.popFirst() else {
-                throw CommandProblem(message: "the only option is --limit, with a number of MiB")
-            }
-            limitInMebibytes = try StoreCommand.number(value, in: 16...16_384, option)
-        }
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        limitInMebibytes = try arguments.number("--limit", in: 16...16_384) ?? limitInMebibytes
     }
 
     func run() throws(CommandProblem) {

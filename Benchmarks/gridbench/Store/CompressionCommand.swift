@@ -1,13 +1,8 @@
+import GridCommandLine
 import GridStore
 
 /// Measures what compression saves and costs for values of the user's own, one in each line of the input.
 struct CompressionCommand {
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        guard arguments.isEmpty else {
-            throw CommandProblem(message: "compression has no options; it reads its input")
-        }
-    }
-
     func run() throws(CommandProblem) {
         let values = Array(AnyIterator { readLine().map { Array($0.utf8) } }.prefix(1_000_000))
         guard !values.isEmpty else { throw CommandProblem(message: "give a value in each line of the input") }

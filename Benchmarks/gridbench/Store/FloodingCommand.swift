@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridDeterminism
 import GridIdentity
 import GridStore
@@ -6,10 +7,6 @@ import GridVersioning
 /// Measures a store whose keys were chosen to collide, by somebody who knows everything but its seed.
 struct FloodingCommand {
     private static let keyCount = 100_000
-
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        guard arguments.isEmpty else { throw CommandProblem(message: "flooding has no options") }
-    }
 
     /// Keys that all have one hash when the seed is zero: their first word is the secret that it is combined with, so a factor is zero.
     private static var chosenKeys: [[UInt8]] {

@@ -1,3 +1,5 @@
+import GridCommandLine
+
 /// Measures what single operations on a filled store take, next to a read of memory and to an ordinary dictionary.
 struct StoreCommand {
     private var keyCount = 1_000_000
@@ -12,36 +14,14 @@ struct StoreCommand {
     /// Binary logarithms of how many requests there may be in a round.
     private static let requestMagnitudes = 4...24
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        var rest = arguments
-        while let option = rest.popFirst() {
-            guard let value = rest.popFirst() else {
-                throw CommandProblem(message: "\(option) needs a value, or is not understood")
-            }
-            switch option {
-            case "--keys": keyCount = try Self.number(value, in: Self.keyCounts, option)
-            case "--bytes": valueByteCount = try Self.number(value, in: Self.valueByteCounts, option)
-            case "--rounds": roundCount = try Self.number(value, in: Self.roundCounts, option)
-            case "--magnitude":
-                requestCount = 1 << (try Self.number(value, in: Self.requestMagnitudes, option))
-            case "--only": try select(value)
-            default:
-                throw CommandProblem(
-                    message:
-                        "'\(option)' is not understood; there are --keys, --bytes, --rounds, --magnitude and --only"
-                )
-            }
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        keyCount = try arguments.number("--keys", in: Self.keyCounts) ?? keyCount
+        valueByteCount = try arguments.number("--bytes", in: Self.valueByteCounts) ?? valueByteCount
+        roundCount = try arguments.number("--rounds", in: Self.roundCounts) ?? roundCount
+        if let magnitude = try arguments.number("--magnitude", in: Self.requestMagnitudes) {
+            requestCount = 1 << magnitude
         }
-    }
-
-    static func number(
-        _ text: String, in range: ClosedRange<Int>, _ option: String
-    ) throws(CommandProblem) -> Int {
-        guard let number = Int(text), range.contains(number) else {
-            throw CommandProblem(
-                message: "\(option) needs a number from \(range.lowerBound) to \(range.upperBound)")
-        }
-        return number
+        for text in arguments.values(of: "--only") { try select(text) }
     }
 
     private mutating func select(_ text: String) throws(CommandProblem) {

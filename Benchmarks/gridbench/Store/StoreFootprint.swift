@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridIdentity
 import GridStore
 import GridVersioning

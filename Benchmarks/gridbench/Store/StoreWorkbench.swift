@@ -1,4 +1,5 @@
 import GridCollections
+import GridCommandLine
 import GridDeterminism
 import GridIdentity
 import GridSimulator

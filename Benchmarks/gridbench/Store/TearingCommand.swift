@@ -1,3 +1,4 @@
+import GridCommandLine
 import GridDeterminism
 import GridIdentity
 import GridStore
@@ -25,12 +26,8 @@ struct TearingCommand {
     private let values = (8..<72).map { [UInt8](repeating: UInt8($0), count: $0) }
     private let end = Signal()
 
-    init(_ arguments: ArraySlice<String>) throws(CommandProblem) {
-        guard let option = arguments.first else { return }
-        guard option == "--reads", arguments.count == 2, let value = arguments.last else {
-            throw CommandProblem(message: "the only option is --reads with a number")
-        }
-        readCount = try StoreCommand.number(value, in: 1...100_000_000_000, option)
+    init(_ arguments: ParsedCommand) throws(CommandProblem) {
+        readCount = try arguments.number("--reads", in: 1...100_000_000_000) ?? readCount
     }
 
     func run() async throws(CommandProblem) {

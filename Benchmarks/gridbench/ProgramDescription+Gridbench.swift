@@ -1,0 +1,95 @@
+import GridCommandLine
+
+extension ProgramDescription {
+    /// The command line of `gridbench`.
+    static var gridbench: ProgramDescription {
+        var program = ProgramDescription(
+            name: "gridbench", summary: "measure the parts of GridCache on this machine")
+        program.synopses = ["COMMAND [OPTION]..."]
+        program.paragraphs = [
+            "Build it with '-c release'. 'gridbench COMMAND --help' lists the options of a command."
+        ]
+        program.commands = benchmarks
+        program.allowsRepeatedOptions = true
+        program.exitStatus = "The exit status is 0, or 2 when the arguments are wrong."
+        return program
+    }
+
+    private static let rounds = CommandOption(
+        "--rounds", "N", "Number of rounds, each of all cases in turn (default: 5).")
+    private static let valueSize = CommandOption("--bytes", "N", "Size of a value in bytes (default: 100).")
+
+    private static func only(_ cases: String) -> CommandOption {
+        CommandOption("--only", "TEXT", "Run only the \(cases) with TEXT in their name.")
+    }
+
+    private static let benchmarks = [
+        CommandDescription(
+            "simulator", [rounds, only("clusters")], "Run the standard clusters in virtual time."),
+        CommandDescription(
+            "reconciliation", [CommandOption("--keys", "N", "Number of keys (default: 10,000,000).")],
+            "Count the bytes by which two owners find out how they differ."),
+        CommandDescription(
+            "placement", [], "Count how evenly slots are placed, and how many move when a member joins."),
+        CommandDescription(
+            "replication", [valueSize],
+            "Count the bytes that one more copy of an entry takes on the wire, and time both ends."),
+        CommandDescription(
+            "receiving", [CommandOption("--rounds", "N", "Number of rounds, at most 5 (default: 5).")],
+            "Have a data plane receive rounds of 16,384 entries, for counting what one takes."),
+        CommandDescription(
+            "store",
+            [
+                CommandOption("--keys", "N", "Number of keys (default: 1,000,000)."), valueSize, rounds,
+                CommandOption("--magnitude", "N", "Make 2^N requests in each round (default: 20)."),
+                only("operations"),
+            ], "Time reads and writes of a store, next to a read of memory and to dictionaries with locks."),
+        CommandDescription(
+            "embedded", [], "Time the calls of the library for keys that its own member holds."),
+        CommandDescription(
+            "compression", [],
+            "Show what compression saves and costs, also with a dictionary. Each line of standard "
+                + "input is a value."),
+        CommandDescription("flooding", [], "Time a store whose keys were chosen to collide."),
+        CommandDescription(
+            "tearing", [CommandOption("--reads", "N", "Number of reads (default: 100,000,000).")],
+            "Read while another thread changes the store, and count wrong answers."),
+        CommandDescription(
+            "eviction", [],
+            "Count the hits of a store that is too small, next to other caches of as many entries."),
+        CommandDescription(
+            "memory", [CommandOption("--limit", "MIB", "Memory limit in MiB (default: 256).")],
+            "Show what a store takes while the sizes of its values shift, and while its entries expire."),
+        CommandDescription(
+            "expiry", [CommandOption("--entries", "N", "Number of entries (default: 10,000,000).")],
+            "Have the entries of a member expire within a minute. Shows when their memory is free, "
+                + "and the latency of other reads."),
+        CommandDescription(
+            "cluster",
+            [
+                CommandOption("--seconds", "N", "Duration of each measurement (default: 3)."),
+                CommandOption("--only", "NAME", "Measure only rest, reads, spreading or writes."),
+            ], "Measure real members on loopback: idle cost, remote reads and replication lag."),
+        CommandDescription(
+            "transport",
+            [
+                CommandOption("--probes", "", "Time probes, alone and beside a transfer at full speed."),
+                rounds,
+            ], "Send messages from one event loop to another by TCP, TLS and QUIC."),
+        CommandDescription(
+            "scraping", [CommandOption("--rounds", "N", "Number of rounds (default: 200).")],
+            "Time local reads of a node while its metrics are scraped and while they are not."),
+        CommandDescription(
+            "clients",
+            [
+                rounds, CommandOption("--batches", "N", "Number of batches (default: 50,000)."),
+                CommandOption("--threads", "N", "Threads of each server (default: 1)."),
+                CommandOption("--keys", "N", "Number of keys (default: 10,000)."), valueSize,
+                CommandOption("--ycsb", "", "Run the YCSB workloads A, B, C, D and F."),
+                CommandOption("--idle", "", "Measure what 10,000 idle connections take."),
+            ], "Compare gridcached with redis-server and memcached under the same load of 50 clients."),
+        CommandDescription(
+            "sessions", [rounds, only("loads")],
+            "Time reads and writes of the clients of one node without the operating system."),
+    ]
+}
