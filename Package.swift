@@ -273,6 +273,9 @@ let libraryForTests: [Target] = [
 ]
 
 let testing: [Target] = [
+    .target(
+        name: "GridTestSupport", dependencies: ["GridIdentity"], path: "Tests/GridTestSupport",
+        swiftSettings: strict),
     tests("Foundations", "GridDeterminism", ["GridDeterminism"]),
     tests("Foundations", "GridCollections", ["GridCollections", "GridDeterminism"]),
     tests("Core", "GridIdentity", ["GridDeterminism", "GridIdentity"]),
@@ -299,7 +302,9 @@ let testing: [Target] = [
             "GridPlacement", "GridReplication", "GridStore", "GridVersioning", "GridWire",
         ]),
     tests("Runtime", "GridTLS", ["GridDeterminism", "GridIdentity", "GridTLS"]),
-    tests("Runtime", "GridRuntime", ["GridCollections", "GridDeterminism", "GridIdentity", "GridRuntime"]),
+    tests(
+        "Runtime", "GridRuntime",
+        ["GridCollections", "GridDeterminism", "GridIdentity", "GridRuntime", "GridTestSupport"]),
     tests("Runtime", "GridDriver", ["GridCollections", "GridDriver", "GridReplication"]),
     tests(
         "Runtime", "GridTransport",
@@ -332,8 +337,7 @@ let testing: [Target] = [
         "Programs", "GridAdmin",
         [
             "GridAdmin", "GridCache", "GridCacheTesting", "GridCollections", "GridDeterminism",
-            "GridDocument", "GridIdentity",
-            "GridReplication", "GridRuntime",
+            "GridDocument", "GridIdentity", "GridReplication", "GridRuntime", "GridTestSupport",
         ]),
     tests(
         "Programs", "gridcached",
@@ -371,7 +375,9 @@ let testing: [Target] = [
         path: "Tests/SimulationTests", swiftSettings: strict),
     .testTarget(
         name: "IntegrationTests",
-        dependencies: ["GridCollections", "GridIdentity", "gridcached", "gridctl", "gridsim"],
+        dependencies: [
+            "GridCollections", "GridIdentity", "GridTestSupport", "gridcached", "gridctl", "gridsim",
+        ],
         path: "Tests/IntegrationTests",
         swiftSettings: strict),
     .testTarget(name: "HouseRulesTests", path: "Tests/HouseRulesTests", swiftSettings: strict),

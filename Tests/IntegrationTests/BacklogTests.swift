@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 extension GridcachedTests {
@@ -80,7 +81,7 @@ extension GridcachedTests {
             let reads = Array(repeating: ["GET", "key"], count: 40)
             #expect(try reading.call("SET", "key", value) == .status("OK"))
 
-            try stalled.send(reads.flatMap(RESPClient.encode))
+            try stalled.send(reads.flatMap(SocketClient.encode))
             let answeredCount = try reading.pipeline(reads).count { $0 == .bulk(value) }
 
             #expect(answeredCount == 40)
@@ -97,7 +98,7 @@ extension GridcachedTests {
             let text = String(repeating: "t", count: 16_000)
             _ = try listeners[0].call("SUBSCRIBE", "news")
             guard case .integer(let id) = try listeners[1].call("CLIENT", "ID") else {
-                throw RESPClient.Disconnected("asking for the ID", code: 0)
+                throw SocketClient.Failure("asking for the ID", code: 0)
             }
             _ = try listeners[1].call("SUBSCRIBE", "__redis__:invalidate")
             #expect(

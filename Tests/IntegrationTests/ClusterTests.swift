@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 /// Beside ``GridcachedTests``, because processes that wait for each other leave half of the machine idle.
@@ -227,14 +228,14 @@ struct ClusterTests {
         return nodes
     }
 
-    private static func clients(of nodes: [ServerProcess]) async throws -> [RESPClient] {
-        var clients: [RESPClient] = []
+    private static func clients(of nodes: [ServerProcess]) async throws -> [SocketClient] {
+        var clients: [SocketClient] = []
         for node in nodes { clients.append(try await node.connect()) }
         return clients
     }
 
     /// Whether a node gives each key its own name as value, now or soon.
-    private static func holds(_ keys: [String], _ client: RESPClient) async throws -> Bool {
+    private static func holds(_ keys: [String], _ client: SocketClient) async throws -> Bool {
         try await eventually(within: .seconds(20)) {
             try client.pipeline(keys.map { ["GET", $0] }) == keys.map { .bulk($0) }
         }

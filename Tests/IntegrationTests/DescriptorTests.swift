@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 extension GridcachedTests {
@@ -45,7 +46,7 @@ extension GridcachedTests {
             try await node.limitDescriptors(to: 3)
 
             let waiting = try await node.connect()
-            try waiting.send(RESPClient.encode(["PING"]))
+            try waiting.send(SocketClient.encode(["PING"]))
             try await node.waitFor("resp.client_not_accepted", "error")
             let before = try Self.processorTime(client)
             try await Task.sleep(for: .seconds(1))
@@ -56,7 +57,7 @@ extension GridcachedTests {
         }
 
         /// The processor time that a node has used, in seconds.
-        private static func processorTime(_ client: RESPClient) throws -> Double {
+        private static func processorTime(_ client: SocketClient) throws -> Double {
             guard case .bulk(let text?) = try client.call("INFO", "cpu") else { return .nan }
             let fields = text.split(separator: "\r\n").filter { $0.hasPrefix("used_cpu_") }
             return fields.prefix(2).compactMap { $0.split(separator: ":").last.flatMap { Double($0) } }

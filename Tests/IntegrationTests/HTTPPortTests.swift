@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 extension GridcachedTests {
@@ -53,7 +54,7 @@ extension GridcachedTests {
             #expect(await ask("\(address)/readyz") == (503, "the node is shutting down\n"))
             #expect(await ask("\(address)/livez") == (200, "alive\n"))
             #expect(try client.call("PING") == .status("PONG"))
-            #expect(throws: Never.self) { try RESPClient(port: try #require(port(of: node)), of: node) }
+            #expect(throws: Never.self) { try SocketClient(port: try #require(port(of: node))) }
             #expect(try await node.waitForExit() == 0)
         }
 

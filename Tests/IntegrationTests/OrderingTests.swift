@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 /// What a cluster of real processes promises while its members reach each other.
@@ -97,7 +98,7 @@ struct OrderingTests {
             let replies = try clients[0].pipeline(
                 groups.flatMap { [["DEL"] + $0, ["MGET"] + $0.reversed()] })
 
-            let expected: [RESPClient.Reply] = [
+            let expected: [SocketClient.Reply] = [
                 .integer(200), .array(Array(repeating: .bulk(nil), count: 200)),
             ]
             #expect(replies.indices.count { replies[$0] != expected[$0 % 2] } == 0)
@@ -114,7 +115,7 @@ struct OrderingTests {
             ]))
     struct FullTests {
         /// Overfills the cluster while only `reader` reads `keys`, so that the other owners evict them.
-        private func keepHot(_ keys: [String], at reader: RESPClient) throws {
+        private func keepHot(_ keys: [String], at reader: SocketClient) throws {
             let filler = String(repeating: "f", count: 8_000)
             try reader.store("old", under: keys)
             for turn in 0..<40 {
@@ -122,7 +123,7 @@ struct OrderingTests {
                 try reader.store(filler, under: numbered("\(keys[0]):cold:\(turn)", count: 100))
             }
             guard case .bulk(let text?) = try reader.call("INFO", "stats") else {
-                throw RESPClient.Disconnected("asking for statistics", code: 0)
+                throw SocketClient.Failure("asking for statistics", code: 0)
             }
             try #require(!text.contains("evicted_keys:0\r\n"))
             try #require(try reader.differences(from: nil, of: keys) > keys.count / 2)
@@ -168,7 +169,7 @@ private func numbered(_ prefix: String, count: Int) -> [String] { (0..<count).ma
 
 /// How many reads at all nodes still differ from `value` once replication has had its time.
 private func lastingDifferences(
-    from value: String?, of keys: [String], at clients: [RESPClient]
+    from value: String?, of keys: [String], at clients: [SocketClient]
 ) async throws -> Int {
     var count = 0
     try await eventually(within: .seconds(8)) {
@@ -178,7 +179,7 @@ private func lastingDifferences(
     return count
 }
 
-extension RESPClient {
+extension SocketClient {
     fileprivate func store(_ value: String, under keys: [String]) throws {
         let replies = try pipeline([["MSET"] + keys.flatMap { [$0, value] }])
         try #require(replies == [.status("OK")])

@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 extension GridcachedTests {
@@ -43,7 +44,7 @@ extension GridcachedTests {
             #expect(try client.call("SET", "large", value) == .status("OK"))
 
             // 30 MB of replies are more than the sockets hold.
-            try client.send((0..<300).flatMap { _ in RESPClient.encode(["GET", "large"]) })
+            try client.send((0..<300).flatMap { _ in SocketClient.encode(["GET", "large"]) })
             let other = try await node.connect()
             #expect(try other.call("PING") == .status("PONG"))
             for _ in 0..<300 { #expect(try client.receive() == .bulk(value)) }
@@ -147,7 +148,7 @@ extension GridcachedTests {
         func clientLimit() async throws {
             let node = try ServerProcess.node("solo", "--resp-max-clients", "2")
             let first = try await node.connect()
-            var second: RESPClient? = try await node.connect()
+            var second: SocketClient? = try await node.connect()
             #expect(try first.call("PING") == .status("PONG"))
             #expect(try second?.call("PING") == .status("PONG"))
 
@@ -158,7 +159,7 @@ extension GridcachedTests {
             second = nil
             let port = try await node.clientPort()
             let isServedAgain = await eventually(within: .seconds(10)) {
-                (try? RESPClient(port: port).call("PING")) == .status("PONG")
+                (try? SocketClient(port: port).call("PING")) == .status("PONG")
             }
             #expect(isServedAgain)
         }

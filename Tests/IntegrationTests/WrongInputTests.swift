@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 extension GridcachedTests {
@@ -60,7 +61,7 @@ extension GridcachedTests {
             let address = try await node.peerAddress()
             let port = try #require(address.split(separator: ":").last.flatMap { UInt16($0) })
 
-            let clients = try (0..<20).map { _ in try RESPClient(port: port) }
+            let clients = try (0..<20).map { _ in try SocketClient(port: port) }
             try await node.waitFor("link.refused", "reason=too_many_connections")
 
             let kept = clients.dropFirst(8).allSatisfy { $0.isClosedByPeer() }
@@ -124,7 +125,7 @@ extension GridcachedTests {
             let port = try #require(
                 try await node.peerAddress().split(separator: ":").last.flatMap { UInt16($0) })
             for _ in 0..<50 {
-                let stranger = try RESPClient(port: port)
+                let stranger = try SocketClient(port: port)
                 try? stranger.send(Array("GET / HTTP/1.1\r\nHost: nobody\r\n\r\n".utf8))
             }
             try await node.waitFor("link.refused", "reason=malformed_hello")
@@ -217,7 +218,7 @@ extension GridcachedTests {
 
             let port = try await node.clientPort()
             let isServed = await eventually(within: .seconds(20)) {
-                (try? RESPClient(port: port).call("PING")) == .status("PONG")
+                (try? SocketClient(port: port).call("PING")) == .status("PONG")
             }
             #expect(isServed)
         }
@@ -233,9 +234,9 @@ extension GridcachedTests {
             var random = Noise(state: seed)
 
             for port in [peerPort, clientPort] {
-                var strangers: [RESPClient] = []
+                var strangers: [SocketClient] = []
                 for bytes in Self.attacks(&random) {
-                    let stranger = try RESPClient(port: port)
+                    let stranger = try SocketClient(port: port)
                     // The node may close before it has read everything.
                     try? stranger.send(bytes)
                     strangers.append(stranger)
@@ -251,7 +252,7 @@ extension GridcachedTests {
 
         /// Noise, requests that are cut off, and requests that promise more than anybody has.
         private static func attacks(_ random: inout Noise) -> [[UInt8]] {
-            let whole = RESPClient.encode(["SET", "some key", "some value"])
+            let whole = SocketClient.encode(["SET", "some key", "some value"])
             let truncated = (1..<whole.count).map { Array(whole[..<$0]) }
             let lies = [
                 "*1000000000\r\n", "*3\r\n$3\r\nSET\r\n$1000000000000\r\n", "*-5\r\n$3\r\n", "$$$\r\n\r\n",

@@ -16,7 +16,7 @@ extension Rule {
     }
 
     static let testFolders = Rule(
-        "Every test folder has its source folder", in: .swift(in: "Tests"),
+        "Every test folder has its source folder", in: .swift(in: "Tests").excluding("Tests/GridTestSupport"),
         instead: "mirror the sources: Tests/Core/GridWireTests tests Sources/Core/GridWire"
     ) { file, repository in
         let components = file.path.split(separator: "/").dropFirst().dropLast()

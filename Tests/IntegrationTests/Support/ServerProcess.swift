@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 /// A `gridcached` of our own, on ports that the system picks; it never outlives this object.
@@ -139,16 +140,17 @@ final class ServerProcess: Sendable {
     }
 
     /// Connects so many clients.
-    func connect(count: Int) async throws -> [RESPClient] {
-        var clients: [RESPClient] = []
+    func connect(count: Int) async throws -> [SocketClient] {
+        var clients: [SocketClient] = []
         for _ in 0..<count { clients.append(try await connect()) }
         return clients
     }
 
     /// Waits until the node is ready for requests, and connects.
-    func connect() async throws -> RESPClient {
+    func connect() async throws -> SocketClient {
         try await waitFor("node.ready")
-        return try RESPClient(port: try await clientPort(), of: self)
+        // The closure also keeps the process alive for as long as it has a client.
+        return try SocketClient(port: try await clientPort()) { self.log }
     }
 }
 

@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 /// A trait that starts one settled cluster for all tests of a suite, and ends it afterwards.
@@ -11,8 +12,8 @@ struct SharedCluster: SuiteTrait, TestScoping {
     var flags: [String] = []
 
     /// A new connection to each node of the current suite.
-    static func clients() async throws -> [RESPClient] {
-        var clients: [RESPClient] = []
+    static func clients() async throws -> [SocketClient] {
+        var clients: [SocketClient] = []
         for node in nodes { clients.append(try await node.connect()) }
         return clients
     }

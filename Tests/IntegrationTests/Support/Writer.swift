@@ -1,5 +1,6 @@
 import Foundation
 import GridCollections
+import GridTestSupport
 
 /// A client on a thread of its own that writes one key after the other until it is stopped.
 final class Writer: Sendable {
@@ -36,7 +37,7 @@ final class Writer: Sendable {
     }
 
     private func write(to port: UInt16) {
-        guard let client = try? RESPClient(port: port) else { return }
+        guard let client = try? SocketClient(port: port) else { return }
         var number = 0
         while !state.withLock({ $0.isStopped }), number < 200_000 {
             let key = "\(prefix):\(number)"

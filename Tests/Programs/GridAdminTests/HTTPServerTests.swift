@@ -1,6 +1,7 @@
 import GridCollections
 import GridIdentity
 import GridRuntime
+import GridTestSupport
 import Testing
 
 @testable import GridAdmin
@@ -31,7 +32,7 @@ struct HTTPServerTests {
     @Test("A connection serves one request after the other, with and without a body")
     func requests() async throws {
         try await serve { server in
-            let client = try RawConnection(to: server.boundAddress)
+            let client = try SocketClient(connectedTo: server.boundAddress)
 
             try client.send("GET /a%2Fb?c=d HTTP/1.1\r\nHost: x\r\n\r\n")
             #expect(try await client.response().contains("GET /a%2Fb 0"))
@@ -43,11 +44,11 @@ struct HTTPServerTests {
     @Test("A refused request ends the connection before its body is read")
     func refusal() async throws {
         try await serve { server in
-            let client = try RawConnection(to: server.boundAddress)
+            let client = try SocketClient(connectedTo: server.boundAddress)
 
             try client.send("PUT /refused HTTP/1.1\r\nHost: x\r\nContent-Length: 5000\r\n\r\n")
             #expect(try await client.response().hasPrefix("HTTP/1.1 403 "))
-            #expect(await client.isClosedByPeer())
+            #expect(await client.isClosedSilently())
         }
     }
 
@@ -56,11 +57,11 @@ struct HTTPServerTests {
         var limits = HTTPLimits()
         limits.maximumBodyByteCount = 10
         try await serve(limits) { server in
-            let honest = try RawConnection(to: server.boundAddress)
+            let honest = try SocketClient(connectedTo: server.boundAddress)
             try honest.send("PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: 11\r\n\r\n")
             #expect(try await honest.response().hasPrefix("HTTP/1.1 413 "))
 
-            let silent = try RawConnection(to: server.boundAddress)
+            let silent = try SocketClient(connectedTo: server.boundAddress)
             try silent.send("PUT /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n")
             try silent.send("8\r\n12345678\r\n8\r\n12345678\r\n0\r\n\r\n")
             #expect(try await silent.response().hasPrefix("HTTP/1.1 413 "))
@@ -79,11 +80,11 @@ struct HTTPServerTests {
             }
         ) { server in
             for start in ["GET /refused HTTP/1.1\r\n", "PUT /long HTTP/1.1\r\nContent-Length: 11\r\n"] {
-                let client = try RawConnection(to: server.boundAddress)
+                let client = try SocketClient(connectedTo: server.boundAddress)
                 try client.send("\(start)Host: x\r\n\r\n")
                 _ = try await client.response()
             }
-            let client = try RawConnection(to: server.boundAddress)
+            let client = try SocketClient(connectedTo: server.boundAddress)
             try client.send("PUT /longer HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n")
             try client.send("b\r\n12345678901\r\n0\r\n\r\n")
             _ = try await client.response()
@@ -97,9 +98,9 @@ struct HTTPServerTests {
         var limits = HTTPLimits()
         limits.headerTimeout = .milliseconds(200)
         try await serve(limits) { server in
-            let client = try RawConnection(to: server.boundAddress)
+            let client = try SocketClient(connectedTo: server.boundAddress)
 
-            while await !client.isClosedByPeer(within: .milliseconds(50)) { try? client.send("G") }
+            while await !client.isClosedSilently(within: .milliseconds(50)) { try? client.send("G") }
 
             #expect(server.cutConnectionCount == 1)
         }
@@ -110,7 +111,7 @@ struct HTTPServerTests {
         let address = Locked<NodeAddress?>(nil)
         try await serve { server in
             address.withLock { $0 = server.boundAddress }
-            let client = try RawConnection(to: server.boundAddress)
+            let client = try SocketClient(connectedTo: server.boundAddress)
             try client.send("GET /a HTTP/1.1\r\nHost: x\r\n")
         }
 

@@ -1,5 +1,6 @@
 import GridIdentity
 import GridRuntime
+import GridTestSupport
 import Testing
 
 @Suite("Allowance of connections")
@@ -44,8 +45,8 @@ struct ConnectionAllowanceTests {
                 next.onClosed = { _ in isFree.deliver(allowance.claim(for: remote) != nil) }
             }
         }
-        let client = try PlainSocket(connectedTo: address)
-        client.send([1])
+        let client = try SocketClient(connectedTo: address)
+        try client.send([1])
 
         #expect(try await isTaken.value)
         client.finishSending()

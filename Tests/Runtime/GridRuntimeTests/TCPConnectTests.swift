@@ -1,6 +1,7 @@
 import GridCollections
 import GridIdentity
 import GridRuntime
+import GridTestSupport
 import Testing
 
 @Suite("TCP connect", .timeLimit(.minutes(1)))
@@ -61,7 +62,7 @@ struct TCPConnectTests {
         // Nobody accepts, and two connections fill the queue: the kernel ignores every further attempt.
         let listener = try TCPListener(binding: #require(NodeAddress("127.0.0.1:0")), backlog: 1)
         let address = listener.boundAddress
-        let waiting = try (0..<2).map { _ in try PlainSocket(connectedTo: address) }
+        let waiting = try (0..<2).map { _ in try SocketClient(connectedTo: address) }
 
         #expect(try await attempt(address, timeout: .milliseconds(20)) == .timedOut(address))
         _ = consume waiting

@@ -1,6 +1,7 @@
 import GridCollections
 import GridIdentity
 import GridRuntime
+import GridTestSupport
 import Testing
 
 @Suite("TCP half close", .timeLimit(.minutes(1)))
@@ -15,10 +16,10 @@ struct TCPHalfCloseTests {
             stream.onRead = { bytes in received.deliver([UInt8](copying: bytes)) }
             #expect(stream.shutDownSending())
         }
-        let peer = try PlainSocket(connectedTo: address)
+        let peer = try SocketClient(connectedTo: address)
 
         #expect(peer.receiveUntilEnd() == [])
-        peer.send([1, 2, 3])
+        try peer.send([1, 2, 3])
         #expect(try await received.value == [1, 2, 3])
         loop.stop()
     }
@@ -33,7 +34,7 @@ struct TCPHalfCloseTests {
             stream.close()
             isShutDown.deliver(stream.shutDownSending())
         }
-        let peer = try PlainSocket(connectedTo: address)
+        let peer = try SocketClient(connectedTo: address)
 
         #expect(try await !isShutDown.value)
         #expect(peer.receiveUntilEnd() == [])

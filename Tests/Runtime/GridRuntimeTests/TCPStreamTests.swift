@@ -1,6 +1,7 @@
 import GridCollections
 import GridIdentity
 import GridRuntime
+import GridTestSupport
 import Testing
 
 @Suite("TCP stream", .timeLimit(.minutes(1)))
@@ -62,8 +63,8 @@ struct TCPStreamTests {
             stream.onRead = { bytes in stream.write(bytes) }
             stream.onClosed = { ending.deliver($0) }
         }
-        let client = try PlainSocket(connectedTo: address)
-        client.send([7, 8, 9])
+        let client = try SocketClient(connectedTo: address)
+        try client.send([7, 8, 9])
         client.finishSending()
         answer.deliver(client.receiveUntilEnd())
 
@@ -83,7 +84,7 @@ struct TCPStreamTests {
             stream.onClosed = { ending.deliver($0) }
             accepted.deliver()
         }
-        let client = try PlainSocket(connectedTo: address)
+        let client = try SocketClient(connectedTo: address)
         try await accepted.value
         client.reset()
 
@@ -105,7 +106,7 @@ struct TCPStreamTests {
             stream.onSent = { if $0 == 0 { stream.write(piece) } else { blocked.deliver() } }
             stream.write(piece)
         }
-        let client = try PlainSocket(connectedTo: address)
+        let client = try SocketClient(connectedTo: address)
         try await blocked.value
 
         client.reset()
@@ -116,7 +117,7 @@ struct TCPStreamTests {
     @Test("Writing to a peer that is gone is an error and does not end the process")
     func brokenPipe() async {
         await #expect(processExitsWith: .success) {
-            PlainSocket.restoreBrokenPipeSignal()
+            restoreBrokenPipeSignal()
             let loop = EventLoop(name: "broken pipe")
             try loop.start()
             let ending = Ending()
@@ -129,7 +130,7 @@ struct TCPStreamTests {
                 stream.onSent = { _ in stream.write([1]) }
                 stream.write([1])
             }
-            _ = try PlainSocket(connectedTo: address)
+            _ = try SocketClient(connectedTo: address)
             let error = try await ending.value
             loop.stop()
             precondition(error == .connectionReset, "ended with \(String(describing: error))")
@@ -148,7 +149,7 @@ struct TCPStreamTests {
             stream.closeAfterFlush()
             stream.write([1])
         }
-        let client = try PlainSocket(connectedTo: address)
+        let client = try SocketClient(connectedTo: address)
         let received = client.receiveUntilEnd()
 
         #expect(received.count == 5_000_000)
@@ -174,8 +175,8 @@ struct TCPStreamTests {
                 }
             }
         }
-        let client = try PlainSocket(connectedTo: address)
-        client.send([5])
+        let client = try SocketClient(connectedTo: address)
+        try client.send([5])
 
         #expect(client.receiveUntilEnd() == [5])
         #expect(try await wasWorker.value)
@@ -197,7 +198,7 @@ struct TCPStreamTests {
                 error.deliver(refusal)
             }
         }
-        let client = try PlainSocket(connectedTo: address)
+        let client = try SocketClient(connectedTo: address)
 
         #expect(try await error.value == .closed)
         client.finishSending()
@@ -230,8 +231,8 @@ struct TCPStreamTests {
                 stream.onClosed = { _ in done.deliver() }
             }
         }
-        let client = try PlainSocket(connectedTo: address)
-        client.send([2, 3, 4])
+        let client = try SocketClient(connectedTo: address)
+        try client.send([2, 3, 4])
         client.finishSending()
 
         #expect(client.receiveUntilEnd() == [1])
@@ -255,7 +256,7 @@ struct TCPStreamTests {
             stream.write([UInt8](repeating: 1, count: 10_000_000))
             if opened.append(1) == 10 { allOpen.deliver() }
         }
-        let clients = try (0..<10).map { _ in try PlainSocket(connectedTo: address) }
+        let clients = try (0..<10).map { _ in try SocketClient(connectedTo: address) }
         try await allOpen.value
 
         loop.stop()
@@ -293,12 +294,12 @@ struct TCPStreamTests {
         await #expect(processExitsWith: .success) {
             let churn = try await ConnectionChurn()
             try await churn.run(connectionCount: 10)
-            let before = PlainSocket.openSocketCount
+            let before = openSocketCount
             try await churn.run(connectionCount: 1_000)
-            let after = PlainSocket.openSocketCount
+            let after = openSocketCount
             precondition(after == before, "\(before) sockets were open, now there are \(after)")
             churn.stop()
-            let atEnd = PlainSocket.openSocketCount
+            let atEnd = openSocketCount
             precondition(
                 atEnd == before - 1, "of \(before) sockets, \(atEnd) survived the loops")
         }
