@@ -239,6 +239,37 @@ extension Specimen {
             .systemLibrary(name: "CUV", pkgConfig: "libuv", providers: [.apt(["libuv1-dev"])]),
             .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),✗
             """),
+        Specimen(
+            Rule.librariesWithoutYAML, at: "Package.swift",
+            """
+            module("Sources", "GridCache"),
+            .systemLibrary(name: "CYAML"),
+            module("Programs", "GridYAML", ["CYAML"]),
+            let yaml: Target.Dependency = .target(name: "GridYAML", condition: .when(traits: ["YAML"]))
+            .target(name: "GridSimulator", dependencies: ["GridCache"]),
+            module("Sources", "GridCacheTesting", ["GridCache", "GridSimulator"]),
+            """),
+        Specimen(
+            Rule.librariesWithoutYAML, at: "Package.swift",
+            """
+            module("Sources", "GridCache"),
+            .systemLibrary(name: "CYAML"),✗
+            module("Programs", "GridYAML", ["CYAML"]),
+            let yaml: Target.Dependency = .target(name: "GridYAML", condition: .when(traits: ["YAML"]))
+            .target(name: "GridSimulator", dependencies: ["GridYAML"]),
+            module("Sources", "GridCacheTesting", ["GridCache", "GridSimulator"]),
+            """),
+        Specimen(
+            Rule.librariesWithoutYAML, at: "Package.swift",
+            """
+            module("Sources", "GridCache"),
+            .systemLibrary(name: "CYAML"),✗
+            module("Programs", "GridYAML", ["CYAML"]),
+            let yaml: Target.Dependency = .target(name: "GridYAML", condition: .when(traits: ["YAML"]))
+            .target(name: "GridSimulator", dependencies: [yaml]),
+            module("Sources", "GridCacheTesting", ["GridCache", "GridSimulator"]),
+            """),
+        Specimen(Rule.librariesWithoutYAML, at: "Package.swift", "let targets = []✗"),
     ]
 
     private static let text = [

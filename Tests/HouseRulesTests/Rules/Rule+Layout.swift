@@ -1,6 +1,6 @@
 extension Rule {
     /// The folder listing is the architecture.
-    static let layout = [topLevel, testFolders, fileLengths, systemPackages]
+    static let layout = [topLevel, testFolders, fileLengths, systemPackages, librariesWithoutYAML]
 
     static let topLevel = Rule(
         "The top level holds the agreed names and nothing else", in: .everything,
@@ -64,5 +64,17 @@ extension Rule {
                 code.tokens[position].kind == .string && !listed.contains(code[position].dropFirst())
             }
         }
+    }
+
+    static let librariesWithoutYAML = Rule(
+        "GridCache and GridCacheTesting do not need libyaml", in: .files("Package.swift"),
+        instead: "take a tree or a `DocumentParser` from the caller, or move the code to GridScenarioFiles"
+    ) { file, _ in
+        let graph = TargetGraph(manifest: file.code)
+        let line = file.findings { code, index in code[index] == "\"CYAML" }.first?.line ?? 1
+        let missing = ["GridCache", "GridCacheTesting", "CYAML"].filter { !graph.contains($0) }
+        let chains = ["GridCache", "GridCacheTesting"].compactMap { graph.chain(from: $0, to: "CYAML") }
+        return missing.map { Finding(line: 1, found: "no target `\($0)`") }
+            + chains.map { Finding(line: line, found: $0.joined(separator: " → ")) }
     }
 }
