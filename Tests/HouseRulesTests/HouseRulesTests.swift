@@ -17,10 +17,8 @@ struct HouseRulesTests {
         #expect(!Repository.current.folders.contains(".git"))
     }
 
-    @Test("Every file that may be long exists and is long")
-    func longFilesAreLong() {
-        for path in Rule.longFiles.keys {
-            #expect((Repository.current[path]?.lines.count ?? 0) > 400, "\(path) needs no exception")
-        }
+    @Test("Every type that may be long exists and is long", arguments: Rule.longTypes)
+    func longTypesAreLong(type: LongType) {
+        #expect(type.isNeeded(in: .current), "\(type.name) needs no exception; remove it from `longTypes`")
     }
 }

@@ -228,8 +228,15 @@ extension Specimen {
             with: ["Sources/Core/GridWire/Frame.swift": ""], "✗"),
         Specimen(Rule.testFolders, at: "Tests/Frame.swift", "✗"),
         Specimen(Rule.testFolders, at: "Tests/IntegrationTests/RedisTests.swift", ""),
-        Specimen(Rule.fileLengths, String(repeating: "//\n", count: 400)),
-        Specimen(Rule.fileLengths, String(repeating: "//\n", count: 400) + "//✗"),
+        Specimen(Rule.typeLengths(except: []), "struct Frame {✗" + String(repeating: "\n", count: 800) + "}"),
+        Specimen(Rule.fileLengths, String(repeating: "//\n", count: 401)),
+        Specimen(Rule.fileLengths, at: "Sources/Core/CGridMemory/a.c", String(repeating: "//\n", count: 400)),
+        Specimen(
+            Rule.fileLengths, at: "Sources/Core/CGridMemory/a.c",
+            String(repeating: "//\n", count: 400) + "//✗"),
+        Specimen(
+            Rule.fileLengths, at: "Tests/Core/GridWireTests/FrameTests.swift",
+            String(repeating: "//\n", count: 500) + "//✗"),
         Specimen(
             Rule.fileLengths, at: "Tests/Core/GridWireTests/FrameTests.swift",
             String(repeating: "//\n", count: 500)),

@@ -6,6 +6,8 @@ struct Repository: Sendable {
     let files: [SourceFile]
     /// Every folder that holds a file, directly or further down.
     let folders: Set<String>
+    /// The lines of each shipped type with all its extensions in one module, by `Module.Type`.
+    let typeLengths: [String: Int]
     private let indexByPath: [String: Int]
 
     init(_ contents: [String: String]) {
@@ -19,6 +21,10 @@ struct Repository: Sendable {
             }
         }
         self.folders = folders
+        let parts = files.filter { Scope.shipped.contains($0.path) }.flatMap { file in
+            file.typeParts.map { ("\(file.module).\($0.name)", $0.lineCount) }
+        }
+        typeLengths = Dictionary(parts, uniquingKeysWith: +)
     }
 
     /// The text file at `path`, if there is one.

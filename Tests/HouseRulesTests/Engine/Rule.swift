@@ -69,6 +69,9 @@ struct Scope: Sendable {
     /// The layers that must give the same result for the same input, everywhere and for ever.
     static let deterministic = swift(in: "Sources/Core", "Sources/Foundations")
 
+    /// The Swift of the libraries and programs.
+    static let shipped = swift(in: "Sources", "Simulator", "Benchmarks")
+
     static func files(_ paths: String...) -> Scope { Scope { paths.contains($0) } }
 
     func excluding(_ folders: String...) -> Scope {

@@ -11,6 +11,8 @@ struct SourceFile: Sendable {
     let comments: [Token]
     /// The names that the file declares as aliases of function types.
     let functionTypeNames: [String]
+    /// The types and extensions that the file declares.
+    let typeParts: [TypePart]
 
     init(path: String, text: String) {
         self.path = path
@@ -22,6 +24,7 @@ struct SourceFile: Sendable {
         code = Code(tokens: tokens.filter { $0.kind != .comment })
         comments = tokens.filter { $0.kind == .comment }
         functionTypeNames = code.functionTypeNames
+        typeParts = TypePart.all(in: code, lines: lines)
     }
 
     /// The last component of the path.
@@ -29,6 +32,12 @@ struct SourceFile: Sendable {
 
     /// The path without its last component; nothing at the top level.
     var folder: String { String(path.dropLast(name.count + 1)) }
+
+    /// The name of the module that a file below `Sources`, `Simulator` or `Benchmarks` belongs to.
+    var module: String {
+        let layers: Set<Substring> = ["Foundations", "Core", "Runtime", "Programs", "Examples"]
+        return String(path.split(separator: "/").dropFirst().first { !layers.contains($0) } ?? "")
+    }
 
     /// The lines of the tokens that `matches` selects from ``code``, each with the text of the token.
     func findings(where matches: (Code, Int) -> Bool) -> [Finding] {

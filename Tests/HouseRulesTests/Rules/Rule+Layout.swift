@@ -1,6 +1,6 @@
 extension Rule {
     /// The folder listing is the architecture.
-    static let layout = [topLevel, testFolders, fileLengths, systemPackages, librariesWithoutYAML]
+    static let layout = [topLevel, testFolders, systemPackages, librariesWithoutYAML]
 
     static let topLevel = Rule(
         "The top level holds the agreed names and nothing else", in: .everything,
@@ -36,21 +36,6 @@ extension Rule {
     private static let testsOfEverything: Set<Substring> = [
         "HouseRulesTests", "IntegrationTests", "SimulationTests",
     ]
-
-    /// The files that may be longer than the rest, and why.
-    static let longFiles: [String: String] = [:]
-
-    static let fileLengths = Rule(
-        "A file has at most 400 lines, a test 500", in: .everything,
-        instead: "split by concept into files that are named after what they hold"
-    ) { file, _ in
-        guard [".swift", ".c", ".h"].contains(where: file.path.hasSuffix), longFiles[file.path] == nil else {
-            return []
-        }
-        let maximum = file.path.hasPrefix("Tests/") ? 500 : 400
-        return file.lines.count > maximum
-            ? [Finding(line: maximum + 1, found: "\(file.lines.count) lines")] : []
-    }
 
     static let systemPackages = Rule(
         "Every Debian package that the manifest names is installed by .ci/setup", in: .files("Package.swift"),
