@@ -136,19 +136,20 @@ let programs: [Target] = [
         name: "CYAML", path: "Sources/Programs/CYAML", pkgConfig: "yaml-0.1",
         providers: [.apt(["libyaml-dev"]), .brew(["libyaml"])]),
     module("Sources/Programs", "GridCommandLine", ["GridIdentity"]),
-    module("Sources/Programs", "GridDocument", ["CYAML", "GridIdentity"]),
+    module("Sources/Programs", "GridDocument", ["GridIdentity"]),
+    module("Sources/Programs", "GridYAML", ["CYAML", "GridDocument"]),
     module(
         "Sources/Programs", "GridConfiguration",
         [
-            "GridDocument", "GridIdentity", "GridMembership", "GridNode", "GridPlacement", "GridReplication",
-            "GridStore",
+            "GridCommandLine", "GridDocument", "GridIdentity", "GridMembership", "GridNode", "GridPlacement",
+            "GridReplication", "GridStore",
         ]),
     .systemLibrary(
         name: "CLua", path: "Sources/Programs/CLua", pkgConfig: "lua5.1",
-        providers: [.apt(["liblua5.1-0-dev"])]),
+        providers: [.apt(["liblua5.1-0-dev", "lua-bitop-dev"])]),
     .target(
         name: "CGridLua", dependencies: ["CLua", "COpenSSL"], path: "Sources/Programs/CGridLua",
-        linkerSettings: ["lua5.1", "crypto"].map { .linkedLibrary($0) }),
+        linkerSettings: ["lua5.1", "lua5.1-bitop", "crypto"].map { .linkedLibrary($0) }),
     module(
         "Sources/Programs", "GridCommands",
         [
@@ -192,20 +193,20 @@ let programs: [Target] = [
         ], resources: dashboardParts.map { .embedInCode("Page/\($0)") }),
     module(
         "Sources", "GridCacheConfiguration",
-        ["GridCache", "GridConfiguration", "GridIdentity", "GridReplication"]),
+        ["GridCache", "GridConfiguration", "GridIdentity", "GridReplication", "GridYAML"]),
     .executableTarget(
         name: "gridcached",
         dependencies: [
             "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCollections", "GridCommandLine",
             "GridCommands", "GridConfiguration", "GridDeterminism", "GridDocument", "GridDriver",
             "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication", "GridRuntime",
-            "GridSidecar", "GridTLS", "GridTransport",
+            "GridSidecar", "GridTLS", "GridTransport", "GridYAML",
         ], path: "Sources/Programs/gridcached", swiftSettings: memorySafe),
     .executableTarget(
         name: "gridctl",
         dependencies: [
             "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridHTTPClient", "GridIdentity", "GridRuntime", "GridTLS",
+            "GridHTTPClient", "GridIdentity", "GridRuntime", "GridTLS", "GridYAML",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),
 ]
@@ -224,12 +225,14 @@ let simulator: [Target] = [
             "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridStore",
             "GridVersioning", "GridWire",
         ], resources: pageParts.map { .embedInCode("Page/\($0)") }),
+    module(
+        "Simulator", "GridScenarioFiles", ["GridConfiguration", "GridDocument", "GridSimulator", "GridYAML"]),
     .target(name: "CGridScenarios", path: "Simulator/CGridScenarios"),
     .executableTarget(
         name: "gridsim",
         dependencies: [
             "CGridScenarios", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridIdentity", "GridSimulator",
+            "GridIdentity", "GridScenarioFiles", "GridSimulator",
         ],
         path: "Simulator/gridsim", swiftSettings: memorySafe),
 ]
@@ -238,19 +241,19 @@ let benchmarks: [Target] = [
     .executableTarget(
         name: "gridbench",
         dependencies: [
-            "GridAdmin", "GridCache", "GridCollections", "GridCommands", "GridDeterminism", "GridDriver",
-            "GridHTTPClient", "GridIdentity", "GridLink", "GridNode",
-            "GridPlacement", "GridReplication", "GridRuntime", "GridSimulator", "GridStore", "GridTLS",
-            "GridTransport", "GridVersioning", "GridWire", quic,
+            "GridAdmin", "GridCache", "GridCollections", "GridCommandLine", "GridCommands", "GridDeterminism",
+            "GridDriver", "GridHTTPClient", "GridIdentity", "GridLink", "GridNode", "GridPlacement",
+            "GridReplication", "GridRuntime", "GridSimulator", "GridStore", "GridTLS", "GridTransport",
+            "GridVersioning", "GridWire", quic,
         ],
         path: "Benchmarks/gridbench",
         swiftSettings: memorySafe),
     .executableTarget(
         name: "gridfuzz",
         dependencies: [
-            "GridCollections", "GridCommands", "GridDeterminism", "GridIdentity", "GridLink",
-            "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridRuntime", "GridStore",
-            "GridTLS", "GridTransport", "GridVersioning", "GridWire", quic,
+            "GridCollections", "GridCommandLine", "GridCommands", "GridDeterminism", "GridIdentity",
+            "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridRuntime",
+            "GridStore", "GridTLS", "GridTransport", "GridVersioning", "GridWire", quic,
         ],
         path: "Benchmarks/gridfuzz",
         swiftSettings: memorySafe),
@@ -270,6 +273,9 @@ let libraryForTests: [Target] = [
 ]
 
 let testing: [Target] = [
+    .target(
+        name: "GridTestSupport", dependencies: ["GridIdentity"], path: "Tests/GridTestSupport",
+        swiftSettings: strict),
     tests("Foundations", "GridDeterminism", ["GridDeterminism"]),
     tests("Foundations", "GridCollections", ["GridCollections", "GridDeterminism"]),
     tests("Core", "GridIdentity", ["GridDeterminism", "GridIdentity"]),
@@ -296,7 +302,9 @@ let testing: [Target] = [
             "GridPlacement", "GridReplication", "GridStore", "GridVersioning", "GridWire",
         ]),
     tests("Runtime", "GridTLS", ["GridDeterminism", "GridIdentity", "GridTLS"]),
-    tests("Runtime", "GridRuntime", ["GridCollections", "GridDeterminism", "GridIdentity", "GridRuntime"]),
+    tests(
+        "Runtime", "GridRuntime",
+        ["GridCollections", "GridDeterminism", "GridIdentity", "GridRuntime", "GridTestSupport"]),
     tests("Runtime", "GridDriver", ["GridCollections", "GridDriver", "GridReplication"]),
     tests(
         "Runtime", "GridTransport",
@@ -309,9 +317,9 @@ let testing: [Target] = [
         ["GridDeterminism", "GridIdentity", "GridRuntime", "GridTLS", "GridTransport", quic]),
     tests(
         "Programs", "GridConfiguration",
-        ["GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity"]),
+        ["GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity", "GridYAML"]),
     tests("Programs", "GridCommandLine", ["GridCommandLine"]),
-    tests("Programs", "GridDocument", ["GridDeterminism", "GridDocument", "GridIdentity"]),
+    tests("Programs", "GridDocument", ["GridDeterminism", "GridDocument", "GridIdentity", "GridYAML"]),
     tests(
         "Programs", "GridCommands",
         [
@@ -329,20 +337,21 @@ let testing: [Target] = [
         "Programs", "GridAdmin",
         [
             "GridAdmin", "GridCache", "GridCacheTesting", "GridCollections", "GridDeterminism",
-            "GridDocument", "GridIdentity",
-            "GridReplication", "GridRuntime",
+            "GridDocument", "GridIdentity", "GridReplication", "GridRuntime", "GridTestSupport",
         ]),
     tests(
         "Programs", "gridcached",
         [
             "GridCacheConfiguration", "GridCommands", "GridConfiguration", "GridDeterminism", "GridDriver",
-            "GridIdentity",
-            "GridLink", "GridMembership", "GridNode", "GridSidecar", "GridStore", "GridTLS", "GridTransport",
-            "gridcached",
+            "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridSidecar", "GridStore", "GridTLS",
+            "GridTransport", "GridYAML", "gridcached",
         ]),
     tests(
         "Programs", "gridctl",
-        ["GridCommandLine", "GridDeterminism", "GridDocument", "GridIdentity", "GridTLS", "gridctl"]),
+        [
+            "GridCommandLine", "GridDeterminism", "GridDocument", "GridIdentity", "GridTLS", "GridYAML",
+            "gridctl",
+        ]),
     .testTarget(
         name: "GridCacheTests",
         dependencies: [
@@ -361,12 +370,14 @@ let testing: [Target] = [
         name: "SimulationTests",
         dependencies: [
             "GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity", "GridMembership",
-            "GridNode", "GridReplication", "GridSimulator", "GridVersioning",
+            "GridNode", "GridReplication", "GridScenarioFiles", "GridSimulator", "GridVersioning", "GridYAML",
         ],
         path: "Tests/SimulationTests", swiftSettings: strict),
     .testTarget(
         name: "IntegrationTests",
-        dependencies: ["GridCollections", "GridIdentity", "gridcached", "gridctl", "gridsim"],
+        dependencies: [
+            "GridCollections", "GridIdentity", "GridTestSupport", "gridcached", "gridctl", "gridsim",
+        ],
         path: "Tests/IntegrationTests",
         swiftSettings: strict),
     .testTarget(name: "HouseRulesTests", path: "Tests/HouseRulesTests", swiftSettings: strict),

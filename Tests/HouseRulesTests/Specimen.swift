@@ -228,8 +228,15 @@ extension Specimen {
             with: ["Sources/Core/GridWire/Frame.swift": ""], "✗"),
         Specimen(Rule.testFolders, at: "Tests/Frame.swift", "✗"),
         Specimen(Rule.testFolders, at: "Tests/IntegrationTests/RedisTests.swift", ""),
-        Specimen(Rule.fileLengths, String(repeating: "//\n", count: 400)),
-        Specimen(Rule.fileLengths, String(repeating: "//\n", count: 400) + "//✗"),
+        Specimen(Rule.typeLengths(except: []), "struct Frame {✗" + String(repeating: "\n", count: 800) + "}"),
+        Specimen(Rule.fileLengths, String(repeating: "//\n", count: 401)),
+        Specimen(Rule.fileLengths, at: "Sources/Core/CGridMemory/a.c", String(repeating: "//\n", count: 400)),
+        Specimen(
+            Rule.fileLengths, at: "Sources/Core/CGridMemory/a.c",
+            String(repeating: "//\n", count: 400) + "//✗"),
+        Specimen(
+            Rule.fileLengths, at: "Tests/Core/GridWireTests/FrameTests.swift",
+            String(repeating: "//\n", count: 500) + "//✗"),
         Specimen(
             Rule.fileLengths, at: "Tests/Core/GridWireTests/FrameTests.swift",
             String(repeating: "//\n", count: 500)),
@@ -239,6 +246,37 @@ extension Specimen {
             .systemLibrary(name: "CUV", pkgConfig: "libuv", providers: [.apt(["libuv1-dev"])]),
             .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),✗
             """),
+        Specimen(
+            Rule.librariesWithoutYAML, at: "Package.swift",
+            """
+            module("Sources", "GridCache"),
+            .systemLibrary(name: "CYAML"),
+            module("Programs", "GridYAML", ["CYAML"]),
+            let yaml: Target.Dependency = .target(name: "GridYAML", condition: .when(traits: ["YAML"]))
+            .target(name: "GridSimulator", dependencies: ["GridCache"]),
+            module("Sources", "GridCacheTesting", ["GridCache", "GridSimulator"]),
+            """),
+        Specimen(
+            Rule.librariesWithoutYAML, at: "Package.swift",
+            """
+            module("Sources", "GridCache"),
+            .systemLibrary(name: "CYAML"),✗
+            module("Programs", "GridYAML", ["CYAML"]),
+            let yaml: Target.Dependency = .target(name: "GridYAML", condition: .when(traits: ["YAML"]))
+            .target(name: "GridSimulator", dependencies: ["GridYAML"]),
+            module("Sources", "GridCacheTesting", ["GridCache", "GridSimulator"]),
+            """),
+        Specimen(
+            Rule.librariesWithoutYAML, at: "Package.swift",
+            """
+            module("Sources", "GridCache"),
+            .systemLibrary(name: "CYAML"),✗
+            module("Programs", "GridYAML", ["CYAML"]),
+            let yaml: Target.Dependency = .target(name: "GridYAML", condition: .when(traits: ["YAML"]))
+            .target(name: "GridSimulator", dependencies: [yaml]),
+            module("Sources", "GridCacheTesting", ["GridCache", "GridSimulator"]),
+            """),
+        Specimen(Rule.librariesWithoutYAML, at: "Package.swift", "let targets = []✗"),
     ]
 
     private static let text = [

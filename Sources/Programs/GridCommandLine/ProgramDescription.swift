@@ -1,4 +1,4 @@
-/// A program's command line: the one source of its manual page and its shell completions.
+/// A program's command line: the one source of its parser, its help, its manual page and its shell completions.
 package struct ProgramDescription: Equatable, Sendable {
     /// Options that the manual page lists together.
     package struct OptionGroup: Equatable, Sendable {
@@ -25,11 +25,18 @@ package struct ProgramDescription: Equatable, Sendable {
     package var optionGroups: [OptionGroup] = []
     /// Sentences; empty when there is nothing to say.
     package var exitStatus = ""
+    /// Whether an option may be given more than once.
+    package var allowsRepeatedOptions = false
+    /// Whether the argument after an option is its value even if it starts with `--`, unless it is a known option.
+    package var allowsDashedValues = false
 
     package init(name: String, summary: String) {
         self.name = name
         self.summary = summary
     }
+
+    /// Every option of a command, once and in the order of the commands.
+    package var commandOptions: [CommandOption] { commands.flatMap(\.options).withoutRepeats }
 
     /// The first word of every command, once and in order.
     var firstWords: [String] { commands.map { $0.words[0] }.withoutRepeats }

@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridRuntime
+import GridYAML
 
 #if canImport(Glibc)
     private import Glibc
@@ -21,7 +22,8 @@ import GridRuntime
         let task = ProgramTask(takingFrom: &arguments)
         let environment = environmentVariables()
         let loader = ConfigurationLoader(
-            arguments: arguments, environment: environment, hostName: hostName(), readFile: readWholeFile)
+            arguments: arguments, environment: environment, hostName: hostName(), readFile: readWholeFile,
+            parse: DocumentReader.read)
         do throws(ConfigurationProblems) {
             switch try loader.load() {
             case .print(let text): StandardStream.output.write(text)

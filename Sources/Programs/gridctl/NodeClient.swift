@@ -1,5 +1,7 @@
+import GridCommandLine
 import GridDocument
 import GridHTTPClient
+import GridYAML
 
 /// Asks a node by its HTTP port.
 struct NodeClient: Equatable {

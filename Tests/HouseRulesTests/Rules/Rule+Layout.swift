@@ -1,6 +1,6 @@
 extension Rule {
     /// The folder listing is the architecture.
-    static let layout = [topLevel, testFolders, fileLengths, systemPackages]
+    static let layout = [topLevel, testFolders, systemPackages, librariesWithoutYAML]
 
     static let topLevel = Rule(
         "The top level holds the agreed names and nothing else", in: .everything,
@@ -16,7 +16,7 @@ extension Rule {
     }
 
     static let testFolders = Rule(
-        "Every test folder has its source folder", in: .swift(in: "Tests"),
+        "Every test folder has its source folder", in: .swift(in: "Tests").excluding("Tests/GridTestSupport"),
         instead: "mirror the sources: Tests/Core/GridWireTests tests Sources/Core/GridWire"
     ) { file, repository in
         let components = file.path.split(separator: "/").dropFirst().dropLast()
@@ -37,21 +37,6 @@ extension Rule {
         "HouseRulesTests", "IntegrationTests", "SimulationTests",
     ]
 
-    /// The files that may be longer than the rest, and why.
-    static let longFiles: [String: String] = [:]
-
-    static let fileLengths = Rule(
-        "A file has at most 400 lines, a test 500", in: .everything,
-        instead: "split by concept into files that are named after what they hold"
-    ) { file, _ in
-        guard [".swift", ".c", ".h"].contains(where: file.path.hasSuffix), longFiles[file.path] == nil else {
-            return []
-        }
-        let maximum = file.path.hasPrefix("Tests/") ? 500 : 400
-        return file.lines.count > maximum
-            ? [Finding(line: maximum + 1, found: "\(file.lines.count) lines")] : []
-    }
-
     static let systemPackages = Rule(
         "Every Debian package that the manifest names is installed by .ci/setup", in: .files("Package.swift"),
         instead: "add it to the list in .ci/setup, with a word why"
@@ -64,5 +49,17 @@ extension Rule {
                 code.tokens[position].kind == .string && !listed.contains(code[position].dropFirst())
             }
         }
+    }
+
+    static let librariesWithoutYAML = Rule(
+        "GridCache and GridCacheTesting do not need libyaml", in: .files("Package.swift"),
+        instead: "take a tree or a `DocumentParser` from the caller, or move the code to GridScenarioFiles"
+    ) { file, _ in
+        let graph = TargetGraph(manifest: file.code)
+        let line = file.findings { code, index in code[index] == "\"CYAML" }.first?.line ?? 1
+        let missing = ["GridCache", "GridCacheTesting", "CYAML"].filter { !graph.contains($0) }
+        let chains = ["GridCache", "GridCacheTesting"].compactMap { graph.chain(from: $0, to: "CYAML") }
+        return missing.map { Finding(line: 1, found: "no target `\($0)`") }
+            + chains.map { Finding(line: line, found: $0.joined(separator: " → ")) }
     }
 }

@@ -1,6 +1,8 @@
 import Glibc
 import GridConfiguration
+import GridDocument
 import GridIdentity
+import GridYAML
 import Testing
 
 @Suite("Files in configs/sidecar")
@@ -20,7 +22,7 @@ struct ExampleFileTests {
         let outcome = try ConfigurationLoader(
             arguments: ["--config", "\(Self.root)/configs/sidecar/\(name)"], environment: [],
             hostName: "host",
-            readFile: readWholeFile
+            readFile: readWholeFile, parse: DocumentReader.read
         ).load()
         guard case .run(let configuration) = outcome else {
             throw ConfigurationSources.UnexpectedText(text: "\(outcome)")
