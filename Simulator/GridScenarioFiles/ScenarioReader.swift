@@ -29,17 +29,19 @@ extension Scenario {
     /// Lays the settings of a gridcached file over those of the scenario.
     ///
     /// `fileName`: what messages call the text.
+    ///
+    /// - Returns: what was ignored or adjusted.
+    @discardableResult
     package mutating func configure(
         with bytes: [UInt8], fileName: String, environment: [(String, String)] = environmentVariables()
-    ) throws(DocumentProblems) {
+    ) throws(DocumentProblems) -> [DocumentProblem] {
         let problems = DocumentProblemSink()
-        if let node = DocumentReader.read(bytes, fileName: fileName, problems: problems) {
-            let expanded = VariableExpansion(environment).expanding(node)
-            for problem in configure(with: expanded, fileName: fileName, path: "") {
-                problems.record(problem)
-            }
+        let overlay = DocumentReader.read(bytes, fileName: fileName, problems: problems).map {
+            configure(with: VariableExpansion(environment).expanding($0), fileName: fileName, path: "")
         }
+        for problem in overlay?.problems ?? [] { problems.record(problem) }
         try problems.throwIfNotEmpty()
+        return overlay?.warnings ?? []
     }
 }
 

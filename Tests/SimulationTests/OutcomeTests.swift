@@ -143,6 +143,8 @@ struct OutcomeTests {
             ("at least 95%", 949_999, "hit_ratio was expected to be at least 95%, but is 94.99%"),
             ("at most 95%", 950_001, "hit_ratio was expected to be at most 95%, but is 95%"),
             ("10% to 20%", 250_000, "hit_ratio was expected to be 10% to 20%, but is 25%"),
+            ("'>= 10%'", 50_000, "hit_ratio was expected to be at least 10%, but is 5%"),
+            ("<=20%", 250_000, "hit_ratio was expected to be at most 20%, but is 25%"),
         ])
     func failures(bound: String, value: Int, sentence: String) throws {
         let scenario = try ScenarioDocumentTests.read("{name: x, expect: {hit_ratio: \(bound)}}")
@@ -171,7 +173,8 @@ struct OutcomeTests {
             try ScenarioDocumentTests.read("{name: x, expect: {hit_ratio: at laest 95%}}")
         }
         #expect(
-            error?.description.hasPrefix("x.yaml:1:31: expect.hit_ratio: expected 'at least', 'at most'")
+            error?.description.hasPrefix(
+                "x.yaml:1:31: expect.hit_ratio: expected a value, a range or a bound")
                 ?? false)
     }
 

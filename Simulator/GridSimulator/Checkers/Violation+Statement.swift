@@ -26,7 +26,7 @@ extension Violation.Rule {
         case .forgotten: "an outbox loses no change that an owner lacks"
         case .flood: "no message causes a message storm"
         case .stability: "connections stay open while the network is healthy"
-        case .expectation: "the run meets the scenario's expectations"
+        case .expectation: "the scenario's expectations"
         case .endlessRun: "the simulation becomes idle"
         case .existence: "a key that any owner can serve is visible to conditional changes and listings"
         case .standIn: "one unresponsive owner does not fail a write that another owner can take"

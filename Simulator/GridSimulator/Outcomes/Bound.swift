@@ -28,10 +28,14 @@ package struct Bound: Hashable, Sendable {
 }
 
 extension ScalarKind where Value == Bound {
-    /// `at least 95%`, `at most 95%`, `90% to 95%`, or `95%`.
+    /// `at least 95%` or `>= 95%`, `at most 95%` or `<= 95%`, `90% to 95%`, or `95%`.
     static func bound(_ number: ScalarKind<Int>, example: String) -> ScalarKind {
-        ScalarKind(expected: "'at least', 'at most' or nothing, and \(number.expected); \(example)") { text in
-            var words = ScalarParser.words(of: text)
+        ScalarKind(expected: "a value, a range or a bound \(example)") { text in
+            let sign = [(">=", "least"), ("≥", "least"), ("<=", "most"), ("≤", "most")].first {
+                text.hasPrefix($0.0)
+            }
+            var words = ScalarParser.words(
+                of: sign.map { "at \($0.1) " + text.dropFirst($0.0.count) } ?? text)
             var joiner = ""
             if words.count == 3, words[1] == "to" {
                 joiner = words.remove(at: 1)

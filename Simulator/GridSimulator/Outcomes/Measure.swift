@@ -73,7 +73,9 @@ package enum Measure: String, Hashable, Sendable, CaseIterable {
     package func text(of value: Int) -> String {
         switch unit {
         case .share: ScalarSpelling.fraction(partsPerMillion: value / 100 * 10_000) + "%"
-        case .duration: ScalarSpelling.duration(.microseconds(value / 1_000))
+        case .duration where value >= 1_000_000_000:
+            ScalarSpelling.fraction(partsPerMillion: value / 1_000_000 * 1_000) + "s"
+        case .duration: ScalarSpelling.fraction(partsPerMillion: value / 1_000 * 1_000) + "ms"
         case .count: "\(value)"
         }
     }

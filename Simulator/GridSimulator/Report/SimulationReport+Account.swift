@@ -48,7 +48,7 @@ extension SimulationReport {
     private func failureLines(path: String) -> [String] {
         var lines = violations.flatMap { violation in
             [
-                "violated   \(violation.rule.statement)",
+                "violated   \(violation.rule.statement) (rule \(violation.rule))",
                 "           at \(violation.time.inSeconds.trimmingSpaces) s: \(violation.details)",
             ]
         }

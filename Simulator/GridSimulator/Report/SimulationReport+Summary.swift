@@ -22,7 +22,7 @@ extension SimulationReport {
         ]
         for violation in violations.prefix(Self.violationLimit) {
             lines += [
-                "violated   \(style.bad(violation.rule.statement))",
+                "violated   \(style.bad(violation.rule.statement)) (rule \(violation.rule))",
                 "           at \(violation.time.inSeconds.trimmingSpaces) s: \(violation.details)",
             ]
         }

@@ -16,13 +16,13 @@ extension Scenario {
     /// Reads the map `config`.
     mutating func readConfiguration(_ root: DocumentMapReader) {
         guard let node = root.node("config"), !node.isEmpty else { return }
-        root.report(configure(with: node, fileName: root.fileName, path: "config"))
+        root.report(configure(with: node, fileName: root.fileName, path: "config").problems)
     }
 
     /// Clients ask, and nodes talk, as the settings say, when those say it.
     package mutating func configure(
         with node: DocumentNode, fileName: String, path: String
-    ) -> [DocumentProblem] {
+    ) -> SettingOverlay {
         let overlay = configuration.overlaid(with: node, fileName: fileName, path: path)
         configuration = overlay.configuration
         if overlay.setPaths.contains("write_concern") {
@@ -35,7 +35,7 @@ extension Scenario {
             network.maximumDatagramByteCount =
                 configuration.network.transport == .quic ? NetworkConditions.datagramByteCountOfQUIC : nil
         }
-        return overlay.problems
+        return overlay
     }
 
     mutating func readTimeline(_ root: DocumentMapReader) {

@@ -203,7 +203,7 @@ extension FieldKind where Value == RequestSelection? {
     static var selection: FieldKind {
         .optional(
             FieldKind<RequestSelection>(
-                expectation: "a list of which each element is \(ScalarKind.requestSpan.expected)",
+                expectation: "a list, each item \(ScalarKind.requestSpan.expected)",
                 read: { map, key in map.values(key, of: .requestSpan).map { RequestSelection($0) } },
                 write: { .list($0.spans.map { .text($0.spelling) }) }))
     }

@@ -20,9 +20,10 @@ struct ConfigurationFile: Sendable {
     }
 
     /// Lays the settings over those of `scenario`; what the file says counts.
-    func apply(to scenario: inout Scenario) throws(CommandProblem) {
+    func apply(to scenario: inout Scenario, printsWarnings: Bool = false) throws(CommandProblem) {
         do throws(DocumentProblems) {
-            try scenario.configure(with: bytes, fileName: path)
+            let warnings = try scenario.configure(with: bytes, fileName: path)
+            if printsWarnings { for warning in warnings { writeToStandardError("warning: \(warning)\n") } }
         } catch {
             throw CommandProblem(message: error.description)
         }

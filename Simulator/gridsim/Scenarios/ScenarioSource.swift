@@ -32,11 +32,11 @@ struct ScenarioSource: Sendable {
             origin = .seed(chooser)
             // What is wrong with the settings is wrong for every seed.
             var sample = Scenario(name: name)
-            try configuration?.apply(to: &sample)
+            try configuration?.apply(to: &sample, printsWarnings: true)
         } else {
             let file = try ScenarioFile(named: name)
             var scenario = file.scenario
-            try configuration?.apply(to: &scenario)
+            try configuration?.apply(to: &scenario, printsWarnings: true)
             origin = .file(scenario)
             path = file.path
         }

@@ -8,6 +8,8 @@ package struct SettingOverlay: Hashable, Sendable {
     /// The paths of what was set, in the order of the file.
     package fileprivate(set) var setPaths: [String] = []
     package fileprivate(set) var problems: [DocumentProblem] = []
+    /// What was ignored or adjusted.
+    package fileprivate(set) var warnings: [DocumentProblem] = []
 }
 
 extension SidecarConfiguration {
@@ -31,19 +33,21 @@ extension SidecarConfiguration {
         }
         if problems.isEmpty {
             overlay.configuration.fitShardCount()
-            if file.mayBeGridKV { _ = overlay.configuration.fitGridKVValues() }
+            if file.mayBeGridKV { layer.warnings += overlay.configuration.fitGridKVValues() }
             var checks = CombinationChecks(overlay.configuration)
             checks.runShared()
             problems = checks.problems
         }
         overlay.configuration.origins = SidecarConfiguration().origins
         overlay.configuration.templates = SidecarConfiguration().templates
-        overlay.problems = problems.map { problem in
+        func located(_ problem: ConfigurationProblem) -> DocumentProblem {
             let keys = [path, problem.path ?? ""].filter { !$0.isEmpty }
             return DocumentProblem(
                 file: fileName, position: problem.origin.position ?? node.position,
                 path: keys.joined(separator: "."), message: problem.message)
         }
+        overlay.problems = problems.map(located)
+        overlay.warnings = layer.warnings.inOrderOfPosition.map(located)
         return overlay
     }
 

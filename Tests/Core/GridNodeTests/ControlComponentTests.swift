@@ -84,14 +84,14 @@ struct HandoffTests {
     func silent() {
         var handoff = joined()
 
-        let waits = [10, 69, 70].map { seconds in
+        let waits = [10, 68, 69].map { seconds in
             handoff.settle(despite: [identity(1).node], keepsStrays: true, at: moment(after: seconds))
             return handoff.isSettling
         }
 
         #expect(waits == [true, true, false])
         #expect(replica.slots.settledCount == replica.ownership.slots(sharedWith: 2).count)
-        #expect(handoff.nextDeadline == moment(after: 130).instant)
+        #expect(handoff.nextDeadline == moment(after: 129).instant)
     }
 }
 

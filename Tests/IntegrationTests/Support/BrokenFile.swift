@@ -199,7 +199,7 @@ enum BrokenFile {
         ),
         (
             "resp:\n  bind_addr: 6379",
-            "2:14: resp.bind_addr: expected 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946', found '6379'; add a port"
+            "2:14: resp.bind_addr: expected 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946', found '6379'; add a host, as in '127.0.0.1:6379'"
         ),
         (
             "resp:\n  max_clients: 0",

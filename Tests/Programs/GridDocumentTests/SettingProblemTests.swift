@@ -70,7 +70,7 @@ struct SettingProblemTests {
             ),
             (
                 "listen: 7946\n",
-                "1:9: listen: expected an address such as '10.0.0.1:7946' or '[::1]:7946', found '7946'; add a port"
+                "1:9: listen: expected an address such as '10.0.0.1:7946' or '[::1]:7946', found '7946'; add a host, as in '127.0.0.1:7946'"
             ),
             (
                 "seeds:\n  - a:1\n  - b\n",

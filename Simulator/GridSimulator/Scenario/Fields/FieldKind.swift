@@ -35,7 +35,7 @@ package struct FieldKind<Value>: Sendable {
         write: @escaping @Sendable (Element) -> DocumentValue
     ) where Value == [Element] {
         self.init(
-            expectation: "a list of which each element is \(kind().expected)",
+            expectation: "a list, each item \(kind().expected)",
             read: { map, key in map.values(key, of: kind()) },
             write: { .list($0.map(write)) })
     }

@@ -11,14 +11,39 @@ extension SettingLayer {
     /// Only what would otherwise be refused changes. Variables must be expanded already.
     var translatedFromGridKV: SettingLayer {
         var layer = self
-        if mayBeGridKV { layer.assignments.removeAll(where: \.isZeroOfGridKV) }
+        if mayBeGridKV { layer.dropZeros() }
         for assignment in gridKVAssignments { layer.translate(assignment) }
+        if mayBeGridKV { for index in layer.assignments.indices { layer.readNanoseconds(at: index) } }
         for index in layer.assignments.indices { layer.substituteWord(at: index) }
         return layer
     }
 
     private func sets(_ path: String) -> Bool {
         assignments.contains { Setting.all[$0.index].path == path }
+    }
+
+    /// A zero may also have been meant as "none" or "no limit", so only an empty text goes without a warning.
+    private mutating func dropZeros() {
+        for assignment in assignments
+        where assignment.isZeroOfGridKV && assignment.input.text?.isEmpty == false {
+            let setting = Setting.all[assignment.index]
+            let message = "0 is not valid here; using the default, as GridKV does"
+            warnings.append(ConfigurationProblem(assignment.origin, path: setting.path, message))
+        }
+        assignments.removeAll(where: \.isZeroOfGridKV)
+    }
+
+    /// Go writes a duration as a number of nanoseconds; less than a millisecond is more likely a missing unit.
+    private mutating func readNanoseconds(at index: Int) {
+        let (assignment, setting) = (assignments[index], Setting.all[assignments[index].index])
+        guard let count = assignment.input.text.flatMap({ Int64($0) }), count >= 1_000_000 else { return }
+        let duration = ScalarSpelling.duration(.nanoseconds(count))
+        let input = DocumentNode(.scalar(duration, isQuoted: false), at: assignment.input.position)
+        guard !setting.accepts(assignment.input), setting.accepts(input) else { return }
+        assignments[index].input = input
+        warnings.append(
+            ConfigurationProblem(
+                assignment.origin, path: setting.path, "read as nanoseconds, as Go writes them: \(duration)"))
     }
 
     private mutating func translate(_ assignment: GridKVAssignment) {
@@ -81,9 +106,11 @@ extension SettingAssignment {
 }
 
 extension DocumentNode {
+    fileprivate var text: String? { if case .scalar(let text, isQuoted: _) = content { text } else { nil } }
+
     /// Whether this is what Go writes for a number or a duration that is not set: `0`, `""` or `"0s"`.
     fileprivate var isZero: Bool {
-        guard case .scalar(let text, isQuoted: _) = content, !isEmpty, template == nil else { return false }
+        guard let text, !isEmpty, template == nil else { return false }
         return text.isEmpty || ScalarParser.duration(text) == .success(.zero)
     }
 }

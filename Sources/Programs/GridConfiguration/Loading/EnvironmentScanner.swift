@@ -61,7 +61,7 @@ struct EnvironmentScanner {
         let meant =
             nearestName(to: name, among: known, maximumEditCount: max(1, name.count / 3))
             ?? known.first { name.contains("_") && $0.hasSuffix("_" + name) }
-        return meant.map { prefix + $0 }
+        return meant.map { prefix + $0 } ?? Setting.paraphrased(as: name)?.environmentVariable
     }
 
     /// Whether Kubernetes sets a variable of this form in every pod, for a service called `gridcache…`.

@@ -89,8 +89,12 @@ struct FileScanner {
             report(field.keyPosition, shown, "this setting belongs \(place), as \(elsewhere.key)")
             return
         }
-        report(
-            field.keyPosition, shown, unknownName(field.key, of: "setting", among: Self.keys(in: mapName)))
+        if let meant = Setting.paraphrased(as: path),
+            meant.mapName != mapName || !path.contains("_") && !path.contains("-")
+        {
+            return report(field.keyPosition, shown, "unknown setting; did you mean \(meant.path)?")
+        }
+        report(field.keyPosition, shown, unknownName(field.key, of: "setting", among: Self.keys(in: mapName)))
     }
 
     private static func keys(in mapName: String?) -> [String] {

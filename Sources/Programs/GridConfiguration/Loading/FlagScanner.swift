@@ -31,7 +31,10 @@ struct FlagScanner {
     }
 
     private mutating func reportStray(_ argument: String) {
-        let advice = argument.strayCharacterAdvice ?? "see gridcached --help"
+        let isFile = [".yaml", ".yml", ".json"].contains(where: argument.hasSuffix)
+        let advice =
+            argument.strayCharacterAdvice
+            ?? (isFile ? "put \(Self.fileFlag) before a file" : "see gridcached --help")
         report(nil, "\(argument.quotedForMessage) is not a flag or the value of one; \(advice)")
     }
 

@@ -11,3 +11,15 @@ func unknownName(_ name: String, of noun: String, among names: [String], prefix:
     }
     return "unknown \(noun); did you mean \(prefix)\(nearest)?"
 }
+
+extension Setting {
+    /// The setting that `name` means although it is no misspelling: `log_level` for `log.level`, `seeds` for `seed_addrs`.
+    static func paraphrased(as name: String) -> Setting? {
+        func words(_ text: String) -> [Substring] { text.lowercased().split { "._-".contains($0) } }
+        let given = words(name)
+        if let setting = all.first(where: { words($0.path) == given }) { return setting }
+        guard given.count == 1, given[0].hasSuffix("s") else { return nil }
+        let candidates = all.filter { $0.mapName == nil && words($0.path).first == given[0].dropLast() }
+        return candidates.count == 1 ? candidates[0] : nil
+    }
+}

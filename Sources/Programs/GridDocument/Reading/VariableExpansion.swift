@@ -12,13 +12,16 @@ package struct VariableExpansion: Sendable {
         variables = Dictionary(environment) { first, _ in first }
     }
 
-    /// `node` with every value expanded; keys stay as they are.
+    /// `node` with every value expanded; keys stay as they are, and list items that expand to nothing are left out.
     ///
     /// A value that cannot be expanded carries its problem, which is reported when the value is read.
     package func expanding(_ node: DocumentNode) -> DocumentNode {
         switch node.content {
         case .list(let items):
-            return DocumentNode(.list(items.map(expanding)), at: node.position)
+            let expanded = items.map(expanding).filter {
+                $0.template == nil || $0.content != .scalar("", isQuoted: true)
+            }
+            return DocumentNode(.list(expanded), at: node.position)
         case .map(let fields):
             let expanded = fields.map {
                 DocumentField(key: $0.key, keyPosition: $0.keyPosition, value: expanding($0.value))

@@ -6,6 +6,9 @@ extension ScalarKind {
     where Value == NodeAddress {
         ScalarKind(expected: "an address such as '10.0.0.1:7946' or '[::1]:7946'") { text in
             guard let address = NodeAddress(text) else {
+                if let port = UInt16(text.hasPrefix(":") ? text.dropFirst() : text[...]) {
+                    return .mismatch(advice: "add a host, as in '127.0.0.1:\(port)'")
+                }
                 return .mismatch(advice: text.contains(":") ? nil : "add a port")
             }
             guard address.port > 0 || allowsAnyPort else {

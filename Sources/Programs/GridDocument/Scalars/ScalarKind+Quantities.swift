@@ -75,6 +75,9 @@ extension ScalarKind where Value == Int {
         let bare = integer(in: range)
         let expected = "a size from \(range.lowerBound) to \(range.upperBound) MiB"
         return ScalarKind(expected: expected) { text in
+            if let count = Int(text), count > range.upperBound, count.isMultiple(of: 1 << 20) {
+                return .mismatch(advice: "a number without a unit counts MiB; did you mean \(count >> 20)?")
+            }
             guard let term = QuantityTerm.single(text), !term.unit.isEmpty else { return bare.reading(text) }
             guard let unit = QuantityUnit.size(named: term.unit, isBinary: true) else {
                 return .mismatch(advice: sizeAdvice)
