@@ -161,6 +161,12 @@ extension Specimen {
             final class Frame: @unchecked Sendable {}✗
             """),
         Specimen(
+            Rule.commands, at: "Sources/Programs/GridCommands/Commands/KeyCommands.swift",
+            """
+            let count = replica.store.liveEntryCount✗
+            let fingerprint = replica.fingerprint(of: key)
+            """),
+        Specimen(
             Rule.locks,
             """
             let count = Mutex(0)✗

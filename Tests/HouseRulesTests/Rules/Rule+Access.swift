@@ -1,6 +1,13 @@
 extension Rule {
     /// Who may see what, and what has to be proved.
-    static let access = [publicDeclarations, uncheckedConcurrency, locks, lockedClosures, unsafeCode]
+    static let access = [
+        publicDeclarations, uncheckedConcurrency, locks, lockedClosures, unsafeCode, commands,
+    ]
+
+    static let commands = Rule(
+        "Commands do not reach into the store", in: .swift(in: "Sources/Programs/GridCommands"),
+        instead: "use an operation of `Replica`, which knows what the node owns",
+        noToken: { code, index in code.reads("replica", ".", "store", at: index) })
 
     static let publicDeclarations = Rule(
         "Only the libraries are public",

@@ -30,8 +30,6 @@ extension Rule {
         LongType(
             "GridSimulator.World", atMost: 2_000, "one event loop orders all members, clients and faults"),
         LongType("GridMembership.Membership", atMost: 1_500, "probing, gossip and joining share their state"),
-        LongType("GridNode.DataPlane", atMost: 1_350, "routing and replication share their state"),
-        LongType("GridNode.Replica", atMost: 1_200, "storage, ownership and lifecycle share their state"),
         LongType("GridStore.Shard", atMost: 1_500, "index, eviction and expiry share their state"),
         LongType("GridStore.ShardedStore", atMost: 1_100, "wraps every operation of a shard in its lock"),
     ]
