@@ -40,6 +40,16 @@ struct RepairQueueTests {
         #expect(drain(&queue) == ["handOver [1]"])
     }
 
+    @Test("A slot that is handed over is not compared again for a lesser doubt")
+    func once() {
+        var queue = RepairQueue()
+        queue.insert(slots(1), for: .handOver)
+        queue.insert(slots(1, 2), for: .laterHandOver)
+        queue.insert(slots(1, 2, 3), for: .doubt)
+
+        #expect(drain(&queue) == ["handOver [1]", "handOver [2]", "doubt [3]"])
+    }
+
     @Test("What was being compared waits again, for the same reason")
     func abandoned() {
         var queue = RepairQueue()

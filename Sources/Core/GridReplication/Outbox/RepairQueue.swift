@@ -96,6 +96,10 @@ struct RepairQueue: Sendable {
             return nil
         }
         current = (exchange(&self[reason], with: SlotSet()), reason)
+        // A handoff asks the same questions, and sends at least as much.
+        for covered in reason == .handOver ? [RepairReason.laterHandOver, .doubt] : [] {
+            self[covered] = self[covered].subtracting(current.slots)
+        }
         return current
     }
 
