@@ -36,7 +36,7 @@ extension Rule {
         LongType("GridStore.ShardedStore", atMost: 1_100, "wraps every operation of a shard in its lock"),
     ]
 
-    /// A nested type counts by itself. So does the code of one file that is outside of any type.
+    /// A nested type counts by itself, and so does the code of one file that is outside of any type.
     static func typeLengths(except exceptions: [LongType]) -> Rule {
         Rule(
             "A type has at most \(maximumTypeLineCount) lines with all its extensions in a module",
