@@ -16,7 +16,7 @@ enum Lifecycle: UInt8, AtomicRepresentable, Sendable {
         case acceptRequests
     }
 
-    var acceptsRequests: Bool { self == .serving || self == .handingOver }
+    var acceptsRequests: Bool { rawValue <= Self.handingOver.rawValue }
 
     var isLeaving: Bool { self == .handingOver || self == .closing }
 

@@ -42,7 +42,7 @@ extension Replica {
         let (key, (value, expiry)) = (update.key, update.blindContent(at: wall))
         var woken: [Outbox] = []
         let bytes = value ?? []
-        let version = try storeLocally(
+        let version = try commitLocally(
             bytes.span, isDeletion: value == nil, forKey: key.span, store.fingerprint(of: key.span),
             expiry: expiry, concern, at: wall, waking: &woken)
         return version.map { LocalWrite(version: $0, wokenOutboxes: woken) }
@@ -54,9 +54,19 @@ extension Replica {
     ///
     /// - Returns: the version of the write, or `nil`, having done nothing, when the data plane has to do it.
     package func storeLocally(
-        _ value: Span<UInt8>, isDeletion: Bool = false, forKey key: Span<UInt8>,
+        _ value: Span<UInt8>, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, expiry: WallTime?,
         _ concern: WriteConcern, at wall: WallTime, waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> Version? {
+        try commitLocally(
+            value, isDeletion: false, forKey: key, fingerprint, expiry: expiry, concern, at: wall,
+            waking: &woken)
+    }
+
+    @inline(__always)
+    private func commitLocally(
+        _ value: Span<UInt8>, isDeletion: Bool, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        expiry: WallTime?, _ concern: WriteConcern, at wall: WallTime, waking woken: inout [Outbox]
     ) throws(OperationFailure) -> Version? {
         let slot = fingerprint.slot
         // The data plane says what is wrong.

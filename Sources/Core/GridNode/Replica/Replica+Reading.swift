@@ -21,6 +21,12 @@ extension Replica {
     /// Hashes a key, once for all that is done with it.
     package func fingerprint(of key: Span<UInt8>) -> KeyFingerprint { store.fingerprint(of: key) }
 
+    /// The same if this node owns the key.
+    package func fingerprint(ofOwned key: Span<UInt8>) -> KeyFingerprint? {
+        let fingerprint = store.fingerprint(of: key)
+        return owns(fingerprint.slot) ? fingerprint : nil
+    }
+
     /// Has the processor fetch what is about to be read or written.
     package func prefetch(_ fingerprints: Span<KeyFingerprint>) { store.prefetch(fingerprints) }
 

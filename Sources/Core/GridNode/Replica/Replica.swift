@@ -184,6 +184,7 @@ package final class Replica: Sendable {
     // MARK: Requests
 
     /// Whether the node takes requests of its users.
+    @inline(__always)
     package var acceptsRequests: Bool { slots.lifecycle.acceptsRequests }
 
     var isLeaving: Bool { slots.lifecycle.isLeaving }

@@ -92,8 +92,9 @@ extension CommandSession {
             while count < requests.count, requests[count].read(bytes, at: end),
                 requests[count].end &- end <= maximumByteCount
             {
-                fingerprints[count] = replica.fingerprint(of: bytes.extracting(requests[count].key))
-                guard replica.owns(fingerprints[count].slot) else { break }
+                guard let fingerprint = replica.fingerprint(ofOwned: bytes.extracting(requests[count].key))
+                else { break }
+                fingerprints[count] = fingerprint
                 end = requests[count].end
                 count += 1
             }
