@@ -1,5 +1,6 @@
 package import GridDeterminism
 package import GridIdentity
+package import GridWire
 
 /// One member's view of the cluster as a pure state machine: messages and deadlines in, effects out.
 ///
@@ -11,50 +12,24 @@ package import GridIdentity
 ///     effects.drain(perform)
 ///     wakeUp(at: membership.nextDeadline)
 ///
-/// The instants passed in must not go backwards.
+/// The instants passed in must not go backwards. The rules are in the components; this type routes between them.
 ///
 /// Sources: Das, Gupta, Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group Membership
 /// Protocol" (DSN 2002); Dadgar, Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate Failure
 /// Detection" (2018). Added to them: epochs, views that are compared with every answer, several observers for a death,
 /// and the way back.
 package struct Membership: ~Copyable {
-    /// The parameters, which never change.
-    package let configuration: MembershipConfiguration
-    /// What has been done and met so far.
-    package internal(set) var statistics = MembershipStatistics()
-    /// The process that runs under this node's name with a higher epoch; see ``MemberChange/replaced(_:previous:)``.
-    package internal(set) var successor: NodeID?
-
-    var random: SeededRandom
-    var table: MemberTable
-    var rotation = ProbeRotation()
-    var probes: [Probe] = []
-    var relays: [RelayedProbe] = []
-    var suspicions: [Suspicion] = []
-    var rumors: RumorQueue
-    var seeds: SeedContact?
-    var reconnectBackoff: Backoff
-    var timers = MembershipTimers()
-    var health = LocalHealth()
-    var holdDown: HoldDown
-    var trial = Trial(startedAt: .zero)
-    var hearing = Hearing()
-    /// How fast members answer in general.
-    var roundTrip = RoundTripEstimate()
-    var nextSequence: UInt32
-    /// What this node says about itself, as it is sent with every message.
-    private(set) var introduction: [UInt8]
-    /// How often the node has contradicted what others said of it.
-    package private(set) var incarnation: UInt64
-    /// The claims of the message that is being made.
-    var claims = ClaimsWriter()
-
-    /// How many probes of its own a node carries out at the same time; hints beyond that are ignored.
-    static let maximumProbeCount = 16
-    /// How many probes a node carries out for others at the same time.
-    static let maximumRelayCount = 256
     /// How many seeds may be given.
     package static let maximumSeedCount = 256
+
+    private var context: MembershipContext
+    private var screen = ClaimScreen()
+    private var prober = Prober()
+    private var relays = RelayedProbes()
+    private var suspicions = Suspicions()
+    private var pushPull = PushPull()
+    private var seeds: SeedContact
+    private var standing: LocalStanding
 
     /// Makes a member that knows nobody and is silent until it starts.
     ///
@@ -66,45 +41,22 @@ package struct Membership: ~Copyable {
         } catch {
             preconditionFailure("the configuration was not validated: \(error.problems)")
         }
-        self.configuration = configuration
-        self.random = random
-        table = MemberTable(
-            local: local, capacity: configuration.maximumMemberCount,
-            retention: configuration.deadMemberRetention)
-        rumors = RumorQueue(capacity: configuration.maximumRumorCount)
-        reconnectBackoff = Backoff(
-            from: configuration.reconnectInterval, to: configuration.maximumReconnectInterval)
-        holdDown = HoldDown(shortest: configuration.holdDown, longest: configuration.maximumHoldDown)
-        introduction = local.encodedAsSender
-        incarnation = local.incarnation
-        nextSequence = UInt32(truncatingIfNeeded: self.random.next())
-    }
-
-    /// What the node says about itself.
-    package internal(set) var local: Member {
-        _read { yield table[MemberTable.localPlace].member }
-        set {
-            table.setLocal(newValue)
-            introduction = newValue.encodedAsSender
-            incarnation = newValue.incarnation
-        }
+        context = MembershipContext(local: local, configuration: configuration, random: random)
+        seeds = SeedContact(configuration)
+        standing = LocalStanding(configuration)
     }
 
     /// Begins to look for the cluster at `seeds`, among which the node's own address is skipped.
     ///
     /// - Precondition: the membership has not been started, and there are at most ``maximumSeedCount`` seeds.
-    package mutating func start(
-        seeds: [NodeAddress], at now: Instant, into effects: inout MembershipEffects
-    ) {
-        precondition(self.seeds == nil, "a membership starts once")
+    package mutating func start(seeds: [NodeAddress], at now: Instant, into effects: inout MembershipEffects)
+    {
         precondition(seeds.count <= Self.maximumSeedCount, "\(seeds.count) seeds are too many")
-        var others: [NodeAddress] = []
-        for seed in seeds where seed != local.address && !others.contains(seed) { others.append(seed) }
-        self.seeds = SeedContact(addresses: others, at: now, configuration: configuration)
-        trial = Trial(startedAt: now)
-        timers.probe = now + random.duration(in: .zero...configuration.probeInterval)
-        if !others.isEmpty { timers.reconnect = now + reconnectBackoff.next(using: &random) }
-        spread(MemberTable.localPlace, at: now)
+        context.now = now
+        standing.start(at: now)
+        prober.start(&context)
+        self.seeds.start(at: seeds, &context)
+        context.spread(MemberTable.localPlace)
         reachedDeadline(at: now, into: &effects)
     }
 
@@ -113,13 +65,15 @@ package struct Membership: ~Copyable {
     /// Repeated calls are harmless.
     package mutating func leave(at now: Instant, into effects: inout MembershipEffects) {
         guard !isLeaving else { return }
-        local.state = .left
-        probes.removeAll()
-        relays.removeAll()
+        context.now = now
+        context.local.state = .left
+        prober.stop()
+        seeds.stop()
+        relays = RelayedProbes()
         suspicions.removeAll()
-        timers = MembershipTimers()
-        spread(MemberTable.localPlace, at: now)
-        gossip(at: now, into: &effects)
+        context.spread(MemberTable.localPlace)
+        context.tellNews(to: prober.listeners(&context))
+        context.finish(into: &effects)
     }
 
     /// Changes what the node says about itself.
@@ -127,109 +81,464 @@ package struct Membership: ~Copyable {
     /// - Precondition: `weight` is positive and `zone` has at most 255 bytes.
     package mutating func describe(zone: String, weight: UInt16, at now: Instant) {
         guard !zone.hasSameBytes(as: local.zone) || weight != local.weight else { return }
-        local = Member(
+        context.now = now
+        context.local = Member(
             id: local.id, address: local.address, state: local.state,
             incarnation: min(local.incarnation + 1, Member.maximumIncarnation), zone: zone, weight: weight,
             isOnTrial: local.isOnTrial, relapseCount: local.relapseCount)
-        spread(MemberTable.localPlace, at: now)
+        context.spread(MemberTable.localPlace)
     }
 
-    /// When ``reachedDeadline(at:into:)`` is due; `nil` when the node waits for nothing.
+    /// Reports where the host name of a seed was found; nowhere if the search failed.
+    package mutating func found(
+        _ seed: NodeAddress, at targets: [NodeAddress], now: Instant, into effects: inout MembershipEffects
+    ) {
+        guard !isLeaving else { return }
+        context.now = now
+        seeds.found(seed, at: targets, &pushPull, &context)
+        context.finish(into: &effects)
+    }
+
+    /// The seeds at which no member has ever been known: where one runs, it has a cluster of its own.
     ///
-    /// Reading changes nothing; it is mutating because a value of this size is copied as a whole to be borrowed.
-    package var nextDeadline: Instant? {
-        mutating get {
-            let next = earliestDeadline
-            return next == .distantFuture ? nil : next
-        }
+    /// A host name that stands for nobody else does not count.
+    ///
+    /// - Complexity: O(n) for each of them.
+    package mutating func findStrangers() -> [NodeAddress] { seeds.findStrangers(in: context.table) }
+
+    /// Asks the member at `address` for the difference at once, because it was found to go by other members than this node.
+    package mutating func compareView(
+        with address: NodeAddress, at now: Instant, into effects: inout MembershipEffects
+    ) {
+        context.now = now
+        pushPull.requestIfDue(from: address, &context)
+        context.finish(into: &effects)
     }
 
-    var earliestDeadline: Instant {
-        mutating get {
-            var next = timers.next
-            for probe in probes { next = min(next, probe.deadline) }
-            for relay in relays { next = min(next, relay.expiresAt) }
-            guard !isLeaving else { return next }
-            for suspicion in suspicions { next = min(next, min(suspicion.deadline, suspicion.nextPing)) }
-            next = min(next, holdDown.endsAt ?? .distantFuture)
-            next = min(next, trial.endsAt ?? .distantFuture)
-            return min(next, min(seeds?.deadline ?? .distantFuture, table.nextExpiry))
+    /// Takes a lost connection as a reason to probe the member there now.
+    ///
+    /// It is never a verdict: the member may have closed an idle connection. `wasRefused`: whether its machine refused or reset
+    /// the connection, so that its process has probably ended.
+    package mutating func hintUnreachable(
+        _ address: NodeAddress, wasRefused: Bool, at now: Instant, into effects: inout MembershipEffects
+    ) {
+        guard !isLeaving, let place = context.table.livePlace(at: address), place != MemberTable.localPlace
+        else { return }
+        context.now = now
+        if wasRefused { context.table.update(place) { $0.refusedAt = now } }
+        prober.lostConnection(to: place, &context)
+        relays.lostConnection(to: context.table[place].member.id, at: now)
+        context.finish(into: &effects)
+    }
+
+    /// The live ones of some members that this node has not heard itself since `instant`; it asks them for a sign of life.
+    package mutating func silentMembers(
+        among ids: [NodeID], since instant: Instant, at now: Instant, into effects: inout MembershipEffects
+    ) -> [NodeID] {
+        context.now = now
+        defer { context.finish(into: &effects) }
+        return ids.filter { id in
+            guard let place = context.table.place(named: id.name), context.table[place].member.state.isLive,
+                context.table[place].heardAt < instant
+            else { return false }
+            prober.probe(place, &context)
+            return true
         }
     }
 }
 
+// MARK: - The view
+
 extension Membership {
+    /// The parameters, which never change.
+    package var configuration: MembershipConfiguration { context.configuration }
+
+    /// What has been done and met so far.
+    package var statistics: MembershipStatistics { context.statistics }
+
+    /// What the node says about itself.
+    package var local: Member { context.local }
+
+    /// How often the node has contradicted what others said of it.
+    package var incarnation: UInt64 { context.local.incarnation }
+
+    /// The process that runs under this node's name with a higher epoch; see ``MemberChange/replaced(_:previous:)``.
+    package var successor: NodeID? { standing.successor }
+
     /// Everyone who is known, in the order of their identities: the node itself, live, dead and gone members.
     ///
     /// - Complexity: O(n).
-    package var members: [Member] { table.places.map { table[$0].member } }
+    package var members: [Member] { context.table.places.map { context.table[$0].member } }
 
     /// How many members are alive or suspected, the node itself included.
-    package var liveMemberCount: Int { table.liveCount }
+    package var liveMemberCount: Int { context.table.liveCount }
 
     /// Whether the node may act as a member: it has found the cluster or is the first of it.
-    package var isJoined: Bool { seeds?.isJoined ?? false }
+    package var isJoined: Bool { seeds.isJoined }
 
     /// Whether the node leaves or has left.
-    package var isLeaving: Bool { local.state == .left }
+    package var isLeaving: Bool { context.isLeaving }
 
     /// Whether others gave the node up and it stays away until it has been well for a while.
-    package var isHeldDown: Bool { holdDown.endsAt != nil }
+    package var isHeldDown: Bool { standing.isHeldDown }
 
     /// Whether the node stays away and leaves its part to others; when nobody is left, it does all by itself.
     package var isStandingBack: Bool { isHeldDown && liveMemberCount > 0 }
 
     /// Whether the node leaves and everybody who could be told has been told.
     package var hasLeft: Bool {
-        isLeaving && (table.liveCount == 0 || !rumors.contains(MemberTable.localPlace))
+        isLeaving && (context.table.liveCount == 0 || !context.gossip.hasNews(about: MemberTable.localPlace))
     }
 
     /// A fingerprint of the live members with their incarnations: equal at nodes that agree.
-    package var view: ViewFingerprint { table.fingerprint }
+    package var view: ViewFingerprint { context.table.fingerprint }
 
     /// The first half of ``view``.
-    package var viewHash: UInt64 { table.fingerprint.high }
+    package var viewHash: UInt64 { context.table.fingerprint.high }
 
     /// Grows whenever ``viewHash`` changes, and costs nothing to ask for.
-    package var viewRevision: UInt64 { table.revision }
+    package var viewRevision: UInt64 { context.table.revision }
 
     /// What operators look at.
     package var condition: MembershipCondition {
         MembershipCondition(
-            healthScore: health.score, rumorCount: rumors.count, suspicionCount: suspicions.count,
-            isHeldDown: isHeldDown, isOnTrial: local.isOnTrial)
+            healthScore: context.health.score, rumorCount: context.gossip.rumorCount,
+            suspicionCount: suspicions.count, isHeldDown: isHeldDown, isOnTrial: local.isOnTrial)
     }
 
     /// Whether somebody is suspected whom several members do not reach, or was just now, so that it pays to wait before
     /// slots are placed anew.
     package func expectsDeaths(at now: Instant) -> Bool {
-        hearing.lastSharedDoubtAt.map { now.elapsed(since: $0) < configuration.probeInterval * 5 } ?? false
-            || suspicions.contains { table[$0.place].accuserCount > 1 }
+        suspicions.hasSharedDoubt(in: context.table, within: configuration.probeInterval * 5, at: now)
     }
 
     /// Traps when the parts contradict each other.
     ///
     /// - Complexity: O(n²).
     package func checkInvariants() {
-        table.checkInvariants()
-        precondition(
-            rotation.count == table.liveCount - (local.state.isLive ? 1 : 0),
-            "the rotation is not the other live members")
-        for place in table.places where table[place].member.state.isLive {
-            precondition(
-                rotation.contains(place) == (place != MemberTable.localPlace),
-                "\(table[place].member) is never probed")
+        context.checkInvariants()
+        screen.checkInvariants()
+        prober.checkInvariants(against: context.table)
+        relays.checkInvariants()
+        suspicions.checkInvariants(against: context.table)
+        seeds.checkInvariants()
+        standing.checkInvariants(against: local)
+    }
+}
+
+// MARK: - Deadlines
+
+extension Membership {
+    /// When ``reachedDeadline(at:into:)`` is due; `nil` when the node waits for nothing.
+    ///
+    /// Reading changes nothing; it is mutating because a value of this size is copied as a whole to be borrowed.
+    package var nextDeadline: Instant? {
+        mutating get {
+            let next = earliestDeadline()
+            return next == .distantFuture ? nil : next
         }
-        precondition(probes.count <= Self.maximumProbeCount, "\(probes.count) probes are too many")
-        precondition(relays.count <= Self.maximumRelayCount, "\(relays.count) relays are too many")
-        precondition(
-            rumors.count <= configuration.maximumRumorCount, "there is news about \(rumors.count) members")
-        guard !isLeaving else { return }
-        let suspects = table.places.filter { table[$0].member.state == .suspect }
-        precondition(suspicions.count == suspects.count, "\(suspicions.count) suspicions of \(suspects)")
-        for place in suspects {
-            precondition(
-                suspicions.contains { $0.place == place }, "\(table[place].member) lacks its suspicion")
+    }
+
+    /// Does everything that is due.
+    ///
+    /// Early, late and repeated calls are harmless.
+    package mutating func reachedDeadline(at now: Instant, into effects: inout MembershipEffects) {
+        context.now = now
+        forgiveStall()
+        for probe in prober.takeFailed(&context) { failed(probe) }
+        relays.expire(&context)
+        pursueSuspicions()
+        if now >= context.table.nextExpiry {
+            for place in context.table.removeExpired(at: now) {
+                context.gossip.remove(place)
+                seeds.forgot(context.table[place].member, in: context.table)
+            }
+        }
+        if !context.isLeaving {
+            standing.reachedDeadline(&context)
+            seeds.askIfDue(&pushPull, &context)
+        }
+        prober.takeTurn(isHeldDown: standing.isHeldDown, &context)
+        seeds.reconnectIfDue(&context)
+        if now >= context.gossip.deadline { context.tellNews(to: prober.listeners(&context)) }
+        context.finish(into: &effects)
+    }
+
+    private mutating func earliestDeadline() -> Instant {
+        let next = min(
+            min(prober.deadline, relays.deadline), min(context.gossip.deadline, seeds.nextReconnectAt))
+        guard !context.isLeaving else { return next }
+        let own = min(standing.deadline, seeds.deadline)
+        return min(min(next, own), min(suspicions.deadline, context.table.nextExpiry))
+    }
+
+    /// For how long work has been due, if that is so long that the node must have been held up.
+    private mutating func stall() -> Duration? {
+        let lateness = context.now.elapsed(since: earliestDeadline())
+        return lateness >= context.configuration.minimumProbeTimeout ? lateness : nil
+    }
+
+    /// Gives everybody more time when this node was held up: what they answered meanwhile has not been read.
+    private mutating func forgiveStall() {
+        guard context.configuration.isLifeguardEnabled, let lateness = stall() else { return }
+        context.hearing.stalled(isLong: lateness >= context.configuration.suspicionTimeout, at: context.now)
+        // Answers to what others have asked for may have come meanwhile, and wait to be read.
+        relays.postpone(by: lateness + context.configuration.minimumProbeTimeout)
+        guard !prober.isIdle || suspicions.count > 0 else { return }
+        context.statistics.stallCount += 1
+        context.health.worsen()
+        prober.postpone(by: lateness)
+        suspicions.postpone(by: lateness, at: context.now)
+    }
+
+    private mutating func failed(_ probe: Probe) {
+        context.statistics.failedProbeCount += 1
+        standing.probeFailed(missedCount: probe.missedCount, &context)
+        guard standing.mayJudge(context) else { return }
+        accuse(probe.place, with: probe.accusers)
+        if context.configuration.isLifeguardEnabled { prober.lookAround(max(2, probe.missedCount), &context) }
+    }
+
+    /// Suspects the member at `place`, or adds to what is known of it: neither this node nor `others` reach it.
+    private mutating func accuse(_ place: Int, with others: AccuserSet) {
+        let (member, now) = (context.table[place].member, context.now)
+        guard member.state.isLive else { return }
+        let wasRefused = context.table[place].isRefusing(at: now)
+        var accusers = others
+        accusers.insert(MemberTable.localPlace, wasRefused: wasRefused)
+        believe(
+            MemberClaim(member.changed(to: .suspect), accuserCount: UInt8(accusers.count)),
+            from: .observation(wasRefused ? .refused : .silent))
+        if context.configuration.isLifeguardEnabled, standing.isHeldDown || context.hearing.isCutOff(at: now)
+        {
+            context.gossip.remove(place)
+        }
+        suspicions.confirm(place, by: accusers, context)
+    }
+
+    /// Asks suspected members again, and declares those dead that have not refuted in time.
+    private mutating func pursueSuspicions() {
+        let due = suspicions.due(at: context.now)
+        if let first = due.first, context.configuration.isLifeguardEnabled,
+            context.hearing.silence(at: context.now) > context.configuration.probeInterval,
+            let other = prober.helpers(besides: first, &context).first
+        {
+            // Who finds others silent makes sure that it hears anybody.
+            context.send(.ping(sequence: context.takeSequence()), toMemberAt: other)
+        }
+        for place in due {
+            switch suspicions.pursue(place, by: standing, &context) {
+            case .wait: break
+            case .probe: prober.probe(place, &context)
+            case .declareDead(let reason):
+                context.statistics.declaredDeathCount += 1
+                believe(
+                    MemberClaim(context.table[place].member.changed(to: .dead)), from: .observation(reason))
+                if reason == .cutOff { suspicions.gaveUpBlindly(place, &context) }
+            }
+        }
+    }
+}
+
+// MARK: - Messages
+
+extension Membership {
+    /// Handles a message that came from `address`; its bytes are untrusted.
+    ///
+    /// `name`: the only one under which the peer may speak, if that is known.
+    ///
+    /// - Throws: ``WireError`` when the message is damaged. Nothing but a count has changed then.
+    package mutating func receive(
+        _ payload: Span<UInt8>, from address: NodeAddress, speakingAs name: String? = nil, at now: Instant,
+        into effects: inout MembershipEffects
+    ) throws(WireError) {
+        let message: MembershipMessage?
+        do throws(WireError) {
+            message = try MembershipMessage.decode(payload, knowing: context.table)
+        } catch {
+            context.statistics.malformedMessageCount += 1
+            throw error
+        }
+        guard let message else { return context.statistics.unknownMessageCount += 1 }
+        guard name?.hasSameBytes(as: message.sender.id.name) ?? true else {
+            return context.statistics.implausibleClaimCount += 1
+        }
+        context.statistics.receivedMessageCount += 1
+        context.now = now
+        handle(message, from: address)
+        context.finish(into: &effects)
+    }
+
+    private mutating func handle(_ message: MembershipMessage, from address: NodeAddress) {
+        let sender = message.sender
+        guard sender.id != context.local.id else {
+            // The message is this node's own if one of its seeds is another name for its own address.
+            guard sender.address != context.local.address else { return }
+            return screen.noticeContest(of: MemberTable.localPlace, by: sender, &context)
+        }
+        var place = context.table.place(named: sender.id.name)
+        heard(sender, at: place)
+        // Almost always a member says of itself what is known, and nothing of others.
+        if !message.claims.isEmpty || place.map({ context.table[$0].member != sender }) ?? true {
+            believe(MemberClaim(sender), from: isAnswerFromItsAddress(message) ? .resident : .subject)
+            for claim in message.claims { believe(claim, from: message.content.claimSource) }
+            place = context.table.place(named: sender.id.name)
+        }
+        answer(message, from: address, at: place)
+        guard let place, let insistence = screen.check(speaker: sender, at: place, &context) else { return }
+        let known = context.table[place].member
+        if insistence == .deaf, known.state == .dead, context.configuration.isLifeguardEnabled {
+            believe(MemberClaim(known.changed(to: .deaf)), from: .observation(.deaf))
+        }
+        if insistence != .told, !message.content.isAnswered {
+            context.send(.gossip, to: address, about: place)
+        }
+    }
+
+    /// Notes that this node hears another one, and forgives what it may have missed before.
+    ///
+    /// Who heard nobody for a while could not hear refutations either. What it concluded meanwhile, it takes back: it was
+    /// the one that was cut off. Others would have told it otherwise.
+    ///
+    /// `place`: where the sender is in the table, if it is known.
+    private mutating func heard(_ sender: Member, at place: Int?) {
+        let now = context.now
+        if let silence = context.hearing.heardSomebody(at: now), context.configuration.isLifeguardEnabled {
+            suspicions.postpone(by: silence, at: now)
+        }
+        guard let place, context.table[place].member.id == sender.id else { return }
+        context.table.update(place) { $0.heardAt = now }
+        if context.table[place].member.state.isDead, !context.table[place].isGivenUpBlindly {
+            context.hearing.reunited(at: now)
+        }
+        for other in suspicions.takeBlindVerdicts(after: context.table[place].knownSince, in: context.table) {
+            guard let previous = context.table.takeBackVerdict(on: other) else { continue }
+            viewChanged(at: other, from: previous, because: .cutOff)
+        }
+    }
+
+    /// Whether the sender answers a probe that was sent to the address that it says it has, whoever was meant.
+    private func isAnswerFromItsAddress(_ message: MembershipMessage) -> Bool {
+        guard case .acknowledgement(let sequence, _, _) = message.content,
+            let place = prober.place(probedWith: sequence)
+        else { return false }
+        return context.table[place].member.address == message.sender.address
+    }
+
+    /// `place`: where the sender is in the table.
+    private mutating func answer(_ message: MembershipMessage, from address: NodeAddress, at place: Int?) {
+        let (sender, now) = (message.sender, context.now)
+        switch message.content {
+        case .ping(let sequence):
+            // A ping for a former identity is answered too: that is how the sender learns of the present one.
+            let content = MembershipMessage.Content.acknowledgement(
+                sequence: sequence, view: context.table.fingerprint, liveMemberCount: context.table.liveCount)
+            let known = place.map { context.table[$0].member } ?? sender
+            let isOutdated = known.id != sender.id || known.relapseCount > sender.relapseCount
+            context.send(content, to: address, about: place, isOutdated: isOutdated)
+        case .acknowledgement(let sequence, let view, let liveMemberCount):
+            standing.wasAnswered(at: now)
+            if !prober.receivedAnswer(from: sender.id, at: place, to: sequence, &context) {
+                relays.receivedAnswer(from: sender.id, to: sequence, &context)
+            }
+            pushPull.compare(with: view, liveMemberCount, of: address, &context)
+        case .pingRequest(let sequence, let target, let targetAddress, let patience):
+            guard !context.isLeaving else { return }
+            if let place = context.table.livePlace(at: targetAddress),
+                context.table[place].member.id == target,
+                context.table[place].isRefusing(at: now), prober.isAskingOthers(about: place)
+            {
+                // This node is just finding out the same.
+                return context.send(
+                    .negativeAcknowledgement(sequence: sequence, wasRefused: true), to: address)
+            }
+            relays.begin(
+                target, at: targetAddress, for: address, sequence: sequence, patience: patience, &context)
+        case .relayedAcknowledgement(let sequence):
+            prober.receivedRelayedAnswer(to: sequence, &context)
+        case .negativeAcknowledgement(let sequence, let wasRefused):
+            guard let place else { return }
+            prober.receivedSilence(from: place, sequence: sequence, wasRefused: wasRefused, at: now)
+        case .gossip, .pushPullRemainder:
+            break
+        case .pushPullRequest(let view, let parts):
+            pushPull.reply(to: view, parts, of: address, &context)
+        case .pushPullReply(let differing):
+            seeds.receivedAnswer()
+            pushPull.tellRemainder(in: differing, after: message.claims, to: address, &context)
+        }
+    }
+}
+
+// MARK: - Claims
+
+extension Membership {
+    /// Believes a claim if it takes precedence, and draws the consequences.
+    private mutating func believe(_ claim: MemberClaim, from source: ClaimSource) {
+        switch screen.rule(on: claim, from: source, &context) {
+        case .ignore: break
+        case .probe(let place): prober.probe(place, &context)
+        case .defend: standing.defend(against: claim, from: source, isBehind: stall() != nil, &context)
+        case .merge(let claim, let known, let holder):
+            if let holder {
+                let departure = MemberClaim(context.table[holder].member.changed(to: .left))
+                guard case .changed(_, let previous) = context.table.merge(departure, at: context.now) else {
+                    // Cannot be: "left" takes precedence. The claims of peers lead here, so it is refused and not fatal.
+                    return context.statistics.addressConflictCount += 1
+                }
+                viewChanged(at: holder, from: previous, because: .reported)
+            }
+            merge(claim, into: known, from: source)
+        }
+    }
+
+    private mutating func merge(_ claim: MemberClaim, into known: Int?, from source: ClaimSource) {
+        let isDoubted = known.map { context.table[$0].accuserCount > 1 } ?? false
+        let wasBlind = known.map { context.table[$0].isGivenUpBlindly } ?? false
+        switch context.table.merge(claim, at: context.now) {
+        case .ignored:
+            guard let known else { return }
+            context.table.learnCapabilities(of: claim.member, at: known)
+            if source == .news { context.gossip.heardAgain(claim.member, at: known, in: context.table) }
+        case .refused:
+            context.statistics.refusedMemberCount += 1
+        case .inserted(let place, let forgotten):
+            if let forgotten { seeds.forgot(forgotten, in: context.table) }
+            viewChanged(at: place, from: nil, because: source.reason)
+            // A tombstone of a stranger is no news: nobody here ever counted on it.
+            if claim.member.state.isLive, source != .list || context.gossip.rumorCount < Gossip.busyRumorCount
+            {
+                context.spread(place)
+            }
+        case .changed(let place, let previous):
+            if claim.member.state == .alive {
+                if isDoubted { suspicions.refutedSharedDoubt(at: context.now) }
+                if previous.state == .dead, !wasBlind, claim.member.id == previous.id {
+                    context.hearing.reunited(at: context.now)
+                }
+            }
+            viewChanged(at: place, from: previous, because: source.reason)
+            context.spread(place)
+        }
+    }
+
+    /// Keeps the components in step with the table, and reports the change.
+    private mutating func viewChanged(
+        at place: Int, from previous: Member?, because reason: MemberChange.Reason
+    ) {
+        let member = context.table[place].member
+        let wasLive = previous?.state.isLive ?? false
+        let hasMoved = wasLive && previous?.address != member.address
+        prober.memberChanged(at: place, from: previous, &context)
+        suspicions.memberChanged(at: place, context)
+        if wasLive != member.state.isLive { context.gossip.liveMembersChanged(at: context.now) }
+        if !member.state.isLive || hasMoved, !context.isLeaving { seeds.reconnectSoon(&context) }
+        for change in MemberChange.changes(from: previous, to: member, because: reason) {
+            context.emit(.changed(change))
+        }
+        if let previous, hasMoved, previous.id != member.id {
+            // Once it is a move; when it goes to and fro, two processes drive each other away.
+            screen.noticeContest(of: place, by: previous, &context)
         }
     }
 }

@@ -152,3 +152,7 @@ func member(
 }
 
 func seconds(_ count: Double) -> Instant { Instant(nanoseconds: UInt64(count * 1e9)) }
+
+extension MemberTable {
+    func member(named name: String) -> Member? { place(named: name).map { self[$0].member } }
+}

@@ -71,3 +71,25 @@ package struct PartSet: Hashable, Sendable {
         words[part / 64] |= 1 << UInt64(part % 64)
     }
 }
+
+extension MembershipMessage.Content {
+    /// How far the claims in such a message are trusted.
+    var claimSource: ClaimSource {
+        switch self {
+        case .ping, .acknowledgement, .pingRequest, .relayedAcknowledgement, .negativeAcknowledgement,
+            .gossip:
+            .news
+        case .pushPullRequest, .pushPullReply, .pushPullRemainder: .list
+        }
+    }
+
+    /// Whether the sender is told something in any case.
+    var isAnswered: Bool {
+        switch self {
+        case .ping, .pushPullRequest: true
+        case .acknowledgement, .pingRequest, .relayedAcknowledgement, .negativeAcknowledgement, .gossip,
+            .pushPullReply, .pushPullRemainder:
+            false
+        }
+    }
+}

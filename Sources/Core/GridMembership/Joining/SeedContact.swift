@@ -1,95 +1,174 @@
-package import GridDeterminism
-package import GridIdentity
+import GridDeterminism
+import GridIdentity
 
-/// How a node finds the cluster: it asks every seed until one answers.
+/// How a node finds the cluster, and finds it again: it asks every seed until one answers, and the dead for ever.
 ///
 /// A seed is only an address to ask, not a role: the node that finds nobody is the first one. A seed given as a host
 /// name may stand for many members, and for others tomorrow. So it is looked up anew for every attempt, by the driver.
-package struct SeedContact: Sendable {
+struct SeedContact {
     /// A seed, and where it was found when it was last looked up.
-    package struct Seed: Hashable, Sendable {
-        package let address: NodeAddress
-        package fileprivate(set) var targets: [NodeAddress]
+    private struct Seed {
+        let address: NodeAddress
+        var targets: [NodeAddress]
         /// Whether a member was ever known there.
-        package fileprivate(set) var isMet = false
-    }
+        var isMet = false
 
-    /// Without the node's own address.
-    package private(set) var seeds: [Seed]
-    /// Where members were that died and are forgotten, the latest last.
-    private(set) var formerAddresses: [NodeAddress] = []
-    /// Whether the node may act as a member: a seed answered, there is none to ask, or none answered for so long
-    /// that this node seems to be the first.
-    package private(set) var isJoined: Bool
-    /// When to ask again; `nil` once a seed has answered.
-    package private(set) var nextAttempt: Instant?
-    /// When to look the host names up again, although each leads to a member: it may lead to others, too.
-    private(set) var nextLookUpAt: Instant
-
-    private let graceEndsAt: Instant
-    private var backoff: Backoff
-
-    package init(addresses: [NodeAddress], at now: Instant, configuration: MembershipConfiguration) {
-        seeds = addresses.map { Seed(address: $0, targets: $0.isNumeric ? [$0] : []) }
-        isJoined = addresses.isEmpty
-        nextAttempt = addresses.isEmpty ? nil : now
-        graceEndsAt = now + configuration.founderGracePeriod
-        nextLookUpAt = addresses.allSatisfy(\.isNumeric) ? .distantFuture : now + Self.lookUpInterval
-        backoff = Backoff(
-            from: configuration.joinRetryInterval, to: configuration.maximumReconnectInterval)
+        func leads(to isKnown: (NodeAddress) -> Bool) -> Bool {
+            isKnown(address) || targets.contains(where: isKnown)
+        }
     }
 
     private static let lookUpInterval = Duration.seconds(30)
     private static let maximumFormerCount = 32
+    /// At how many of the addresses of one host name members are asked.
+    private static let maximumTargetCount = 16
 
-    /// The host names to be looked up again, if it is time.
-    mutating func takeNames(at now: Instant) -> [NodeAddress] {
-        guard nextLookUpAt <= now else { return [] }
-        nextLookUpAt = now + Self.lookUpInterval
-        return seeds.map(\.address).filter { !$0.isNumeric }
+    private var isStarted = false
+    /// Without the node's own address.
+    private var seeds: [Seed] = []
+    /// Where members were that died and are forgotten, the latest last.
+    private var formerAddresses: [NodeAddress] = []
+    /// Whether the node may act as a member: a seed answered, there is none to ask, or none answered for so long
+    /// that this node seems to be the first.
+    private(set) var isJoined = false
+    private var graceEndsAt = Instant.distantFuture
+    /// When to ask again; `nil` once a seed has answered.
+    private var nextAttempt: Instant?
+    private var joinBackoff: Backoff
+    /// When to look the host names up again, although each leads to a member: it may lead to others, too.
+    private var nextLookUpAt = Instant.distantFuture
+    /// When dead members and missing seeds are contacted next.
+    private(set) var nextReconnectAt = Instant.distantFuture
+    private var reconnectBackoff: Backoff
+
+    init(_ configuration: MembershipConfiguration) {
+        let longest = configuration.maximumReconnectInterval
+        joinBackoff = Backoff(from: configuration.joinRetryInterval, to: longest)
+        reconnectBackoff = Backoff(from: configuration.reconnectInterval, to: longest)
     }
 
-    /// When ``reachedDeadline(at:using:)`` is due.
-    package var deadline: Instant {
-        min(nextAttempt ?? .distantFuture, isJoined ? .distantFuture : graceEndsAt)
+    /// When ``askIfDue(_:_:)`` has work.
+    var deadline: Instant { min(nextAttempt ?? .distantFuture, isJoined ? .distantFuture : graceEndsAt) }
+
+    mutating func start(at addresses: [NodeAddress], _ context: inout MembershipContext) {
+        precondition(!isStarted, "a membership starts once")
+        isStarted = true
+        for address in addresses where address != context.local.address {
+            guard !seeds.contains(where: { $0.address == address }) else { continue }
+            seeds.append(Seed(address: address, targets: address.isNumeric ? [address] : []))
+        }
+        isJoined = seeds.isEmpty
+        guard !isJoined else { return }
+        nextAttempt = context.now
+        graceEndsAt = context.now + context.configuration.founderGracePeriod
+        if !seeds.allSatisfy(\.address.isNumeric) { nextLookUpAt = context.now + Self.lookUpInterval }
+        nextReconnectAt = context.now + reconnectBackoff.next(using: &context.random)
     }
 
-    /// Whether it is time to ask all seeds again.
-    package mutating func reachedDeadline(at now: Instant, using random: inout SeededRandom) -> Bool {
-        if now >= graceEndsAt { isJoined = true }
-        guard let attempt = nextAttempt, now >= attempt else { return false }
-        nextAttempt = now + backoff.next(using: &random)
-        return true
-    }
+    mutating func stop() { nextReconnectAt = .distantFuture }
 
-    /// Notes where a host name was found.
-    package mutating func found(_ seed: NodeAddress, at targets: [NodeAddress]) {
-        for index in seeds.indices where seeds[index].address == seed { seeds[index].targets = targets }
-    }
+    // MARK: Joining
 
-    /// Notes at which seeds members are known.
-    mutating func meet(_ isKnown: (NodeAddress) -> Bool) {
-        for index in seeds.indices where !seeds[index].isMet {
-            seeds[index].isMet =
-                isKnown(seeds[index].address) || seeds[index].targets.contains(where: isKnown)
+    /// Asks all seeds to let this node in, as long as none has answered.
+    mutating func askIfDue(_ pushPull: inout PushPull, _ context: inout MembershipContext) {
+        if context.now >= graceEndsAt { isJoined = true }
+        guard let attempt = nextAttempt, context.now >= attempt else { return }
+        nextAttempt = context.now + joinBackoff.next(using: &context.random)
+        for seed in seeds.map(\.address) {
+            if seed.isNumeric { pushPull.request(from: seed, &context) } else { context.emit(.lookUp(seed)) }
         }
     }
 
-    /// Goes on asking where a member was that has been dead for so long that it is forgotten.
-    ///
-    /// One that answers leads to all who are with it, so the latest addresses are enough.
-    mutating func forgot(memberAt address: NodeAddress) {
-        formerAddresses.removeAll { $0 == address }
-        if formerAddresses.count == Self.maximumFormerCount { formerAddresses.removeFirst() }
-        formerAddresses.append(address)
+    /// Notes where a host name was found, and contacts some of the addresses at which no member is known.
+    mutating func found(
+        _ seed: NodeAddress, at targets: [NodeAddress], _ pushPull: inout PushPull,
+        _ context: inout MembershipContext
+    ) {
+        guard isStarted else { return }
+        let others = targets.filter { $0 != context.local.address }
+        for index in seeds.indices where seeds[index].address == seed { seeds[index].targets = others }
+        // Where a member has the very name for its address, the name stands for nobody else.
+        guard nextAttempt != nil || context.table.livePlace(at: seed) == nil else { return }
+        var strangers = others.filter { context.table.livePlace(at: $0) == nil }
+        context.random.shuffle(&strangers)
+        for target in strangers.prefix(Self.maximumTargetCount) {
+            if nextAttempt == nil { ping(target, &context) } else { pushPull.request(from: target, &context) }
+        }
     }
 
-    /// Ends that where members are known again.
-    mutating func meetFormer(_ isKnown: (NodeAddress) -> Bool) { formerAddresses.removeAll(where: isKnown) }
-
     /// Notes that a member of the cluster answered.
-    package mutating func receivedAnswer() {
-        isJoined = true
+    mutating func receivedAnswer() {
+        isJoined = isStarted
         nextAttempt = nil
+    }
+
+    /// The seeds that lead somewhere, and at which no member has ever been known.
+    mutating func findStrangers(in table: MemberTable) -> [NodeAddress] {
+        for index in seeds.indices where !seeds[index].isMet {
+            seeds[index].isMet = seeds[index].leads { target in
+                table.holder(of: target) != nil
+                    || table.places.contains { table[$0].member.address == target }
+            }
+        }
+        return seeds.filter { !$0.isMet && !$0.targets.isEmpty }.map(\.address)
+    }
+
+    // MARK: Reconnecting
+
+    /// A member is no longer where it was, and somebody else may be: a seed is asked for ever unless a member is known there.
+    mutating func reconnectSoon(_ context: inout MembershipContext) {
+        reconnectBackoff.reset()
+        nextReconnectAt = min(nextReconnectAt, context.now + reconnectBackoff.next(using: &context.random))
+    }
+
+    /// Goes on asking where a member was that has been dead for so long that it is forgotten, unless somebody else is there.
+    ///
+    /// One that answers leads to all who are with it, so the latest addresses are enough.
+    mutating func forgot(_ former: Member, in table: MemberTable) {
+        guard isStarted, former.state.isDead, table.livePlace(at: former.address) == nil else { return }
+        formerAddresses.removeAll { $0 == former.address }
+        if formerAddresses.count == Self.maximumFormerCount { formerAddresses.removeFirst() }
+        formerAddresses.append(former.address)
+    }
+
+    /// Contacts dead members, and seeds and former addresses that no live member is known at: a few of them, in random order.
+    mutating func reconnectIfDue(_ context: inout MembershipContext) {
+        guard context.now >= nextReconnectAt else { return }
+        let (table, fanout) = (context.table, context.configuration.gossipFanout)
+        var dead = (table.deadCount == 0 ? [] : table.places).filter {
+            $0 != MemberTable.localPlace && table[$0].member.state.isDead
+                && table.livePlace(at: table[$0].member.address) == nil
+        }
+        formerAddresses.removeAll { table.livePlace(at: $0) != nil }
+        // Seeds that are still being asked for admission may be missing once one of them has answered.
+        let isAsking = nextAttempt != nil
+        let missingSeeds = isAsking ? [] : seeds.filter { !$0.leads { table.holder(of: $0) != nil } }
+        var missing = missingSeeds.map(\.address) + formerAddresses
+        if nextLookUpAt <= context.now {
+            nextLookUpAt = context.now + Self.lookUpInterval
+            for seed in seeds.map(\.address) where !seed.isNumeric && !missing.contains(seed) {
+                context.emit(.lookUp(seed))
+            }
+        }
+        nextReconnectAt = nextLookUpAt
+        guard isAsking || !dead.isEmpty || !missing.isEmpty else { return }
+        context.random.shuffle(&dead)
+        context.random.shuffle(&missing)
+        for place in dead.prefix(fanout) {
+            context.send(.ping(sequence: context.takeSequence()), toMemberAt: place)
+        }
+        for seed in missing.prefix(fanout) {
+            if seed.isNumeric { ping(seed, &context) } else { context.emit(.lookUp(seed)) }
+        }
+        nextReconnectAt = min(nextReconnectAt, context.now + reconnectBackoff.next(using: &context.random))
+    }
+
+    private func ping(_ address: NodeAddress, _ context: inout MembershipContext) {
+        context.send(.ping(sequence: context.takeSequence()), to: address)
+    }
+
+    func checkInvariants() {
+        precondition(formerAddresses.count <= Self.maximumFormerCount, "\(formerAddresses) are too many")
+        precondition(!isStarted || isJoined || nextAttempt != nil, "the node would never join")
     }
 }

@@ -25,10 +25,14 @@ package struct MemberTable: Sendable {
         /// When its machine last refused or reset a connection.
         var refusedAt: Instant?
         fileprivate let nameHash: UInt64
-        fileprivate var isTaken = true
 
         /// When this node first heard of the process.
         var knownSince: Instant { returns.latestStartAt }
+
+        /// Whether the member's machine has just refused or reset a connection.
+        func isRefusing(at now: Instant) -> Bool {
+            refusedAt.map { now.elapsed(since: $0) < .seconds(2) } ?? false
+        }
 
         fileprivate var fingerprint: ViewFingerprint {
             ViewFingerprint(nameHash: nameHash, epoch: member.id.epoch, incarnation: member.incarnation)
@@ -78,7 +82,7 @@ package struct MemberTable: Sendable {
         precondition(capacity >= 1, "a table holds at least the node itself: \(capacity)")
         self.capacity = capacity
         self.retention = retention
-        insert(MemberClaim(local), Self.hash(of: local.id.name), expiresAt: .distantFuture, at: .zero)
+        insert(MemberClaim(local), expiresAt: .distantFuture, at: .zero)
     }
 
     // MARK: Looking up
@@ -88,6 +92,12 @@ package struct MemberTable: Sendable {
 
     /// How many places there are, free ones included.
     var placeCount: Int { records.count }
+
+    /// How many members besides the node itself are alive or suspected.
+    var livePeerCount: Int { liveCount - (records[Self.localPlace].member.state.isLive ? 1 : 0) }
+
+    /// The places of the members that were given up only because this node heard nobody at all.
+    var blindlyGivenUp: [Int] { places.filter { records[$0].isGivenUpBlindly } }
 
     package subscript(place: Int) -> Record {
         _read { yield records[place] }
@@ -110,14 +120,14 @@ package struct MemberTable: Sendable {
         return place
     }
 
-    /// What is known under `name`.
-    package func member(named name: String) -> Member? {
-        place(named: name).map { records[$0].member }
-    }
-
     /// The live member that listens at `address`.
     package func livePlace(at address: NodeAddress) -> Int? {
         addresses.place(under: Self.hash(of: address)) { records[$0].member.address == address }
+    }
+
+    /// Who has an address; the node itself keeps its own whatever others think of it.
+    func holder(of address: NodeAddress) -> Int? {
+        records[Self.localPlace].member.address == address ? Self.localPlace : livePlace(at: address)
     }
 
     /// What to tell others about the member at `place`.
@@ -145,10 +155,7 @@ package struct MemberTable: Sendable {
     package mutating func merge(_ claim: MemberClaim, at now: Instant) -> Outcome {
         var claim = claim
         let member = claim.member
-        let nameHash = Self.hash(of: member.id.name)
-        let known = names.place(under: nameHash) {
-            records[$0].member.id.name.hasSameBytes(as: member.id.name)
-        }
+        let known = place(named: member.id.name)
         guard believes(claim, overMemberAt: known) else {
             if let known, claim.member.precedence == records[known].member.precedence {
                 records[known].accuserCount = max(records[known].accuserCount, claim.accuserCount)
@@ -168,8 +175,7 @@ package struct MemberTable: Sendable {
             forgotten = records[oldest].member
             remove(oldest)
         }
-        return .inserted(
-            place: insert(claim, nameHash, expiresAt: expiresAt, at: now), forgotten: forgotten)
+        return .inserted(place: insert(claim, expiresAt: expiresAt, at: now), forgotten: forgotten)
     }
 
     /// Counts the return of a name, and puts the new process on trial if it does not know itself that it has to be.
@@ -199,9 +205,13 @@ package struct MemberTable: Sendable {
     }
 
     /// Takes back that the member at `place` was given up, which nobody else has been told; returns what it was.
-    mutating func takeBackVerdict(on place: Int) -> Member {
+    ///
+    /// The verdict stands, and the result is `nil`, when somebody else has its address now.
+    mutating func takeBackVerdict(on place: Int) -> Member? {
         precondition(records[place].isGivenUpBlindly, "\(records[place].member) was not given up blindly")
         let previous = records[place].member
+        records[place].isGivenUpBlindly = false
+        guard holder(of: previous.address) == nil else { return nil }
         replace(at: place, with: MemberClaim(previous.changed(to: .alive)), expiresAt: .distantFuture)
         return previous
     }
@@ -241,9 +251,8 @@ package struct MemberTable: Sendable {
     // MARK: Keeping the parts in step
 
     @discardableResult
-    private mutating func insert(
-        _ claim: MemberClaim, _ nameHash: UInt64, expiresAt: Instant, at now: Instant
-    ) -> Int {
+    private mutating func insert(_ claim: MemberClaim, expiresAt: Instant, at now: Instant) -> Int {
+        let nameHash = Self.hash(of: claim.member.id.name)
         let record = Record(
             member: claim.member, accuserCount: claim.accuserCount, expiresAt: expiresAt,
             returns: ReturnMemory(relapseCount: claim.member.relapseCount, at: now), nameHash: nameHash)
@@ -279,7 +288,6 @@ package struct MemberTable: Sendable {
         account(for: place, entering: false)
         places.remove(at: index(of: records[place].member.id.name))
         names.remove(place, under: records[place].nameHash)
-        records[place].isTaken = false
         freePlaces.append(Int32(place))
     }
 
@@ -365,7 +373,7 @@ extension MemberTable {
     package func checkInvariants() {
         precondition(count <= capacity, "\(count) members exceed \(capacity)")
         precondition(
-            records.count { $0.isTaken } == count && names.count == count, "members are not all in order")
+            records.count - freePlaces.count == count && names.count == count, "members are not all in order")
         precondition(
             liveCount == places.count { records[$0].member.state.isLive } && liveCount == addresses.count,
             "the live members are miscounted")

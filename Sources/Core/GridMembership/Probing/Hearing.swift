@@ -1,107 +1,64 @@
 import GridDeterminism
-import GridIdentity
 
-/// What this node hears, and from whom it should not hear: members that were given up, and processes whose name another
-/// one has.
-///
-/// Such a speaker is told at once what is believed. If it goes on as before, it either does not hear, or two processes
-/// really share one name; both are worth knowing. Everything here is bounded: what does not fit is noticed when it
-/// speaks again.
-struct Hearing: Sendable {
-    /// What is to be done about a member that was given up and speaks as if nothing had happened.
-    enum Insistence: Sendable {
-        /// It has to be told.
-        case unaware
-        /// It was told just now, and may take its time.
-        case told
-        /// It was told and goes on as before.
-        case deaf
-    }
+/// When this node heard others and when it could not: what tells its own faults from theirs.
+struct Hearing {
+    /// For how long after an interruption it explains what goes wrong.
+    static let forgivenessTime = Duration.seconds(60)
 
-    /// What a member that was given up has been told.
-    private struct Notice: Sendable {
-        let id: NodeID
-        let incarnation: UInt64
-        let toldAt: Instant
-    }
-
-    /// A process that speaks under a name that is not its own.
-    private struct Contest: Sendable {
-        let claimant: Member
-        let since: Instant
-        var latestAt: Instant
-        var isReported = false
-    }
-
-    private static let capacity = 32
-    /// How long a member may take to react to what it is told.
-    private static let reactionTime = Duration.seconds(2)
-    /// Whoever was told longer ago is told again before it counts as deaf.
-    private static let noticeMemory = Duration.seconds(60)
-    /// For how long what was sent before a process ended may still arrive.
-    private static let contestTime = Duration.seconds(5)
-    /// Who is not heard for longer has given in; what comes later is another matter.
-    private static let contestPause = Duration.seconds(60)
-
+    private let probeInterval: Duration
     /// When any member was heard for the first time.
-    var firstHeardAt: Instant?
-    /// When any member was last heard.
-    var lastHeardAt = Instant.zero
-    /// When a member last contradicted several others that did not reach it.
-    var lastSharedDoubtAt: Instant?
+    private(set) var firstHeardAt: Instant?
+    private var lastHeardAt = Instant.zero
     /// When somebody was last heard after nobody had been for a while.
-    var lastSilenceEndedAt: Instant?
-    /// When a member last turned out to run that this node had given up, and not because it was cut off.
-    var lastReunionAt: Instant?
-    /// When this node was last held up itself.
-    var lastStallAt: Instant?
-    /// When that was last so long that others, or this node, could give somebody up meanwhile.
-    var lastLongStallAt: Instant?
-    /// No member was given up later than this while nobody was heard; `nil` when none was.
-    var lastBlindVerdictAt: Instant?
-    /// When the set of live members last changed.
-    var lastChangeAt = Instant.zero
-    /// Which members in a row saw the same as this node, since there was news to tell.
-    var agreements: [NodeAddress] = []
-    /// When views may be compared again.
-    var nextComparisonAt = Instant.zero
+    private var lastSilenceEndedAt: Instant?
+    private var lastReunionAt: Instant?
+    private var lastStallAt: Instant?
+    private var lastLongStallAt: Instant?
 
-    /// The oldest first.
-    private var notices: [Notice] = []
-    private var contests: [Contest] = []
+    init(probeInterval: Duration) { self.probeInterval = probeInterval }
 
-    /// Notes that a member speaks that was given up; unless it was told just now, it has to be told.
-    mutating func heard(givenUp member: Member, at now: Instant) -> Insistence {
-        let known = notices.firstIndex { $0.id == member.id }
-        var former: Notice?
-        if let index = known ?? (notices.count < Self.capacity ? nil : 0) {
-            guard now.elapsed(since: notices[index].toldAt) >= Self.reactionTime else { return .told }
-            former = notices.remove(at: index)
-        }
-        notices.append(Notice(id: member.id, incarnation: member.incarnation, toldAt: now))
-        guard let former, former.id == member.id, former.incarnation == member.incarnation,
-            now.elapsed(since: former.toldAt) <= Self.noticeMemory
-        else { return .unaware }
-        return .deaf
+    /// Notes that a member is heard; returns for how long the node was cut off before, if it was.
+    mutating func heardSomebody(at now: Instant) -> Duration? {
+        let endedSilence = isCutOff(at: now) ? silence(at: now) : nil
+        if endedSilence != nil, firstHeardAt != nil { lastSilenceEndedAt = now }
+        firstHeardAt = firstHeardAt ?? now
+        lastHeardAt = now
+        return endedSilence
     }
 
-    /// Notes that `claimant` claims a name or an address that another process has; returns whether that has to be reported.
-    mutating func heard(contesting claimant: Member, at now: Instant) -> Bool {
-        contests.removeAll { now.elapsed(since: $0.latestAt) > Self.contestPause }
-        guard
-            let index = contests.firstIndex(where: {
-                $0.claimant.id.hasSameName(as: claimant.id) && $0.claimant.address == claimant.address
-            })
-        else {
-            if contests.count < Self.capacity {
-                contests.append(Contest(claimant: claimant, since: now, latestAt: now))
-            }
-            return false
-        }
-        contests[index].latestAt = now
-        guard !contests[index].isReported, now.elapsed(since: contests[index].since) >= Self.contestTime
-        else { return false }
-        contests[index].isReported = true
-        return true
+    /// A member turned out to run that this node had given up, and not because it was cut off.
+    mutating func reunited(at now: Instant) { lastReunionAt = now }
+
+    /// The node was held up; if that `isLong`, others, or this node, could give somebody up meanwhile.
+    mutating func stalled(isLong: Bool, at now: Instant) {
+        lastStallAt = now
+        if isLong { lastLongStallAt = now }
+    }
+
+    /// For how long nobody has been heard.
+    func silence(at now: Instant) -> Duration { now.elapsed(since: lastHeardAt) }
+
+    /// Whether the node has heard nobody for so long that it is the one to blame.
+    func isCutOff(at now: Instant) -> Bool { silence(at: now) > probeInterval * 2 }
+
+    /// Whether the node was held up just now: then it knows why others did not hear it.
+    func wasHeldUp(at now: Instant) -> Bool { age(of: lastStallAt, at: now) < probeInterval * 2 }
+
+    /// Whether the node was held up for long, or cut off, within ``forgivenessTime``.
+    func wasInterrupted(at now: Instant) -> Bool {
+        min(age(of: lastLongStallAt, at: now), age(of: lastSilenceEndedAt, at: now)) <= Self.forgivenessTime
+    }
+
+    /// Whether a partition seems to have healed just now: members speak that this node had given up.
+    ///
+    /// Who was held up itself has given them up by mistake.
+    func isReunited(at now: Instant) -> Bool {
+        age(of: lastReunionAt, at: now) < .seconds(10)
+            && age(of: lastLongStallAt, at: now) > Self.forgivenessTime
+    }
+
+    /// What has never happened is older than everything.
+    private func age(of event: Instant?, at now: Instant) -> Duration {
+        event.map(now.elapsed) ?? .seconds(Int64.max)
     }
 }

@@ -57,6 +57,9 @@ package struct Probe: Hashable, Sendable {
         deadline = now + directTimeout
     }
 
+    /// How many answers this node should have heard: who was asked at least says that the target is silent.
+    var missedCount: Int { helperCount == 0 ? 1 : helperCount - silentCount }
+
     /// Whether an answer is still the target's own.
     package var isDirect: Bool { phase == .awaitingDirectAnswer }
 
@@ -95,18 +98,4 @@ package struct Probe: Hashable, Sendable {
 
     /// Gives the answers more time, because this node was held up.
     package mutating func postpone(by duration: Duration) { deadline = deadline + duration }
-}
-
-/// A probe that is carried out for another member that did not hear from the target itself.
-package struct RelayedProbe: Hashable, Sendable {
-    /// Who is probed.
-    package let target: NodeID
-    /// The number that the target's answer will carry.
-    package let sequence: UInt32
-    /// The number by which the requester recognises the answer.
-    package let requesterSequence: UInt32
-    /// Where the answer goes.
-    package let requester: NodeAddress
-    /// When the requester is told that the target is silent.
-    package internal(set) var expiresAt: Instant
 }

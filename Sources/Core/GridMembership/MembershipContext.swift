@@ -1,0 +1,119 @@
+import GridDeterminism
+import GridIdentity
+
+/// What the components of a ``Membership`` share: the view, the time of the current call, and the way out for messages.
+///
+/// No component knows another one's state. Each gets the context for one operation, and returns what concerns the others.
+struct MembershipContext: ~Copyable {
+    let configuration: MembershipConfiguration
+    var now = Instant.zero
+    var table: MemberTable
+    var gossip: Gossip
+    var hearing: Hearing
+    var health = LocalHealth()
+    var random: SeededRandom
+    var statistics = MembershipStatistics()
+
+    /// Those of the current call.
+    private var effects = MembershipEffects()
+    private var nextSequence: UInt32
+    /// What this node says about itself, as it is sent with every message.
+    private var introduction: [UInt8]
+
+    init(local: Member, configuration: MembershipConfiguration, random: SeededRandom) {
+        self.configuration = configuration
+        self.random = random
+        table = MemberTable(
+            local: local, capacity: configuration.maximumMemberCount,
+            retention: configuration.deadMemberRetention)
+        gossip = Gossip(configuration)
+        hearing = Hearing(probeInterval: configuration.probeInterval)
+        introduction = local.encodedAsSender
+        nextSequence = UInt32(truncatingIfNeeded: self.random.next())
+    }
+
+    /// What the node says about itself.
+    var local: Member {
+        _read { yield table[MemberTable.localPlace].member }
+        set {
+            table.setLocal(newValue)
+            introduction = newValue.encodedAsSender
+        }
+    }
+
+    var isLeaving: Bool { local.state == .left }
+
+    /// Notes that there is news about the member at a place, and lets it be told soon.
+    mutating func spread(_ place: Int) {
+        gossip.insert(place, isSuspicion: table[place].member.state == .suspect, at: now)
+    }
+
+    /// A number that no other probe in flight has.
+    mutating func takeSequence() -> UInt32 {
+        defer { nextSequence &+= 1 }
+        return nextSequence
+    }
+
+    mutating func emit(_ effect: MembershipEffect) { effects.append(effect) }
+
+    /// Hands the effects of a call to its caller.
+    mutating func finish(into target: inout MembershipEffects) { effects.drain { target.append($0) } }
+
+    // MARK: Sending
+
+    /// Tells news to these members, as long as there is some.
+    mutating func tellNews(to places: [Int]) {
+        for place in places where gossip.rumorCount > 0 { send(.gossip, toMemberAt: place) }
+        gossip.endRound(hadListeners: !places.isEmpty, at: now)
+    }
+
+    /// Sends a message, with as much news as fits, to the member at `place`.
+    mutating func send(_ content: MembershipMessage.Content, toMemberAt place: Int) {
+        send(content, to: table[place].member.address, about: place)
+    }
+
+    /// Sends a message with as much news as fits.
+    ///
+    /// When the member at `subject`, mostly the receiver, is not plainly alive in this node's eyes, that is told before
+    /// anything else. Thus a member learns of a suspicion from whoever talks to it, in time to refute. The same goes for
+    /// what is believed about it if the receiver `isOutdated`.
+    ///
+    /// Source: Dadgar, Phillips, Currey, "Lifeguard" (2018), section IV-C, "buddy system".
+    mutating func send(
+        _ content: MembershipMessage.Content, to address: NodeAddress, about subject: Int? = nil,
+        isOutdated: Bool = false
+    ) {
+        let first = subject.flatMap { isOutdated || mustBeTold($0, with: content) ? $0 : nil }
+        let byteLimit = max(64, claimsByteLimit(within: configuration.maximumMessageByteCount))
+        let claims = gossip.takeClaims(beginningWith: first, from: table, byteLimit: byteLimit, at: now)
+        send(content, claims, to: address)
+    }
+
+    /// Sends a message with these claims and no news.
+    mutating func send(_ content: MembershipMessage.Content, _ claims: ClaimsWriter, to address: NodeAddress)
+    {
+        let payload = MembershipMessage.encoded(sender: introduction, content, claims)
+        statistics.sentMessageCount += 1
+        statistics.sentByteCount += UInt64(payload.count)
+        emit(.send(payload, to: address))
+    }
+
+    /// How many bytes claims may take in a message of about `byteCount`; contents have up to 300 bytes.
+    func claimsByteLimit(within byteCount: Int) -> Int { byteCount - introduction.count - 64 }
+
+    private func mustBeTold(_ subject: Int, with content: MembershipMessage.Content) -> Bool {
+        if case .relayedAcknowledgement = content { return true }
+        guard subject != MemberTable.localPlace, !table[subject].isGivenUpBlindly else { return false }
+        switch table[subject].member.state {
+        case .alive: return false
+        case .suspect: return configuration.isLifeguardEnabled && !hearing.isCutOff(at: now)
+        case .dead, .deaf, .left: return true
+        }
+    }
+
+    func checkInvariants() {
+        table.checkInvariants()
+        gossip.checkInvariants()
+        precondition(effects.pending.isEmpty, "\(effects.pending) did not reach the caller")
+    }
+}

@@ -1,0 +1,208 @@
+import GridDeterminism
+import GridIdentity
+
+/// The probes of this node: whose turn it is, how long an answer may take, and who is asked for help.
+struct Prober {
+    /// How many probes a node carries out at the same time; hints beyond that are ignored.
+    private static let maximumProbeCount = 16
+
+    private var rotation = ProbeRotation()
+    private var probes: [Probe] = []
+    /// How fast members answer in general.
+    private var roundTrip = RoundTripEstimate()
+    private var nextTurnAt = Instant.distantFuture
+
+    var deadline: Instant { probes.reduce(nextTurnAt) { min($0, $1.deadline) } }
+
+    var isIdle: Bool { probes.isEmpty }
+
+    mutating func start(_ context: inout MembershipContext) {
+        nextTurnAt = context.now + context.random.duration(in: .zero...context.configuration.probeInterval)
+    }
+
+    mutating func stop() {
+        probes.removeAll()
+        nextTurnAt = .distantFuture
+    }
+
+    /// Keeps the rotation and the probes in step with what is now believed about the member at `place`.
+    mutating func memberChanged(at place: Int, from previous: Member?, _ context: inout MembershipContext) {
+        let member = context.table[place].member
+        let wasLive = previous?.state.isLive ?? false
+        if wasLive, !member.state.isLive { rotation.remove(place) }
+        if !wasLive, member.state.isLive { rotation.insert(place, using: &context.random) }
+        // Who has contradicted has heard and was heard: what was asked before is answered by that.
+        let hasContradicted = previous?.state == .suspect && member.state == .alive
+        if previous?.id != member.id || !member.state.isLive || hasContradicted {
+            probes.removeAll { $0.place == place }
+        }
+    }
+
+    /// Gives the answers more time, because this node was held up.
+    mutating func postpone(by duration: Duration) {
+        for index in probes.indices { probes[index].postpone(by: duration) }
+    }
+
+    // MARK: Asking
+
+    /// Probes the next member in turn, if it is time.
+    mutating func takeTurn(isHeldDown: Bool, _ context: inout MembershipContext) {
+        guard context.now >= nextTurnAt else { return }
+        // Who is held down has to show that all is well, and that takes probes.
+        let interval = context.configuration.probeInterval * (isHeldDown ? 1 : context.health.multiplier)
+        // Turns that were missed are not made up for.
+        nextTurnAt = (nextTurnAt + interval > context.now ? nextTurnAt : context.now) + interval
+        if let place = rotation.next(using: &context.random) { probe(place, &context) }
+    }
+
+    /// Probes the member at `place` unless that is being done already.
+    mutating func probe(_ place: Int, _ context: inout MembershipContext) {
+        guard probes.count < Self.maximumProbeCount, !probes.contains(where: { $0.place == place })
+        else { return }
+        // A member that has not answered yet is taken to be as fast as the others.
+        let (own, multiplier) = (context.table[place].roundTrip, context.health.multiplier)
+        let probe = Probe(
+            of: context.table[place].member.id, at: place, sequence: context.takeSequence(), now: context.now,
+            directTimeout: context.configuration.directTimeout(for: own.isKnown ? own : roundTrip)
+                * multiplier,
+            wholeTimeout: context.configuration.failureTimeout * multiplier)
+        probes.append(probe)
+        context.statistics.probeCount += 1
+        ping(for: probe, &context)
+    }
+
+    /// Probes the member at `place`, or asks others at once: what it was asked is lost with the connection.
+    mutating func lostConnection(to place: Int, _ context: inout MembershipContext) {
+        guard let index = probes.firstIndex(where: { $0.place == place }) else {
+            return probe(place, &context)
+        }
+        probes[index].wasRefused(at: context.now)
+    }
+
+    /// Probes some members at once, in turn, because a probe failed: others may have failed, too.
+    ///
+    /// So the failure of many is found in a few rounds and not in as many as there are members.
+    mutating func lookAround(_ count: Int, _ context: inout MembershipContext) {
+        for _ in 0..<count {
+            guard let place = rotation.next(using: &context.random) else { return }
+            if context.table[place].member.state == .alive { probe(place, &context) }
+        }
+    }
+
+    /// Asks others to try wherever the time for a direct answer has passed; ends and returns the probes that have failed.
+    mutating func takeFailed(_ context: inout MembershipContext) -> [Probe] {
+        var failed: [Probe] = []
+        for index in probes.indices {
+            switch probes[index].reachedDeadline(at: context.now) {
+            case .none: break
+            case .askOthers: askOthers(forProbeAt: index, &context)
+            case .fail: failed.append(probes[index])
+            }
+        }
+        for probe in failed { probes.removeAll { $0.sequence == probe.sequence } }
+        return failed
+    }
+
+    /// The places of as many random members as are told news at a time.
+    func listeners(_ context: inout MembershipContext) -> [Int] {
+        rotation.sample(context.configuration.gossipFanout, using: &context.random)
+    }
+
+    /// Who is asked to try to reach the member at `place`: anybody, or when something is wrong, those who are likeliest to
+    /// answer: who was heard lately, or at least is not suspected.
+    func helpers(besides place: Int, _ context: inout MembershipContext) -> [Int] {
+        let (table, count) = (context.table, context.configuration.indirectProbeCount)
+        let drawn = rotation.sample(count, excluding: place, using: &context.random)
+        guard context.configuration.isLifeguardEnabled,
+            context.health.score > 0 || drawn.contains(where: { table[$0].member.state == .suspect })
+        else { return drawn }
+        let unsuspected = table.places.filter {
+            $0 != place && $0 != MemberTable.localPlace && table[$0].member.state == .alive
+        }
+        let heard = unsuspected.filter {
+            context.now.elapsed(since: table[$0].heardAt) <= context.configuration.probeInterval * 2
+        }
+        var best = heard.isEmpty ? unsuspected : heard
+        guard !best.isEmpty else { return drawn }
+        context.random.shuffle(&best)
+        return Array(best.prefix(count))
+    }
+
+    private mutating func askOthers(forProbeAt index: Int, _ context: inout MembershipContext) {
+        let probe = probes[index]
+        let target = context.table[probe.place]
+        let helpers = helpers(besides: probe.place, &context)
+        guard !helpers.isEmpty else { return }
+        context.statistics.indirectProbeCount += 1
+        probes[index].asked(helpers.count)
+        let content = MembershipMessage.Content.pingRequest(
+            sequence: probe.sequence, target: target.member.id, address: target.member.address,
+            patience: probe.patience)
+        for helper in helpers { context.send(content, toMemberAt: helper) }
+        guard context.configuration.isLifeguardEnabled, !target.isRefusing(at: context.now) else { return }
+        // The first ping may simply have been lost.
+        ping(for: probe, &context)
+    }
+
+    private func ping(for probe: Probe, _ context: inout MembershipContext) {
+        context.table.update(probe.place) { [now = context.now] in
+            $0.roundTrip.sentPing(probe.sequence, at: now)
+        }
+        context.send(.ping(sequence: probe.sequence), toMemberAt: probe.place)
+    }
+
+    // MARK: Answers
+
+    /// The place of the member that the probe with this number is about.
+    func place(probedWith sequence: UInt32) -> Int? { probes.first { $0.sequence == sequence }?.place }
+
+    /// Whether the member at `place` has not answered, and others are trying.
+    func isAskingOthers(about place: Int) -> Bool { probes.contains { $0.place == place && !$0.isDirect } }
+
+    /// `answerer`, which is at `place`, is there: ends the probe that asked it, and returns whether there is one.
+    ///
+    /// A late answer only shows how long the member takes. Another node at the same address does not speak for the target.
+    mutating func receivedAnswer(
+        from answerer: NodeID, at place: Int?, to sequence: UInt32, _ context: inout MembershipContext
+    ) -> Bool {
+        if let place, context.table[place].member.id == answerer {
+            let (limit, now) = (context.configuration.failureTimeout * context.health.multiplier, context.now)
+            let elapsed = context.table.update(place) {
+                $0.roundTrip.answered(sequence, within: limit, at: now)
+            }
+            if let elapsed { roundTrip.add(elapsed) }
+        }
+        guard let index = probes.firstIndex(where: { $0.sequence == sequence && $0.target == answerer })
+        else { return false }
+        probes.remove(at: index)
+        context.health.improve()
+        return true
+    }
+
+    /// A member that was asked for help has heard from the target.
+    mutating func receivedRelayedAnswer(to sequence: UInt32, _ context: inout MembershipContext) {
+        guard let index = indirectProbe(sequence) else { return }
+        probes.remove(at: index)
+        context.health.improve()
+    }
+
+    /// A member that was asked for help has heard nothing from the target.
+    mutating func receivedSilence(from helper: Int, sequence: UInt32, wasRefused: Bool, at now: Instant) {
+        guard let index = indirectProbe(sequence) else { return }
+        probes[index].heardOfSilence(from: helper, wasRefused: wasRefused, at: now)
+    }
+
+    private func indirectProbe(_ sequence: UInt32) -> Int? {
+        probes.firstIndex { $0.sequence == sequence && !$0.isDirect }
+    }
+
+    func checkInvariants(against table: MemberTable) {
+        precondition(rotation.count == table.livePeerCount, "the rotation is not the other live members")
+        for place in table.places where table[place].member.state.isLive {
+            precondition(
+                rotation.contains(place) == (place != MemberTable.localPlace),
+                "\(table[place].member) is never probed")
+        }
+        precondition(probes.count <= Self.maximumProbeCount, "\(probes.count) probes are too many")
+    }
+}
