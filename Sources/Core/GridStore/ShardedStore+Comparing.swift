@@ -1,4 +1,3 @@
-import GridCollections
 package import GridDeterminism
 package import GridIdentity
 
@@ -14,9 +13,9 @@ extension ShardedStore {
         for shard in shards {
             guard visitedCount <= entryBudget else { return false }
             visitedCount += shard.withLock { state in
-                guard !state.digests.isKept else { return 0 }
+                guard !state.table.digests.isKept else { return 0 }
                 state.beginDigests(at: now)
-                return state.index.count
+                return state.table.index.count
             }
         }
         return true
@@ -34,9 +33,9 @@ extension ShardedStore {
         var evicting = SlotSet()
         for (index, shard) in shards.enumerated() {
             shard.withLock { state in
-                precondition(state.digests.isKept, "digests were asked for before they were prepared")
-                state.digests.addSums(asOf: cutoff, to: &sums)
-                state.digests.addEvicting(shardIndex: index, to: &evicting)
+                precondition(state.table.digests.isKept, "digests were asked for before they were prepared")
+                state.table.digests.addSums(asOf: cutoff, to: &sums)
+                state.table.digests.addEvicting(shardIndex: index, to: &evicting)
             }
         }
         return SlotDigests(sums: sums, evicting: evicting)
@@ -54,13 +53,10 @@ extension ShardedStore {
         while let position = cursor {
             guard versions.count <= limit else { return nil }
             cursor = shard(of: slot).withLock { shard in
-                var references: [EntryReference] = []
-                let next = shard.scan(slotIndex: slot.index, from: position, limit: .max, into: &references)
-                for reference in references {
-                    let entry = shard.arena.entry(at: reference)
-                    if shard.isRemembered(entry, at: cutoff) { versions.append(entry.keyVersion) }
+                shard.table.directory.scan(slotIndex: slot.index, from: position, hiding: shared.fences) {
+                    entry, _ in
+                    if shard.table.isRemembered(entry, at: cutoff) { versions.append(entry.keyVersion) }
                 }
-                return next
             }
         }
         guard versions.count <= limit else { return nil }
@@ -71,7 +67,7 @@ extension ShardedStore {
 
     /// The packed stamp up to which a slot may have lost entries for lack of room; zero if it has lost none.
     package func evictedStamp(in slot: KeySlot) -> UInt64 {
-        shard(of: slot).withLock { $0.digests.evictedStamp(slotIndex: slot.index) }
+        shard(of: slot).withLock { $0.table.digests.evictedStamp(slotIndex: slot.index) }
     }
 
     /// Whether a key of the slot may be missing for lack of room; it takes no lock.
@@ -82,6 +78,6 @@ extension ShardedStore {
 
     /// The node wants everything of a slot that it has lost, because it has become an owner.
     package func forgetEvictions(in slot: KeySlot) {
-        shard(of: slot).withLock { $0.digests.forgetEvictions(slotIndex: slot.index) }
+        shard(of: slot).withLock { $0.table.digests.forgetEvictions(slotIndex: slot.index) }
     }
 }

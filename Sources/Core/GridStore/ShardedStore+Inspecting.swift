@@ -1,4 +1,3 @@
-import GridCollections
 package import GridDeterminism
 package import GridIdentity
 
@@ -9,7 +8,7 @@ extension ShardedStore {
     /// It does not count as a read.
     package func metadata(forKey key: Span<UInt8>, in slot: KeySlot) -> EntryMetadata? {
         let fingerprint = settings.fingerprint(of: key, in: slot)
-        return shard(of: slot).withLock { shard in shard.entry(key, fingerprint)?.metadata }
+        return shard(of: slot).withLock { _ in heldEntry(key, fingerprint)?.metadata }
     }
 
     /// Calls `body` with the entry of `key` as it is replicated; returns `nil` when there is none.
@@ -25,15 +24,15 @@ extension ShardedStore {
         let fingerprint = settings.fingerprint(of: key, in: slot)
         var result: Result?
         try shard(of: slot).withLock { (shard) throws(Failure) in
-            let location = shard.findUnflushed(key, fingerprint)
+            let entry = heldEntry(key, fingerprint)
             if let now {
-                let outcome = ReadOutcome(reading: location?.entry) { $0 <= now }
-                shard.count(outcome)
-                if outcome == .hit, HotKeys.isNoted(shard.counters.hitCount) { noteHotKey(key, fingerprint) }
+                let outcome = ReadOutcome(reading: entry) { $0 <= now }
+                let hitCount = shard.count(outcome)
+                if outcome == .hit, HotKeys.isNoted(hitCount) { reader.noteHotKey(key, fingerprint) }
             }
-            guard let reference = location?.reference else { return }
-            let entry = shard.storedEntry(at: reference)
-            result = try entry.withPortableForm(body)
+            result = try entry?.withStoredEntry(settings.dictionary) { (entry) throws(Failure) in
+                try entry.withPortableForm(body)
+            }
         }
         return result
     }
@@ -51,14 +50,14 @@ extension ShardedStore {
         _ body: (_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>) -> Void
     ) -> ScanCursor? {
         precondition(limit > 0, "a scan of \(limit) entries")
-        return shard(of: slot).withLock { shard in
-            var references: [EntryReference] = []
-            let next = shard.scan(slotIndex: slot.index, from: cursor, limit: limit, into: &references)
-            for reference in references {
-                let entry = shard.storedEntry(at: reference)
-                entry.withPortableForm { body(entry.key, $0, $1) }
+        let shard = shard(of: slot)
+        return shard.withLock { _ in
+            shard.directory.scan(slotIndex: slot.index, from: cursor, limit: limit, hiding: shared.fences) {
+                entry, _ in
+                entry.withStoredEntry(settings.dictionary) { entry in
+                    entry.withPortableForm { body(entry.key, $0, $1) }
+                }
             }
-            return next
         }
     }
 }

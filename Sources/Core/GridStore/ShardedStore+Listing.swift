@@ -29,20 +29,17 @@ extension ShardedStore {
         var cursor = ScanCursor(reversedHash: UInt64(place) << UInt64(UInt64.bitWidth - bitCount))
         var visitedCount = 0
         var goesOn = true
-        var references: [EntryReference] = []
         while index < shards.count {
             let isPlace = cursor.reversedHash << UInt64(bitCount) == 0
             if isPlace, !goesOn || visitedCount >= bucketLimit {
                 return index << bitCount | Int(cursor.reversedHash >> UInt64(UInt64.bitWidth - bitCount))
             }
-            references.removeAll(keepingCapacity: true)
-            let next = shards[index].withLock { shard in
-                let next = shard.collectEntries(of: part, from: cursor, at: now, into: &references)
-                for reference in references {
-                    let slot = KeySlot(index: shard.arena.entry(at: reference).slotIndex)
-                    goesOn = body(shard.storedEntry(at: reference).key, slot) && goesOn
+            let next = shards[index].withLock { _ in
+                shards[index].directory.visitBucket(at: cursor, hiding: shared.fences) { entry, _ in
+                    let slot = KeySlot(index: entry.slotIndex)
+                    guard part.contains(slot), entry.isLive(at: now) else { return }
+                    entry.withStoredEntry(settings.dictionary) { goesOn = body($0.key, slot) && goesOn }
                 }
-                return next
             }
             visitedCount += 1
             if next == nil { index += 1 }

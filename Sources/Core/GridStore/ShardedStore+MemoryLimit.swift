@@ -1,17 +1,16 @@
-private import GridCollections
 package import GridDeterminism
-private import Synchronization
+package import GridIdentity
 
-// How the memory limit changes while the store is used, and how it is shared.
+// The limits of the store and of its key spaces, which change while it is used.
 extension ShardedStore {
     /// What index, pages, large entries and what is set aside may take together.
-    package var memoryLimitInBytes: Int { memoryLimit.load(ordering: .relaxed) }
+    package var memoryLimitInBytes: Int { memory.limitInBytes }
 
     /// The limits that ``setMemoryLimit(_:at:)`` takes at the moment.
     ///
     /// The largest value has to fit into each shard beside the index as it is.
     package var possibleMemoryLimits: ClosedRange<Int> {
-        let least = shards.reduce(0) { sum, shard in sum + shard.withLock { $0.leastLimitInBytes } }
+        let least = shards.sum { $0.table.leastLimitInBytes }
         return least...max(least, StoreConfiguration.maximumShardByteCount * shards.count)
     }
 
@@ -21,17 +20,7 @@ extension ShardedStore {
     /// - Complexity: O(what is evicted).
     package func setMemoryLimit(_ byteCount: Int, at now: WallTime) -> Bool {
         guard possibleMemoryLimits.contains(byteCount) else { return false }
-        reserve.add(byteCount - memoryLimit.exchange(byteCount, ordering: .relaxed))
-        greatestMemoryLimit.max(byteCount, ordering: .relaxed)
-        for shard in shards {
-            shard.withLock { state in
-                state.releaseMemory()
-                // Whoever changes the limit meanwhile wants another one.
-                state.setEqualShare(memoryLimitInBytes / shards.count)
-            }
-        }
-        if reserve.byteCount < 0 { refillReserve(at: now) }
-        while memory.giveBack() {}
+        memory.setLimit(byteCount, at: now)
         return true
     }
 
@@ -40,51 +29,57 @@ extension ShardedStore {
     /// Together they get a quarter of the limit at most, and nothing of what a shard keeps in any case.
     ///
     /// - Complexity: O(shards + what is evicted).
-    package func setAside(byteCount: Int, at now: WallTime) {
-        let digestByteCount = shards.reduce(0) { sum, shard in sum + shard.withLock { $0.digests.byteCount } }
-        let wanted = min(byteCount + digestByteCount, memoryLimitInBytes / 4)
-        asideByteCount.withLock { aside in
-            reserve.add(aside - wanted)
-            if reserve.byteCount < 0 { refillReserve(at: now) }
-            let missing = min(wanted, max(0, -reserve.byteCount))
-            reserve.add(missing)
-            aside = wanted - missing
+    package func setAside(byteCount: Int, at now: WallTime) { memory.setAside(byteCount: byteCount, at: now) }
+
+    /// What the values of a key space take; without a limit, number 0 has all of the arena that the others do not have.
+    package func usage(of space: KeySpace) -> KeySpaceUsage {
+        var usage = heldUsage(of: space)
+        usage.entryCount = max(0, usage.entryCount - shared.fences.unsweptCount(of: space))
+        return usage
+    }
+
+    /// The same, with the values that are flushed and were not swept yet.
+    func heldUsage(of space: KeySpace) -> KeySpaceUsage {
+        guard space == .zero, !shared.keySpaces.isLimited(space) else {
+            return shared.keySpaces.usage(of: space)
+        }
+
+        return KeySpace.all.dropFirst().map(shared.keySpaces.usage).reduce(
+            KeySpaceUsage(entryCount: heldEntryCount, byteCount: statistics.arenaByteCount)
+        ) { rest, other in
+            KeySpaceUsage(
+                entryCount: max(0, rest.entryCount - other.entryCount),
+                byteCount: max(0, rest.byteCount - other.byteCount))
         }
     }
 
-    /// Lets every shard give up the same part of what it can spare, so that the reserve is not below zero any more.
-    private func refillReserve(at now: WallTime) {
-        let spare = shards.reduce(0) { sum, shard in sum + shard.withLock { $0.spareByteCount } }
-        // In 1,024ths.
-        let keptPart = max(0, 1_023 + reserve.byteCount * 1_024 / max(1, spare))
-        for shard in shards {
-            let target = shard.withLock { state in
-                state.budget.limitInBytes - state.spareByteCount + state.spareByteCount / 1_024 * keptPart
-            }
-            while reserve.byteCount < 0, shard.withLock({ $0.approach(limitInBytes: target, at: now) }) {}
-        }
+    /// The longest value that a key can have: no longer than configured, and such that its key space could hold it uncompressed.
+    package func maximumValueByteCount(forKey key: Span<UInt8>) -> Int {
+        min(configuration.maximumValueByteCount, shared.keySpaces.maximumValueByteCount(forKey: key))
     }
 
-    /// Lets the shard in which entries have to go soonest have a little of another one, in which they stay at least twice as long.
+    /// Lets a key space take so many bytes of the store's limit at most, or any part of it, and evicts what is too much.
     ///
-    /// `giverIndex` is the shard that was asked last time: they take turns.
-    func exchangeMemory(after giverIndex: inout Int, at now: WallTime) {
-        let pressures = shards.map { shard in shard.withLock { $0.takePressure() } }
-        var taker = 0
-        for index in shards.indices where pressures[index].evictionRate > pressures[taker].evictionRate {
-            taker = index
+    /// - Complexity: the first limit of number 0 looks at every entry, a shard at a time.
+    package func setMemoryLimit(_ byteCount: Int?, of space: KeySpace, at now: WallTime) {
+        if space == .zero, byteCount != nil {
+            for shard in shards { shard.withLock { $0.table.openAccountOfSpaceZero() } }
         }
-        for offset in 1...shards.count {
-            let index = (giverIndex + offset) % shards.count
-            guard pressures[index].evictionRate < pressures[taker].evictionRate / 2 else { continue }
-            let byteCount = shards[index].withLock { shard in
-                shard.spareByteCount == 0
-                    ? nil : shard.giveMemory(isRegretted: pressures[taker].isRegretted, at: now)
-            }
-            guard let byteCount else { continue }
-            shards[taker].withLock { shard in _ = shard.budget.findRoom(for: byteCount) }
-            giverIndex = index
-            return
+        let target = byteCount ?? .max
+        // A mebibyte at a time, because writers of the key space wait meanwhile.
+        let steps = stride(from: shared.keySpaces.usage(of: space).byteCount, to: target, by: -(1 << 20))
+        for limit in steps + [target] {
+            shared.keySpaces[limitOf: space] = limit
+            shared.keySpaces.trim(space, sparing: Span(), in: shards, at: now)
+        }
+    }
+
+    /// Evicts from the key space of a key that was just written, if that takes too much now; no shard may be locked.
+    @inline(__always)
+    func trimKeySpace(of key: Span<UInt8>, at now: WallTime) {
+        let space = KeySpace(of: key)
+        if shared.keySpaces.isOverLimit(space) {
+            shared.keySpaces.trim(space, sparing: key, in: shards, at: now)
         }
     }
 }

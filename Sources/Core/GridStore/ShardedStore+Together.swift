@@ -46,24 +46,25 @@ extension ShardedStore {
             }
         }
         var failures: [StoreError?] = Array(repeating: nil, count: updates.count)
-        withLocks(on: updates.map(\.slot)) { lockedShards in
+        var isNeeded = [Bool](repeating: false, count: shards.count)
+        for update in updates { isNeeded[shard(of: update.slot).number] = true }
+        var lockedShards = LockedShards(count: shards.count)
+        lockedShards.lock(shards.filter { isNeeded[$0.number] }[...]) { lockedShards in
             for (index, update) in updates.enumerated() {
                 let (fingerprint, stored, encoding) = prepared[index]
+                let key = update.key.span
                 do throws(StoreError) {
-                    try check(key: update.key.span, valueByteCount: update.newValue.count)
-                    try lockedShards.withShard(
-                        number: settings.shardNumber(ofSlot: update.slot.index)
-                    ) { (shard) throws(StoreError) in
-                        let change = Self.change(
-                            of: shard.held(update.key.span, fingerprint), readsValue: update.readsValue,
-                            at: now
-                        ) { decide(index, $0, $1) }
-                        _ = try shard.make(
-                            change, ofKey: update.key.span, fingerprint, stored.span, encoding, at: now)
-                        // What is read or written together does not make room for itself.
-                        if updates.count > 1 || keySpaces.isLimited(spaceOf: update.key.span) {
-                            shard.entry(update.key.span, fingerprint)?.noteUse()
-                        }
+                    try check(key: key, valueByteCount: update.newValue.count)
+                    let change = EntryChange(
+                        of: heldEntry(key, fingerprint), settings.dictionary, readsValue: update.readsValue,
+                        at: now
+                    ) { decide(index, $0, $1) }
+                    try lockedShards.withShard(shard(of: update.slot).number) { (shard) throws(StoreError) in
+                        _ = try shard.make(change, ofKey: key, fingerprint, stored.span, encoding, at: now)
+                    }
+                    // What is read or written together does not make room for itself.
+                    if updates.count > 1 || shared.keySpaces.isLimited(spaceOf: key) {
+                        heldEntry(key, fingerprint)?.noteUse()
                     }
                 } catch {
                     failures[index] = error
@@ -72,50 +73,5 @@ extension ShardedStore {
         }
         for update in updates { trimKeySpace(of: update.key.span, at: now) }
         return failures
-    }
-
-    /// Calls `body` while the shards of these slots are locked.
-    private func withLocks(on slots: [KeySlot], _ body: (borrowing LockedShards) -> Void) {
-        var isNeeded = [Bool](repeating: false, count: shards.count)
-        for slot in slots { isNeeded[settings.shardNumber(ofSlot: slot.index)] = true }
-        var lockedShards = LockedShards(count: shards.count)
-        lock(shards.indices.filter { isNeeded[$0] }[...], &lockedShards, then: body)
-    }
-
-    /// Locks the shards with these numbers one within the other.
-    ///
-    /// Everybody who needs several locks takes them in this order, the ascending one, so nobody waits in a circle.
-    private func lock(
-        _ numbers: ArraySlice<Int>, _ lockedShards: inout LockedShards,
-        then body: (borrowing LockedShards) -> Void
-    ) {
-        guard let number = numbers.first else { return body(lockedShards) }
-        shards[number].withLock { shard in
-            lockedShards.add(&shard, number: number)
-            lock(numbers.dropFirst(), &lockedShards, then: body)
-        }
-    }
-}
-
-/// The shards that a thread has locked; used within the locks only.
-@safe private struct LockedShards: ~Copyable {
-    // Memory safety: by the number of the shard, where the mutex keeps one that is locked; zero for the others. The locks last
-    // longer than any use of this, and meanwhile nobody else comes by the shards.
-    private var addresses: [UInt]
-
-    init(count: Int) { addresses = Array(repeating: 0, count: count) }
-
-    mutating func add(_ shard: inout Shard, number: Int) {
-        addresses[number] = unsafe withUnsafeMutablePointer(to: &shard) { UInt(bitPattern: $0) }
-    }
-
-    /// - Precondition: the shard with this number is locked.
-    func withShard<Failure: Error>(
-        number: Int, _ body: (inout Shard) throws(Failure) -> Void
-    ) throws(Failure) {
-        guard let shard = unsafe UnsafeMutablePointer<Shard>(bitPattern: addresses[number]) else {
-            preconditionFailure("shard \(number) is changed without being locked")
-        }
-        try unsafe body(&shard.pointee)
     }
 }

@@ -58,7 +58,7 @@ extension ShardedStore {
         expiry: WallTime?, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         try check(key: key, valueByteCount: value.count)
-        guard compressor.isWorthTrying(byteCount: value.count) || keySpaces.isLimited(spaceOf: key)
+        guard compressor.isWorthTrying(byteCount: value.count) || shared.keySpaces.isLimited(spaceOf: key)
         else {
             // Apart from the other merges, so that the compiler leaves out what a raw value does not need.
             @inline(always)
@@ -127,20 +127,12 @@ extension ShardedStore {
         defer { trimKeySpace(of: key, at: now) }
         return try compressor.withStoredForm(of: newValue) { (stored, encoding) throws(StoreError) in
             try shard(of: slot).withLock { (shard) throws(StoreError) in
-                let change = Self.change(
-                    of: shard.held(key, fingerprint), readsValue: readsValue, at: now, decide)
+                let change = EntryChange(
+                    of: heldEntry(key, fingerprint), settings.dictionary, readsValue: readsValue, at: now,
+                    decide)
                 return try shard.make(change, ofKey: key, fingerprint, stored, encoding, at: now)
             }
         }
-    }
-
-    static func change(
-        of held: StoredEntry?, readsValue: Bool, at now: WallTime, _ decide: EntryDecision
-    ) -> EntryChange {
-        guard let held else { return decide(nil, nil) }
-        guard held.metadata.isLive(at: now) else { return decide(held.metadata, nil) }
-        guard readsValue else { return decide(held.metadata, Span()) }
-        return held.withValue { value in decide(held.metadata, value) }
     }
 
     private func mergeChecked(
@@ -150,7 +142,7 @@ extension ShardedStore {
         let fingerprint = settings.fingerprint(of: key, in: slot)
         defer { trimKeySpace(of: key, at: now) }
         return try shard(of: slot).withLock { (shard) throws(StoreError) in
-            if !refillsEvicted, shard.mayHaveEvicted(key, fingerprint, since: metadata.version) {
+            if !refillsEvicted, shard.table.mayHaveEvicted(key, fingerprint, since: metadata.version) {
                 return .superseded
             }
             return try shard.admit(stored, metadata, forKey: key, fingerprint, at: now)
@@ -170,42 +162,8 @@ extension ShardedStore {
     }
 
     private func check(block: Span<UInt8>, claimedByteCount: Int) throws(StoreError) {
-        guard claimedByteCount <= configuration.maximumValueByteCount else {
-            throw .valueTooLarge(
-                byteCount: claimedByteCount, maximumByteCount: configuration.maximumValueByteCount)
-        }
-        let isSound = withExpandedLZ4(block, uncompressedByteCount: claimedByteCount) { value in value != nil
-        }
+        try check(key: Span(), valueByteCount: claimedByteCount)
+        let isSound = withExpandedLZ4(block, uncompressedByteCount: claimedByteCount) { $0 != nil }
         guard isSound else { throw .corruptCompression(claimedByteCount: claimedByteCount) }
-    }
-}
-
-extension Shard {
-    /// What is held under a key, tombstones and expired entries included.
-    @_lifetime(borrow self)
-    func held(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> StoredEntry? {
-        guard let location = findUnflushed(key, fingerprint) else { return nil }
-        return storedEntry(at: location.reference)
-    }
-
-    /// Makes a change; `stored` is the new value as it is to be stored.
-    mutating func make(
-        _ change: EntryChange, ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ stored: Span<UInt8>,
-        _ encoding: EntryMetadata.Encoding, at now: WallTime
-    ) throws(StoreError) -> MergeOutcome? {
-        switch change {
-        case .none:
-            return nil
-        case .store(let version, let expiry):
-            let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
-            return try admit(stored, metadata, forKey: key, fingerprint, at: now)
-        case .rewrite(let value, let version, let expiry):
-            let metadata = EntryMetadata(version: version, expiry: expiry, encoding: .raw)
-            return try admit(value.span, metadata, forKey: key, fingerprint, at: now)
-        case .changeExpiry(let version, let expiry):
-            return try changeExpiry(to: expiry, version: version, forKey: key, fingerprint, at: now)
-        case .delete(let version):
-            return try merge(Span(), .tombstone(version: version), forKey: key, fingerprint, at: now)
-        }
     }
 }

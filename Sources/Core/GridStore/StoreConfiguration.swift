@@ -75,9 +75,4 @@ package struct StoreConfiguration: Hashable, Sendable {
         self.tombstoneGracePeriod = tombstoneGracePeriod
         self.hashSeed = hashSeed
     }
-
-    /// How many shards the store makes: ``shardCount``, halved until every shard has a useful share.
-    var effectiveShardCount: Int {
-        Self.effectiveShardCount(shardCount, memoryLimitInBytes: memoryLimitInBytes)
-    }
 }

@@ -17,10 +17,9 @@ struct StalledWriterTests {
         // A read that asked for the lock would end the process, because this thread has it.
         let answers = store.shards[0].withLock { shard in
             var answers: [Bool] = []
-            shard.index.splitNext { reference in
+            shard.table.splitBucket { entry in
                 answers.append(keys.allSatisfy { store.get($0) == $0 } && store.get(bytes("absent")) == nil)
-                return store.settings.hasher.hash(
-                    store.shards[0].directory.entry(at: reference).keyBytes.span)
+                return store.settings.hasher.hash(entry.keyBytes.span)
             }
             return answers
         }

@@ -36,11 +36,7 @@ struct ValueCompressor: Sendable {
                 }
                 // LZ4 reads `source.count` bytes and writes at most `capacity`; zero means they did not suffice.
                 return unsafe LZ4_compress_default(
-                    UnsafeRawPointer(source.baseAddress.unsafelyUnwrapped).assumingMemoryBound(
-                        to: CChar.self),
-                    UnsafeMutableRawPointer(target.baseAddress.unsafelyUnwrapped)
-                        .assumingMemoryBound(to: CChar.self),
-                    Int32(source.count), Int32(capacity))
+                    source.baseAddress, target.baseAddress, Int32(source.count), Int32(capacity))
             }
             guard byteCount > 0 else { return try body(value, .raw) }
             let block = unsafe UnsafeBufferPointer(rebasing: target[..<Int(byteCount)])
@@ -63,10 +59,8 @@ func withExpandedLZ4<R, E: Error>(
         let byteCount = unsafe block.withUnsafeBufferPointer { source in
             // The safe variant checks every read and write against the two counts.
             unsafe LZ4_decompress_safe_usingDict(
-                UnsafeRawPointer(source.baseAddress.unsafelyUnwrapped).assumingMemoryBound(to: CChar.self),
-                UnsafeMutableRawPointer(target.baseAddress.unsafelyUnwrapped)
-                    .assumingMemoryBound(to: CChar.self),
-                Int32(source.count), Int32(uncompressedByteCount), dictionary.start, dictionary.byteCount)
+                source.baseAddress, target.baseAddress, Int32(source.count), Int32(uncompressedByteCount),
+                dictionary.start, dictionary.byteCount)
         }
         guard Int(byteCount) == uncompressedByteCount else { return try body(nil) }
         return try body(unsafe UnsafeBufferPointer(target).span)
@@ -83,7 +77,5 @@ func withExpandedLZ4<R, E: Error>(
     // Reads and writes are checked against the counts; a negative result means that the block is not sound.
     return Int(
         unsafe LZ4_decompress_safe_partial_usingDict(
-            UnsafeRawPointer(source).assumingMemoryBound(to: CChar.self),
-            UnsafeMutableRawPointer(start).assumingMemoryBound(to: CChar.self),
-            Int32(block.count), capacity, capacity, dictionary.start, dictionary.byteCount))
+            source, start, Int32(block.count), capacity, capacity, dictionary.start, dictionary.byteCount))
 }

@@ -53,19 +53,17 @@ struct DigestLedger {
         begin(evictedStamp: 0)
     }
 
-    /// Whether all sums are zero, as when nothing is held.
-    var isZero: Bool { sums.allSatisfy { $0.value == 0 } }
-
-    /// Adds `amount` to the sum of a slot and period, wrapping around.
-    mutating func add(_ amount: UInt64, slotIndex: UInt16, _ period: DigestPeriod) {
+    /// Adds an entry to the sum of its slot and period, or subtracts it, wrapping around.
+    mutating func add(_ entry: Entry, by sign: Int) {
         if usedCount * 4 >= sums.count * 3 { rebuild() }
-        let key = UInt64(slotIndex) << Self.slotShift | period.rawValue
+        let key = UInt64(entry.slotIndex) << Self.slotShift | DigestPeriod(of: entry).rawValue
         let position = place(of: key)
         if sums[position].key == 0 {
             sums[position].key = key
             usedCount += 1
         }
-        sums[position].value &+= amount
+        let hash = entry.keyVersion.hash
+        sums[position].value &+= sign > 0 ? hash : 0 &- hash
     }
 
     @inline(__always)
@@ -120,5 +118,25 @@ struct DigestLedger {
     mutating func forgetEvictions(slotIndex: UInt16) {
         guard isKept else { return }
         evictedStamps[Int(slotIndex) >> shardBitCount] = 0
+    }
+
+    /// Checks that the sums are those of the entries, and that those of values are apart from those of tombstones.
+    func checkInvariants(against arena: borrowing EntryArena) {
+        var position = ArenaPosition()
+        guard arena.nextEntry(from: &position) != nil else {
+            return precondition(sums.allSatisfy { $0.value == 0 }, "there are digests of nothing")
+        }
+        for cutoff in [WallTime(milliseconds: 0), WallTime(milliseconds: 1)] {
+            var rest = [UInt64](repeating: 0, count: KeySlot.count)
+            addSums(asOf: cutoff, to: &rest)
+            position = ArenaPosition()
+            while let (entry, _) = arena.nextEntry(from: &position) {
+                guard DigestPeriod(of: entry).begins(after: cutoff) || PlantedDefect.digestOfExpired.isPlanted
+                else { continue }
+                rest[Int(entry.slotIndex)] &-= entry.keyVersion.hash
+            }
+            precondition(
+                rest == Array(repeating: 0, count: rest.count), "the digests as of \(cutoff) are wrong")
+        }
     }
 }

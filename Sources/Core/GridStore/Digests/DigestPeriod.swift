@@ -28,14 +28,12 @@ struct DigestPeriod: Hashable, BitwiseCopyable {
         self.rawValue = rawValue
     }
 
-    /// The period of a value that was stamped at `wall`, in milliseconds, and expires at `expiry`, or never.
-    init(wall: UInt64, expiry: UInt64?) {
-        guard let expiry else {
-            self = .never
-            return
-        }
-        guard expiry > wall else {
-            self = .over
+    /// The period in which an entry ends.
+    @inline(__always)
+    init(of entry: Entry) {
+        let (wall, expiry) = (entry.timestamp >> 16, entry.expiryMilliseconds)
+        guard !entry.isTombstone, entry.expires, expiry > wall else {
+            self = entry.isTombstone || entry.expires ? .over : .never
             return
         }
         let magnitude = UInt64(63 - (expiry - wall).leadingZeroBitCount)

@@ -186,7 +186,7 @@ import Synchronization
         guard key.count == keyByteCount else { return false }
         // Both hold `key.count` bytes.
         return unsafe key.withUnsafeBytes { bytes in
-            unsafe grid_same_bytes(base + Self.headerByteCount, bytes.baseAddress, bytes.count)
+            unsafe grid_same_bytes(base + Self.headerByteCount, bytes.baseAddress, keyByteCount)
         }
     }
 

@@ -13,4 +13,16 @@ package enum EntryChange: Hashable, Sendable {
     case changeExpiry(version: Version, expiry: WallTime?)
     /// Write a tombstone.
     case delete(version: Version)
+
+    /// Asks `decide` about what is held, within the lock of its shard.
+    init(
+        of held: Entry?, _ dictionary: LZ4Dictionary, readsValue: Bool, at now: WallTime,
+        _ decide: ShardedStore.EntryDecision
+    ) {
+        guard let held, held.isLive(at: now), readsValue else {
+            self = decide(held?.metadata, held?.isLive(at: now) == true ? Span() : nil)
+            return
+        }
+        self = held.withStoredEntry(dictionary) { $0.withValue { decide(held.metadata, $0) } }
+    }
 }

@@ -15,11 +15,11 @@ package enum EntryEvent: Hashable, Sendable {
 extension ShardedStore {
     /// From now on `observer` hears of events, in place of whoever did before.
     package func observeEntries(_ observer: @escaping EntryEvent.Observer) {
-        for shard in shards { shard.withLock { $0.observer = observer } }
+        for shard in shards { shard.withLock { $0.table.observer = observer } }
     }
 }
 
-extension Shard {
+extension EntryTable {
     func tell(_ event: EntryEvent, of entry: Entry) {
         guard let observer, !entry.isTombstone else { return }
         // The key stays in place while the shard is locked.

@@ -8,6 +8,14 @@ package struct EntryMetadata: Hashable, Sendable {
         case raw
         /// One LZ4 block that expands to exactly so many bytes.
         case lz4(uncompressedByteCount: Int)
+
+        /// What the bytes say they expand to; zero for raw bytes, which say nothing.
+        var claimedByteCount: Int {
+            switch self {
+            case .raw: 0
+            case .lz4(let uncompressedByteCount): uncompressedByteCount
+            }
+        }
     }
 
     /// Which write this is.
@@ -19,27 +27,21 @@ package struct EntryMetadata: Hashable, Sendable {
     /// Whether the write deleted the key.
     ///
     /// A tombstone has no value and no expiry.
-    package let isTombstone: Bool
+    package private(set) var isTombstone = false
     package let encoding: Encoding
 
     @inline(__always)
     package init(version: Version, expiry: WallTime? = nil, encoding: Encoding = .raw) {
         self.version = version
         self.expiry = expiry == .maximum ? nil : expiry
-        self.isTombstone = false
         self.encoding = encoding
     }
 
     /// The metadata of a deletion.
     package static func tombstone(version: Version) -> EntryMetadata {
-        EntryMetadata(tombstoneVersion: version)
-    }
-
-    private init(tombstoneVersion version: Version) {
-        self.version = version
-        expiry = nil
-        isTombstone = true
-        encoding = .raw
+        var metadata = EntryMetadata(version: version)
+        metadata.isTombstone = true
+        return metadata
     }
 
     /// Whether a value with this metadata may be served at `now`.

@@ -51,9 +51,11 @@ struct StoredEntry: ~Escapable, Sendable {
 extension Entry {
     /// Calls `body` with the entry, which must stay in place meanwhile.
     @inline(__always)
-    func withStoredEntry(_ dictionary: LZ4Dictionary, _ body: (StoredEntry) -> Void) {
+    func withStoredEntry<Result, Failure: Error>(
+        _ dictionary: LZ4Dictionary, _ body: (StoredEntry) throws(Failure) -> Result
+    ) throws(Failure) -> Result {
         // Whoever holds the shard's lock, or is registered as a reader, keeps the bytes in place.
-        body(
+        try body(
             StoredEntry(
                 key: unsafe keyBytes.span, metadata: metadata, stored: unsafe storedBytes.span,
                 dictionary: dictionary))
@@ -105,22 +107,8 @@ extension Entry {
         unsafe buffer.withUnsafeMutableBufferPointer { target in
             // Both hold that many bytes, and nobody else has the caller's buffer.
             guard byteCount > 0 else { return }
-            unsafe target.baseAddress.unsafelyUnwrapped.update(
-                from: source.baseAddress.unsafelyUnwrapped, count: byteCount)
+            unsafe UnsafeMutableRawPointer(target.baseAddress.unsafelyUnwrapped)
+                .copyMemory(from: source.baseAddress.unsafelyUnwrapped, byteCount: byteCount)
         }
-    }
-}
-
-extension Shard {
-    /// Borrows the entry at `reference`.
-    @_lifetime(borrow self)
-    @inline(__always)
-    func storedEntry(at reference: EntryReference) -> StoredEntry {
-        let entry = arena.entry(at: reference)
-        // The entry can only move, change or go when the shard is mutated, which the borrow excludes.
-        let key = unsafe _overrideLifetime(entry.keyBytes.span, borrowing: self)
-        let stored = unsafe _overrideLifetime(entry.storedBytes.span, borrowing: self)
-        return StoredEntry(
-            key: key, metadata: entry.metadata, stored: stored, dictionary: settings.dictionary)
     }
 }

@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridVersioning
 import Synchronization
 
@@ -7,9 +8,9 @@ import Synchronization
 final class DeletionHorizon: Sendable {
     private let packedStamp = Atomic<UInt64>(0)
     private let packedAgingLimit = Atomic<UInt64>(.max)
+    private let gracePeriodInMilliseconds: UInt64
 
-    /// The packed stamp.
-    var stamp: UInt64 { packedStamp.load(ordering: .relaxed) }
+    init(gracePeriod: Duration) { gracePeriodInMilliseconds = gracePeriod.wholeMilliseconds }
 
     /// The packed stamp beyond which age alone is no reason to forget a deletion; it may go back.
     var agingLimit: UInt64 {
@@ -18,4 +19,18 @@ final class DeletionHorizon: Sendable {
     }
 
     func advance(to stamp: HybridTimestamp) { packedStamp.max(stamp.packed, ordering: .relaxed) }
+
+    /// The latest stamp, packed, whose deletion is old enough at `now` to be forgotten.
+    func forgottenStamp(at now: WallTime) -> UInt64 {
+        if PlantedDefect.earlyTombstoneCollection.isPlanted { return .max }
+        let stamp = packedStamp.load(ordering: .relaxed)
+        guard now.milliseconds >= gracePeriodInMilliseconds else { return stamp }
+        let wall = now.milliseconds - gracePeriodInMilliseconds
+        return max(stamp, min(agingLimit, wall << 16 | 0xFFFF))
+    }
+
+    /// Whether a tombstone of this version cannot meet an older one any more.
+    func isPastGrace(_ version: Version, at now: WallTime) -> Bool {
+        version.timestamp.packed <= forgottenStamp(at: now)
+    }
 }

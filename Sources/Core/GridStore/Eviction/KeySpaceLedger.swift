@@ -1,4 +1,5 @@
 import GridCollections
+import GridDeterminism
 import GridIdentity
 import Synchronization
 
@@ -19,7 +20,7 @@ package struct KeySpaceUsage: Hashable, Sendable {
 /// Nothing is added up for number 0 before it has a limit, so that writers of different shards have no counter in common.
 final class KeySpaceLedger: Sendable {
     /// Where the eviction from a key space goes on.
-    struct Hand {
+    private struct Hand {
         var shardIndex = 0
         var position = ArenaPosition()
     }
@@ -70,8 +71,23 @@ final class KeySpaceLedger: Sendable {
 
     func isOverLimit(_ space: KeySpace) -> Bool { usage(of: space).byteCount > self[limitOf: space] }
 
-    /// Calls `body` with the hand of a key space; whoever needs the lock of a shard as well takes that one second.
-    func withHand(of space: KeySpace, _ body: (inout Hand) -> Void) {
-        accounts[Int(space.number)].hand.withLock { body(&$0) }
+    /// Evicts from a key space, in whatever shard, while it takes too much; no shard may be locked.
+    ///
+    /// Each has a hand that goes round all shards and passes over the pages on which it has nothing; see <doc:Store>.
+    @inline(never)
+    func trim(_ space: KeySpace, sparing key: Span<UInt8>, in shards: [LockedShard], at now: WallTime) {
+        accounts[Int(space.number)].hand.withLock { hand in
+            var passedShardCount = 0
+            // Readers may set marks of use as fast as they are taken away, so after a whole round they count no more.
+            while isOverLimit(space), passedShardCount <= 2 * shards.count + 1 {
+                let isGentle = passedShardCount <= shards.count
+                let hasMore = shards[hand.shardIndex].withLock {
+                    $0.trimPage(of: space, from: &hand.position, sparing: key, isGentle: isGentle, at: now)
+                }
+                guard !hasMore else { continue }
+                hand = Hand(shardIndex: (hand.shardIndex + 1) % shards.count)
+                passedShardCount += 1
+            }
+        }
     }
 }

@@ -7,16 +7,16 @@
 /// Nothing is kept until a shard evicts for the first time.
 ///
 /// Source: Yang, Zhang, Qiu, Yue, Rashmi, "FIFO Queues are All You Need for Cache Eviction" (SOSP 2023): the small queue
-/// and the ghost queue. The main queue is the round of the hand in `Shard+Eviction.swift`.
+/// and the ghost queue. The main queue is the round of the hand of ``Evictor``.
 struct Probation {
     struct Newcomer {
-        let reference: EntryReference
+        var reference = EntryReference(rawValue: 0)
         /// Some bits of the hash of the key, to tell whether the place was given to another entry.
-        let keyHash: UInt32
+        var keyHash: UInt32 = 0
     }
 
     /// A ring of newcomers; while memory is not short, the oldest leave it unjudged when it is full.
-    private var queue: [UInt64] = []
+    private var queue: [Newcomer] = []
     private var first = 0
     private(set) var count = 0
     /// Some bits of the hashes of keys that went, each where other bits say; the last one wins.
@@ -58,7 +58,7 @@ struct Probation {
     /// - Precondition: the newcomers fit into the new queue.
     mutating func resize(limitInBytes: Int, entryCount: Int) {
         var resized = Probation()
-        resized.queue = [UInt64](repeating: 0, count: Self.queueCapacity(limitInBytes))
+        resized.queue = Array(repeating: Newcomer(), count: Self.queueCapacity(limitInBytes))
         resized.ghosts = [UInt8](repeating: 0, count: Self.ghostCount(limitInBytes, entryCount))
         precondition(count <= resized.queue.count, "\(count) newcomers, \(resized.queue.count) places")
         while let newcomer = popFirst() { _ = resized.append(newcomer) }
@@ -71,8 +71,7 @@ struct Probation {
     /// Adds a newcomer; returns the oldest one if there is no room for both.
     mutating func append(_ newcomer: Newcomer) -> Newcomer? {
         let displaced = count == queue.count ? popFirst() : nil
-        queue[(first + count) & (queue.count - 1)] =
-            UInt64(newcomer.keyHash) << 32 | UInt64(newcomer.reference.rawValue)
+        queue[(first + count) & (queue.count - 1)] = newcomer
         count += 1
         return displaced
     }
@@ -80,12 +79,10 @@ struct Probation {
     /// Takes the oldest newcomer out; its entry may be gone.
     mutating func popFirst() -> Newcomer? {
         guard count > 0 else { return nil }
-        let word = queue[first]
+        let newcomer = queue[first]
         first = (first + 1) & (queue.count - 1)
         count -= 1
-        return Newcomer(
-            reference: EntryReference(rawValue: UInt32(truncatingIfNeeded: word)),
-            keyHash: UInt32(truncatingIfNeeded: word >> 32))
+        return newcomer
     }
 
     /// Remembers the key of an entry that had to go.
@@ -96,6 +93,10 @@ struct Probation {
         guard isActive, ghosts[position(of: hash)] == Self.trace(of: hash) else { return false }
         ghosts[position(of: hash)] = 0
         return true
+    }
+
+    func checkInvariants() {
+        precondition(count <= queue.count, "\(count) newcomers, \(queue.count) places")
     }
 
     private func position(of hash: UInt64) -> Int {

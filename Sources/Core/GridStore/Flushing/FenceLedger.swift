@@ -23,6 +23,12 @@ final class FenceLedger: Sendable {
         return stamp <= fence && fence != 0
     }
 
+    /// Whether `entry` is flushed; `unsweptFence` is that of its shard, which spares most readers the look at the key space.
+    @inline(__always)
+    func hides(_ entry: Entry, behind unsweptFence: UInt64) -> Bool {
+        _slowPath(entry.timestamp <= unsweptFence) && covers(entry.timestamp, in: entry.keySpace)
+    }
+
     /// Raises a fence; all `heldCount` values of the key space count as flushed until the sweep knows better.
     func raise(_ space: KeySpace, to stamp: HybridTimestamp, heldCount: Int) {
         unsweptCounts[Int(space.number)].store(heldCount, ordering: .relaxed)

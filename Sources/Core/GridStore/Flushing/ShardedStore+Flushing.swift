@@ -1,17 +1,16 @@
-import GridCollections
 import GridIdentity
 package import GridVersioning
 
 /// Flushing by fences, which takes the same time however many entries there are.
 extension ShardedStore {
-    package var flushFences: FlushFences { fences.fences }
+    package var flushFences: FlushFences { shared.fences.fences }
 
     /// Changes whenever ``flushFences`` do; zero before the first flush.
-    package var flushRevision: UInt64 { fences.revision }
+    package var flushRevision: UInt64 { shared.fences.revision }
 
     /// Whether an entry of `key` with this version is behind a fence.
     package func isFlushed(_ version: Version, ofKey key: Span<UInt8>) -> Bool {
-        fences.covers(version.timestamp.packed, in: KeySpace(of: key))
+        shared.fences.covers(version.timestamp.packed, in: KeySpace(of: key))
     }
 
     /// Hides every entry up to the fence of its key space, and takes none of them again; returns whether a fence has risen.
@@ -21,11 +20,13 @@ extension ShardedStore {
     /// - Complexity: O(shards).
     package func raise(_ raised: FlushFences) -> Bool {
         // Not while a sweep concludes that nothing flushed is left.
-        sweepPosition.withLock { _ in
-            let rising = zip(KeySpace.all, zip(raised.stamps, fences.fences.stamps)).filter { $1.0 > $1.1 }
+        sweeper.pausing {
+            let rising = zip(KeySpace.all, zip(raised.stamps, shared.fences.fences.stamps)).filter {
+                $1.0 > $1.1
+            }
             guard !rising.isEmpty else { return false }
             for (space, (stamp, _)) in rising {
-                fences.raise(space, to: stamp, heldCount: heldUsage(of: space).entryCount)
+                shared.fences.raise(space, to: stamp, heldCount: heldUsage(of: space).entryCount)
             }
             for shard in shards { shard.withLock { $0.beginFlush(upTo: raised.latest) } }
             return true

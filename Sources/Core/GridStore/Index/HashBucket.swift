@@ -27,26 +27,18 @@ import Synchronization
 
     /// Count, link and the tags of lanes 0...3.
     private var first: UInt64 {
-        @inline(__always) get {
-            unsafe base.assumingMemoryBound(to: Atomic<UInt64>.self).pointee
-                .load(ordering: .acquiring)
-        }
-        nonmutating set {
-            unsafe base.assumingMemoryBound(to: Atomic<UInt64>.self).pointee
-                .store(newValue, ordering: .releasing)
-        }
+        @inline(__always) get { unsafe words[0].load(ordering: .acquiring) }
+        nonmutating set { unsafe words[0].store(newValue, ordering: .releasing) }
     }
 
     /// The tags of lanes 4...11.
     private var second: UInt64 {
-        @inline(__always) get {
-            unsafe (base + 8).assumingMemoryBound(to: Atomic<UInt64>.self).pointee
-                .load(ordering: .acquiring)
-        }
-        nonmutating set {
-            unsafe (base + 8).assumingMemoryBound(to: Atomic<UInt64>.self).pointee
-                .store(newValue, ordering: .releasing)
-        }
+        @inline(__always) get { unsafe words[1].load(ordering: .acquiring) }
+        nonmutating set { unsafe words[1].store(newValue, ordering: .releasing) }
+    }
+
+    private var words: UnsafeMutablePointer<Atomic<UInt64>> {
+        @inline(__always) get { unsafe base.assumingMemoryBound(to: Atomic<UInt64>.self) }
     }
 
     @inline(__always)
@@ -122,27 +114,10 @@ import Synchronization
 
     /// The used lanes whose tag is `tag` in the bits of `mask`.
     @inline(__always)
-    func lanes(matching tag: UInt8, mask: UInt8 = 0xFF) -> MatchingLanes {
+    func lanes(matching tag: UInt8, mask: UInt8 = 0xFF) -> BitPositions<UInt32> {
         let (first, second) = (first, second)
         // The first four bytes are no tags, and tags behind the used lanes are left over from earlier entries.
         let lanes = grid_equal_bytes(first, second, tag, mask) >> 4
-        return MatchingLanes(bits: lanes & (1 &<< UInt32(truncatingIfNeeded: first & Self.countMask) &- 1))
-    }
-}
-
-/// The lanes of a bucket that matched, in order.
-struct MatchingLanes {
-    private var bits: UInt32
-
-    @inline(__always)
-    init(bits: UInt32) {
-        self.bits = bits
-    }
-
-    @inline(__always)
-    mutating func next() -> Int? {
-        guard bits != 0 else { return nil }
-        defer { bits &= bits &- 1 }
-        return bits.trailingZeroBitCount
+        return BitPositions(bits: lanes & (1 &<< UInt32(truncatingIfNeeded: first & Self.countMask) &- 1))
     }
 }

@@ -23,8 +23,8 @@ struct HashIndex: ~Copyable {
     /// How many references there are.
     private(set) var count = 0
     /// Overflow buckets that were made ready once: those in use and those in the chain of free ones.
-    private(set) var usedOverflowCount = 0
-    private(set) var freeOverflowCount = 0
+    private var usedOverflowCount = 0
+    private var freeOverflowCount = 0
     private var firstFreeOverflow: Int?
 
     init(directory: ShardDirectory) {
@@ -181,7 +181,11 @@ extension HashIndex {
         var next: HashBucket? = directory.homes.bucket(lastNumber)
         var emptied = next?.overflowNumber
         while let bucket = next {
-            appendContent(of: bucket, toHome: Self.origin(of: lastNumber))
+            for lane in 0..<bucket.count {
+                append(
+                    bucket.reference(at: lane), tag: bucket.tag(at: lane), toHome: Self.origin(of: lastNumber)
+                )
+            }
             next = directory.overflow(of: bucket)
         }
         directory.setHomeCount(lastNumber)
@@ -195,12 +199,6 @@ extension HashIndex {
     /// The bucket from which another one is split: its number without the leading bit.
     private static func origin(of number: Int) -> Int {
         number & ~(1 << (Int.bitWidth - 1 - number.leadingZeroBitCount))
-    }
-
-    private mutating func appendContent(of bucket: HashBucket, toHome homeNumber: Int) {
-        for lane in 0..<bucket.count {
-            append(bucket.reference(at: lane), tag: bucket.tag(at: lane), toHome: homeNumber)
-        }
     }
 
     private mutating func append(_ reference: EntryReference, tag: UInt8, toHome homeNumber: Int) {
@@ -235,5 +233,34 @@ extension HashIndex {
         bucket.overflowNumber = firstFreeOverflow
         firstFreeOverflow = number
         freeOverflowCount += 1
+    }
+
+    /// Checks that every reference is where its fingerprint belongs, and that no bucket is lost.
+    func checkInvariants(fingerprintOf: (EntryReference) -> KeyFingerprint) {
+        var referenceCount = 0
+        var overflowCount = 0
+        for number in 0..<homeCount {
+            var next: HashBucket? = directory.homes.bucket(number)
+            while let bucket = next {
+                for lane in 0..<bucket.count {
+                    let fingerprint = fingerprintOf(bucket.reference(at: lane))
+                    precondition(
+                        homeNumber(of: fingerprint.hash) == number, "a reference in bucket \(number)")
+                    precondition(bucket.tag(at: lane) == fingerprint.tag, "a tag in bucket \(number)")
+                }
+                referenceCount += bucket.count
+                next = directory.overflow(of: bucket)
+                guard let next else { continue }
+                overflowCount += 1
+                precondition(
+                    bucket.count == HashBucket.laneCount, "bucket \(number) has a gap before its overflow")
+                precondition(next.count > 0, "bucket \(number) has an empty overflow bucket")
+            }
+        }
+        precondition(referenceCount == count, "\(referenceCount) references, not \(count)")
+        precondition(
+            overflowCount + freeOverflowCount == usedOverflowCount,
+            "\(overflowCount) + \(freeOverflowCount) overflow buckets, not \(usedOverflowCount)")
+        precondition(!isSparse || !canMerge, "\(homeCount) buckets for \(count) references")
     }
 }

@@ -14,10 +14,54 @@ package struct ScanCursor: Hashable, Sendable {
 }
 
 extension ShardDirectory {
+    /// How many buckets one call looks at, at most, besides the limit on entries: bounds the time under the lock.
+    private static var scannedBucketCount: Int { 1_024 }
+
+    /// Calls `body`, within the lock, with the entries of a slot, bucket by bucket from `cursor` on, until there were
+    /// `limit` or enough buckets were looked at; returns where to go on, or `nil` at the end.
+    func scan(
+        slotIndex: UInt16, from cursor: ScanCursor, limit: Int = .max, hiding fences: FenceLedger,
+        _ body: (Entry, EntryReference) -> Void
+    ) -> ScanCursor? {
+        let (tag, mask) = (KeyFingerprint.slotBits(of: slotIndex), KeyFingerprint.slotMask)
+        var (count, next) = (0, Optional(cursor))
+        for _ in 0..<Self.scannedBucketCount {
+            guard let cursor = next, count < limit else { break }
+            next = visitBucket(at: cursor, tag: tag, mask: mask, hiding: fences) { entry, reference in
+                guard entry.slotIndex == slotIndex else { return }
+                count += 1
+                body(entry, reference)
+            }
+        }
+        return next
+    }
+
+    /// Calls `body` with the entries of the bucket at `cursor` that are not flushed; returns where the next one begins.
+    ///
+    /// Only entries with `tag` in the bits of `mask` are touched.
+    @inline(__always)
+    func visitBucket(
+        at cursor: ScanCursor, tag: UInt8 = 0, mask: UInt8 = 0, hiding fences: FenceLedger,
+        _ body: (Entry, EntryReference) -> Void
+    ) -> ScanCursor? {
+        guard homeCount > 0 else { return nil }
+        let (number, following) = step(from: cursor)
+        var next: HashBucket? = homes.bucket(number)
+        while let bucket = next {
+            for lane in bucket.lanes(matching: tag, mask: mask) {
+                let reference = bucket.reference(at: lane)
+                let entry = entry(at: reference)
+                if !fences.hides(entry, behind: unsweptFence) { body(entry, reference) }
+            }
+            next = overflow(of: bucket)
+        }
+        return following
+    }
+
     /// The home bucket of the hash at `cursor`, and where the next bucket begins.
     ///
     /// - Precondition: there is a home bucket.
-    func step(from cursor: ScanCursor) -> (homeNumber: Int, next: ScanCursor?) {
+    private func step(from cursor: ScanCursor) -> (homeNumber: Int, next: ScanCursor?) {
         let homeCount = homeCount
         let number = Self.homeNumber(of: cursor.reversedHash.bitsReversed, among: homeCount)
         var bitCount = Int.bitWidth - (homeCount - 1).leadingZeroBitCount

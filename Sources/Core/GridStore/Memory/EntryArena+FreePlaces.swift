@@ -16,12 +16,6 @@ extension EntryArena {
         unlink(number)
     }
 
-    /// How many places of a page's class are free in other pages.
-    func freePlaceCount(outsidePage number: Int) -> Int {
-        guard pages[number].use == .places else { return 0 }
-        return classStates[Int(pages[number].sizeClass)].freeCount - freePlaceCount(ofPage: number)
-    }
-
     mutating func link(_ number: Int) {
         let sizeClass = Int(pages[number].sizeClass)
         let first = classStates[sizeClass].firstPage

@@ -64,30 +64,44 @@ extension EntryArena {
         releaseDetached(number, budget: &budget)
     }
 
-    /// Takes no more entries into a page, which goes when its last place is freed.
-    mutating func beginEvacuation(ofPage number: Int) {
+    /// Takes no more entries into a page, which goes when its last place is freed; does nothing and returns `false` unless
+    /// its entries fit into other pages of its class.
+    mutating func beginEvacuation(ofPage number: Int) -> Bool {
+        guard pages[number].use == .places else { return false }
+        let freeCount = classStates[sizeClass(ofPage: number)].freeCount - freePlaceCount(ofPage: number)
+        guard occupiedCount(ofPage: number) <= freeCount else { return false }
         detach(number)
         pages[number].use = .evacuated
+        return true
     }
 
     private mutating func releaseDetached(_ number: Int, budget: inout MemoryBudget) {
         let size = byteCount(ofPage: pages[number])
         // Nobody can see an entry in it any more.
         directory.entryPages.remove(number)
-        pages[number] = .unused
-        pages[number].nextPage = firstUnusedRecord
+        pages[number] = PageRecord(nextPage: firstUnusedRecord)
         firstUnusedRecord = UInt32(number) + 1
         byteCount -= size
         budget.giveBack(size)
     }
 
     /// The next entry of a page that the index refers to, from the place with index `placeIndex` on, which is advanced behind it.
-    func nextEntry(inPage number: Int, from placeIndex: inout Int) -> EntryReference? {
+    func nextEntry(inPage number: Int, from placeIndex: inout Int) -> (Entry, EntryReference)? {
         let usedCount = Int(pages[number].usedCount)
         while placeIndex < usedCount {
             let candidate = reference(page: number, placeIndex: placeIndex)
             placeIndex += 1
-            if entry(at: candidate).marks.contains(.held) { return candidate }
+            let entry = entry(at: candidate)
+            if entry.marks.contains(.held) { return (entry, candidate) }
+        }
+        return nil
+    }
+
+    /// The same for all pages.
+    func nextEntry(from position: inout ArenaPosition) -> (Entry, EntryReference)? {
+        while position.pageNumber < pageCount {
+            if let next = nextEntry(inPage: position.pageNumber, from: &position.placeIndex) { return next }
+            position = ArenaPosition(pageNumber: position.pageNumber + 1)
         }
         return nil
     }
@@ -110,12 +124,6 @@ extension EntryArena {
             && self.reference(page: number, placeIndex: index) == reference
     }
 
-    /// Whether the entries of a page fit into other pages of its class.
-    func canBeEvacuated(page number: Int) -> Bool {
-        pages[number].use == .places
-            && occupiedCount(ofPage: number) <= freePlaceCount(outsidePage: number)
-    }
-
     /// Whether at least half of a page is free.
     func isSparse(page number: Int) -> Bool {
         occupiedCount(ofPage: number) * 2 <= Int(pages[number].placeCount)
@@ -129,10 +137,14 @@ extension EntryArena {
 
     func sizeClass(ofPage number: Int) -> Int { Int(pages[number].sizeClass) }
 
-    /// The first page from `hand` on that satisfies `isWanted`, or else the first one before it.
+    /// The first page from `number` on that satisfies `isWanted`.
+    func firstPage(from number: Int, where isWanted: (PageRecord) -> Bool) -> Int? {
+        (min(number, pages.count)..<pages.count).first { isWanted(pages[$0]) }
+    }
+
+    /// The same, or else the first one before it.
     func nextPage(from hand: Int, where isWanted: (PageRecord) -> Bool) -> Int? {
-        let hand = min(hand, pages.count)
-        return (hand..<pages.count).first { isWanted(pages[$0]) } ?? (0..<hand).first { isWanted(pages[$0]) }
+        firstPage(from: hand, where: isWanted) ?? firstPage(from: 0, where: isWanted)
     }
 
     func reference(page number: Int, placeIndex: Int) -> EntryReference {
@@ -172,14 +184,12 @@ extension EntryArena {
             firstUnusedRecord = pages[number].nextPage
         } else {
             number = pages.count
-            pages.append(.unused)
+            pages.append(PageRecord())
         }
         directory.entryPages.add(number, byteCount: size)
-        pages[number] = .unused
-        pages[number].use = use
-        pages[number].placeByteCount = UInt32(placeByteCount)
-        pages[number].sizeClass = UInt8(sizeClass)
-        pages[number].placeCount = UInt16(size / placeByteCount)
+        pages[number] = PageRecord(
+            placeByteCount: UInt32(placeByteCount), use: use, sizeClass: UInt8(sizeClass),
+            placeCount: UInt16(size / placeByteCount))
         return number
     }
 }

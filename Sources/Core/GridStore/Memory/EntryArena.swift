@@ -5,6 +5,13 @@ struct EntryReference: Hashable, BitwiseCopyable {
     let rawValue: UInt32
 }
 
+/// Where a walk through the places of an arena goes on.
+struct ArenaPosition {
+    var pageNumber = 0
+    /// Not zero when the walk is within the page.
+    var placeIndex = 0
+}
+
 /// The memory in which one shard keeps its entries.
 ///
 /// Memory is taken from the system in pages, one at a time. A page holds places of one size class; an entry above
@@ -77,17 +84,52 @@ struct EntryArena: ~Copyable {
         Int(pages[pageNumber(of: reference)].placeByteCount)
     }
 
-    /// Whether an entry of `byteCount` bytes belongs into the place at `reference` rather than into another.
-    func isRightPlace(_ reference: EntryReference, forByteCount byteCount: Int) -> Bool {
-        let page = pages[pageNumber(of: reference)]
-        guard let sizeClass = classes.sizeClass(forByteCount: byteCount) else {
-            return page.use == .largeEntry && Int(page.placeByteCount) == Self.rounded(byteCount)
-        }
-        return page.use == .places && Int(page.sizeClass) == sizeClass
+    /// Notes when an entry ends.
+    @inline(__always)
+    mutating func noteEnd(of entry: Entry, at reference: EntryReference) {
+        guard entry.isTombstone || entry.expires else { return }
+        pages[pageNumber(of: reference)].ends.note(entry)
     }
 
     /// Rounds up to whole granules.
     static func rounded(_ byteCount: Int) -> Int {
         SizeClasses.granules(forByteCount: byteCount) * SizeClasses.granuleByteCount
+    }
+
+    /// Checks that pages, classes and sizes agree.
+    func checkInvariants() {
+        var freeCounts = [Int](repeating: 0, count: classStates.count)
+        var size = tableByteCount
+        for number in 0..<pageCount {
+            size += byteCount(ofPage: pages[number])
+            var placeIndex = 0
+            var occupied = 0
+            while nextEntry(inPage: number, from: &placeIndex) != nil { occupied += 1 }
+            precondition(
+                occupied == occupiedCount(ofPage: number), "page \(number) holds \(occupied) entries")
+            guard pages[number].use != .none else { continue }
+            precondition(occupied > 0, "page \(number) is empty and was not released")
+            if pages[number].use == .places {
+                freeCounts[sizeClass(ofPage: number)] += freePlaceCount(ofPage: number)
+            }
+        }
+        precondition(size == byteCount, "\(size) bytes in pages and tables, not \(byteCount)")
+        for sizeClass in 0..<classStates.count {
+            precondition(classStates[sizeClass].freeCount == freeCounts[sizeClass], "class \(sizeClass)")
+            precondition(linkedFreeCount(ofClass: sizeClass) == freeCounts[sizeClass], "class \(sizeClass)")
+        }
+    }
+
+    private func linkedFreeCount(ofClass sizeClass: Int) -> Int {
+        var count = 0
+        var next = classStates[sizeClass].firstPage
+        while next != 0 {
+            let number = Int(next) - 1
+            precondition(self.sizeClass(ofPage: number) == sizeClass, "page \(number) is in a foreign class")
+            precondition(freePlaceCount(ofPage: number) > 0, "page \(number) is full but offered")
+            count += freePlaceCount(ofPage: number)
+            next = pages[number].nextPage
+        }
+        return count
     }
 }

@@ -62,4 +62,21 @@ struct MemoryShelves: ~Copyable {
         region.firstBlock.set(byteCount: MemoryPool.regionByteCount - MemoryBlock.granuleByteCount, .returned)
         return region.firstBlock
     }
+
+    /// Checks that the blocks of every region lie side by side, and that no two free ones do.
+    func checkInvariants() {
+        for region in regions {
+            var block = region.firstBlock
+            var sum = MemoryBlock.granuleByteCount
+            while block.byteCount > 0 {
+                sum += block.byteCount
+                let following = block.following
+                precondition(
+                    following.preceding?.address == block.address, "a block does not know its neighbour")
+                precondition(!block.isFree || !following.isFree, "two free blocks lie side by side")
+                block = following
+            }
+            precondition(sum == MemoryPool.regionByteCount, "the blocks of a region have \(sum) bytes")
+        }
+    }
 }

@@ -12,31 +12,24 @@ struct PageRecord: BitwiseCopyable {
     }
 
     /// Until then no sweep needs to look.
-    var ends: PageEnds
+    var ends = PageEnds()
     /// The size of a place; for a large entry, of the whole page.
-    var placeByteCount: UInt32
-    var use: Use
-    var sizeClass: UInt8
+    var placeByteCount: UInt32 = 0
+    var use = Use.none
+    var sizeClass: UInt8 = 0
     /// How many places the page has.
-    var placeCount: UInt16
+    var placeCount: UInt16 = 0
     /// How many places are taken, by entries or by what readers may still look at.
-    var occupiedCount: UInt16
+    var occupiedCount: UInt16 = 0
     /// How many places have been handed out since the page was made; the rest was never touched.
-    var usedCount: UInt16
+    var usedCount: UInt16 = 0
     /// The place freed last, plus one; zero when none is.
     ///
     /// Places are chained through their memory.
-    var firstFree: UInt16
+    var firstFree: UInt16 = 0
     /// A bit for each key space with an account that may have values here.
     var keySpaces: UInt16 = 0
     /// Neighbours among the pages of the class that have a free place, plus one; zero at the ends.
-    var nextPage: UInt32
-    var previousPage: UInt32
-
-    static var unused: PageRecord {
-        PageRecord(
-            ends: PageEnds(), placeByteCount: 0, use: .none, sizeClass: 0, placeCount: 0, occupiedCount: 0,
-            usedCount: 0, firstFree: 0,
-            nextPage: 0, previousPage: 0)
-    }
+    var nextPage: UInt32 = 0
+    var previousPage: UInt32 = 0
 }

@@ -30,20 +30,3 @@ struct ReaderRecord: ~Copyable {
     @inline(__always)
     static func afterVisit(_ word: UInt64) -> UInt64 { (word | shardMask) &+ 1 }
 }
-
-/// The numbers of some threads, in order.
-struct ThreadSet: Sequence, IteratorProtocol {
-    private var bits: UInt64
-
-    init(bits: UInt64) {
-        self.bits = bits
-    }
-
-    var isEmpty: Bool { bits == 0 }
-
-    mutating func next() -> Int? {
-        guard bits != 0 else { return nil }
-        defer { bits &= bits - 1 }
-        return bits.trailingZeroBitCount
-    }
-}

@@ -56,7 +56,7 @@ final class ReaderRegistry: Sendable {
 
     /// Adds what readers have counted to `total`.
     func addStatistics(to total: inout StoreStatistics) {
-        for thread in ThreadSet(bits: knownThreads.load(ordering: .acquiring)) {
+        for thread in BitPositions(bits: knownThreads.load(ordering: .acquiring)) {
             total.hitCount += records[thread].hitCount.load(ordering: .relaxed)
             let deletedCount = records[thread].deletedCount.load(ordering: .relaxed)
             let expiredCount = records[thread].expiredCount.load(ordering: .relaxed)
@@ -135,9 +135,9 @@ extension ReaderRegistry {
     var hasOtherThreads: Bool { !otherThreads.isEmpty }
 
     /// Who may be reading: whoever changes a shard is not.
-    private var otherThreads: ThreadSet {
+    private var otherThreads: BitPositions<UInt64> {
         let own: UInt64 = 1 << UInt64(grid_thread_number())
-        return ThreadSet(bits: knownThreads.load(ordering: .sequentiallyConsistent) & ~own)
+        return BitPositions(bits: knownThreads.load(ordering: .sequentiallyConsistent) & ~own)
     }
 
     /// Whether all threads have been fenced since so many fences had begun; sees to it when it is urgent.

@@ -1,272 +1,329 @@
 import GridDeterminism
 import GridIdentity
 import GridVersioning
-import Synchronization
 
-/// What every shard of one store has in common.
-struct ShardSettings: Sendable {
-    let hasher: KeyHasher
-    /// What each shard would have if the memory were divided evenly.
-    var equalShareInBytes: Int
-    let pageByteCount: Int
-    let maximumValueByteCount: Int
-    let gracePeriodInMilliseconds: UInt64
-    let shardCount: Int
-    let dictionary: LZ4Dictionary
-
-    init(_ configuration: StoreConfiguration, dictionary: LZ4Dictionary = .none) {
-        let shardCount = configuration.effectiveShardCount
-        hasher = KeyHasher(seed: configuration.hashSeed)
-        equalShareInBytes = configuration.memoryLimitInBytes / shardCount
-        pageByteCount = Self.pageByteCount(limitInBytes: equalShareInBytes)
-        maximumValueByteCount = configuration.maximumValueByteCount
-        gracePeriodInMilliseconds = configuration.tombstoneGracePeriod.wholeMilliseconds
-        self.shardCount = shardCount
-        self.dictionary = dictionary
-    }
-
-    /// The largest entry that is taken, header and key included: index and tables need the rest of the share.
-    var maximumEntryByteCount: Int { equalShareInBytes / 4 * 3 }
-
-    /// What the largest value takes, with the longest key.
-    var largestValueEntryByteCount: Int {
-        maximumValueByteCount + StoreConfiguration.maximumEntryOverheadByteCount
-    }
-
-    /// So many bytes may wait for readers before they are asked whether they have left.
-    var retiredLimitInBytes: Int { equalShareInBytes >> 8 }
-
-    @inline(__always)
-    func fingerprint(of key: Span<UInt8>, in slot: KeySlot) -> KeyFingerprint {
-        KeyFingerprint(hash: hasher.hash(key), slot: slot)
-    }
-
-    /// The number of the shard that holds a slot.
-    @inline(__always)
-    func shardNumber(ofSlot index: UInt16) -> Int { Int(index) & (shardCount &- 1) }
-
-    /// About five hundred pages to a shard: with fewer, the half-empty last pages of many classes would weigh.
-    private static func pageByteCount(limitInBytes: Int) -> Int {
-        var size = 4_096
-        while size < 65_536, size * 2 <= limitInBytes / 512 { size *= 2 }
-        return size
-    }
-}
-
-/// What a shard counts, beside what its parts count themselves.
-struct ShardCounters {
-    var tombstoneCount = 0
-    var hasHeldTombstone = false
-    /// The places of tombstones.
-    var tombstoneByteCount = 0
-    /// The places of newcomers.
-    var probationByteCount = 0
-    var compressionSavedByteCount = 0
-    var hitCount: UInt64 = 0
-    var missCount: UInt64 = 0
-    var deletedMissCount: UInt64 = 0
-    var expiredMissCount: UInt64 = 0
-    var evictionCount: UInt64 = 0
-    var evictedTombstoneCount: UInt64 = 0
-    var expirationCount: UInt64 = 0
-    /// Entries that were written again soon after they had to go.
-    var returnCount: UInt64 = 0
-    /// What ``evictionCount`` and ``returnCount`` were when shards were last compared.
-    var comparedEvictionCount: UInt64 = 0
-    var comparedReturnCount: UInt64 = 0
-}
-
-/// The entries of some slots, their index and their memory.
+/// The entries of some slots: it merges writes into its table, and has its evictor make room for them.
 ///
 /// A shard is not thread-safe; the store calls it within its lock. Others may read meanwhile, through the directory.
 struct Shard: ~Copyable {
-    var settings: ShardSettings
-    /// Which of the store's shards this is.
-    let number: Int
-    let directory: ShardDirectory
-    let readers: ReaderRegistry
-    let horizon: DeletionHorizon
-    let keySpaces: KeySpaceLedger
-    let fences: FenceLedger
-    var budget: MemoryBudget
-    var arena: EntryArena
-    var index: HashIndex
-    var retired = RetiredPlaces()
-    var counters = ShardCounters()
-    var digests: DigestLedger
-    /// Whether key space 0 has an account like the others, which it gets with its first limit.
-    var accountsForSpaceZero = false
-    /// Whether ordinary entries are counted, too: for digests, for key space 0, or because some are flushed.
-    var countsEveryEntry = false
-    var probation = Probation()
-    var observer: EntryEvent.Observer?
-    /// What time it was at the last sweep, if there was one.
-    var sweptAt: WallTime?
-    /// The page at which eviction goes on.
-    var handPageNumber = 0
-    /// The page at which the eviction of tombstones goes on.
-    var tombstoneHandPageNumber = 0
-    /// The page at which the removal of flushed entries goes on.
-    var flushedPageNumber = 0
+    /// Who writes a key again is using it.
+    private static var rewrittenMarks: Entry.Marks { [.held, .used] }
 
-    init(
-        _ settings: ShardSettings, number: Int, directory: ShardDirectory, readers: ReaderRegistry,
-        horizon: DeletionHorizon, reserve: MemoryReserve, keySpaces: KeySpaceLedger, fences: FenceLedger
-    ) {
-        self.settings = settings
-        self.number = number
-        self.directory = directory
-        self.readers = readers
-        self.horizon = horizon
-        self.keySpaces = keySpaces
-        self.fences = fences
-        budget = MemoryBudget(limitInBytes: settings.equalShareInBytes, reserve: reserve)
-        arena = EntryArena(pageByteCount: settings.pageByteCount, directory: directory, budget: &budget)
-        index = HashIndex(directory: directory)
-        digests = DigestLedger(shardCount: settings.shardCount)
-        releaseMemory()
-    }
+    /// The store calls it directly for what needs neither the join nor room.
+    var table: EntryTable
+    private var evictor = Evictor()
+    private var expiry = ExpirySweep()
+    /// Only the counts of reads that were made within the lock.
+    private var reads = StoreStatistics()
 
-    var liveEntryCount: Int { index.count - counters.tombstoneCount }
+    init(_ table: consuming EntryTable) { self.table = table }
 
-    /// Where the entry of `key` is.
+    // MARK: Writing
+
+    /// Merges an entry whose compressed form, if any, has been checked.
     @inline(__always)
-    func find(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> HashIndex.Location? {
-        directory.find(key, fingerprint)
-    }
-
-    /// The entry of `key`, tombstones and expired entries included.
-    func entry(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> Entry? {
-        findUnflushed(key, fingerprint)?.entry
-    }
-
-    /// Where the entry of `key` is, unless it is flushed.
-    @inline(__always)
-    func findUnflushed(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> HashIndex.Location? {
-        guard let location = find(key, fingerprint), !isFlushed(location.entry) else { return nil }
-        return location
-    }
-
-    /// Counts a read that was made within the lock.
-    mutating func count(_ outcome: ReadOutcome) {
-        if outcome == .hit { counters.hitCount += 1 } else { counters.missCount += 1 }
-        if outcome == .deleted { counters.deletedMissCount += 1 }
-        if outcome == .expired { counters.expiredMissCount += 1 }
-    }
-
-    /// The latest stamp, packed, whose deletion is old enough at `now` to be forgotten.
-    func forgottenStamp(at now: WallTime) -> UInt64 {
-        if PlantedDefect.earlyTombstoneCollection.isPlanted { return .max }
-        guard now.milliseconds >= settings.gracePeriodInMilliseconds else { return horizon.stamp }
-        let wall = now.milliseconds - settings.gracePeriodInMilliseconds
-        return max(horizon.stamp, min(horizon.agingLimit, wall << 16 | 0xFFFF))
-    }
-
-    /// Whether a tombstone of this version cannot meet an older one any more.
-    func isPastGrace(_ version: Version, at now: WallTime) -> Bool {
-        version.timestamp.packed <= forgottenStamp(at: now)
-    }
-
-    /// Where the index refers to `reference`, an entry with this fingerprint.
-    func location(of reference: EntryReference, _ fingerprint: KeyFingerprint) -> HashIndex.Location {
-        let location = directory.find(fingerprint) { candidate, _ in candidate == reference }
-        guard let location else {
-            preconditionFailure("the entry \(reference.rawValue) is not in the index")
+    mutating func merge(
+        _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        let value = metadata.isTombstone ? Span() : stored
+        // The wait for the new place passes during that for the old one.
+        table.prefetchFreePlace()
+        let location = table.directory.find(key, fingerprint)
+        if let location {
+            switch JoinOrder(of: metadata, value, against: location.entry, table.settings.dictionary) {
+            case .lower: return .superseded
+            case .equal: return .alreadyHeld
+            case .greater: break
+            }
+            let byteCount = Entry.byteCount(
+                keyByteCount: key.count, storedByteCount: value.count, encoding: metadata.encoding)
+            // Most writes put a value in place of a value.
+            if !metadata.isTombstone, !location.entry.isTombstone,
+                max(byteCount, location.entry.byteCount) <= table.hugeEntryByteCount,
+                let place = table.freePlace(byteCount: byteCount)
+            {
+                let entry = table.arena.entry(at: place)
+                entry.write(
+                    key: key, slotIndex: fingerprint.slotIndex, metadata: metadata, stored: value,
+                    marks: Self.rewrittenMarks)
+                table.replace(location, with: entry, at: place)
+                table.reclaimIfDue()
+                return .applied
+            }
+        } else if !metadata.isLive(at: now), table.shared.horizon.isPastGrace(metadata.version, at: now) {
+            // Nothing is left that it could supersede. Taking it would let two replicas hand it to and fro.
+            return .superseded
+        } else if table.shared.fences.covers(metadata.version.timestamp.packed, in: KeySpace(of: key)) {
+            return .superseded
         }
-        return location
+        try makeRoomAndWrite(value, metadata, over: location, forKey: key, fingerprint, at: now)
+        return .applied
     }
 
-    func fingerprint(of entry: Entry) -> KeyFingerprint {
-        // The key is read before anything moves.
-        settings.fingerprint(of: unsafe entry.keyBytes.span, in: KeySlot(index: entry.slotIndex))
+    /// Merges an entry, unless its key space could not hold it even if it held nothing else.
+    mutating func admit(
+        _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        let limit = table.shared.keySpaces.maximumValueByteCount(forKey: key)
+        let byteCount = max(stored.count, metadata.encoding.claimedByteCount)
+        guard byteCount <= limit else {
+            table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
+            throw .valueTooLarge(byteCount: byteCount, maximumByteCount: limit)
+        }
+        return try merge(stored, metadata, forKey: key, fingerprint, at: now)
     }
 
-    /// Forgets an entry altogether.
-    mutating func remove(_ reference: EntryReference) {
-        remove(reference, fingerprint(of: arena.entry(at: reference)))
+    /// Makes a change; `stored` is the new value as it is to be stored.
+    mutating func make(
+        _ change: EntryChange, ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ stored: Span<UInt8>,
+        _ encoding: EntryMetadata.Encoding, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome? {
+        switch change {
+        case .none:
+            return nil
+        case .store(let version, let expiry):
+            let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
+            return try admit(stored, metadata, forKey: key, fingerprint, at: now)
+        case .rewrite(let value, let version, let expiry):
+            let metadata = EntryMetadata(version: version, expiry: expiry, encoding: .raw)
+            return try admit(value.span, metadata, forKey: key, fingerprint, at: now)
+        case .changeExpiry(let version, let expiry):
+            return try changeExpiry(to: expiry, version: version, forKey: key, fingerprint, at: now)
+        case .delete(let version):
+            return try merge(Span(), .tombstone(version: version), forKey: key, fingerprint, at: now)
+        }
     }
 
-    mutating func remove(_ reference: EntryReference, _ fingerprint: KeyFingerprint) {
-        let location = location(of: reference, fingerprint)
-        index.remove(at: location)
-        // Before the place is given up: when it can be used again, nobody looks at merged buckets any more either.
-        shrinkIndex()
-        uncount(location.entry, at: reference)
-        retire(location.entry, at: reference)
+    /// Gives the live entry of `key` a new version and expiry; returns `nil` when there is no live entry.
+    private mutating func changeExpiry(
+        to expiry: WallTime?, version: Version, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        at now: WallTime
+    ) throws(StoreError) -> MergeOutcome? {
+        guard let location = table.directory.find(key, fingerprint), !table.isFlushed(location.entry),
+            location.entry.isLive(at: now)
+        else { return nil }
+        let held = location.entry
+        let incoming = EntryMetadata(version: version, expiry: expiry, encoding: held.metadata.encoding)
+        // The value compared is the one held, which stays in place.
+        switch JoinOrder(of: incoming, unsafe held.storedBytes.span, against: held, table.settings.dictionary)
+        {
+        case .lower: return .superseded
+        case .equal: return .alreadyHeld
+        case .greater: break
+        }
+        let byteCount = held.byteCount
+        guard byteCount <= table.hugeEntryByteCount else {
+            table.changeInPlace(location, fingerprint, to: incoming)
+            return .applied
+        }
+        guard let place = evictor.allocate(byteCount: byteCount, at: now, &table) else {
+            throw .noRoom(neededByteCount: byteCount, limitInBytes: table.budget.limitInBytes)
+        }
+        // Making room may have moved the entry, or evicted it.
+        guard let location = table.directory.find(key, fingerprint) else {
+            table.free(place)
+            return nil
+        }
+        let copy = table.arena.entry(at: place)
+        location.entry.copy(to: copy, marks: Self.rewrittenMarks)
+        copy.writeVersion(version, expiry: incoming.expiry)
+        table.replace(location, with: copy, at: place)
+        table.reclaimIfDue()
+        return .applied
     }
+
+    /// Makes `stored` the entry of `key`, whose older entry is at `location`.
+    @inline(never)
+    private mutating func makeRoomAndWrite(
+        _ stored: Span<UInt8>, _ metadata: EntryMetadata, over location: HashIndex.Location?,
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime
+    ) throws(StoreError) {
+        let byteCount = Entry.byteCount(
+            keyByteCount: key.count, storedByteCount: stored.count, encoding: metadata.encoding)
+        // Nothing is evicted for what does not fit.
+        guard byteCount <= table.hugeEntryByteCount || byteCount <= evictor.largestEntryByteCount(in: table)
+        else {
+            table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
+            throw .entryExceedsShard(
+                byteCount: byteCount, maximumByteCount: evictor.largestEntryByteCount(in: table))
+        }
+        let isHuge = location.map { $0.entry.byteCount > table.hugeEntryByteCount } ?? false
+        let isAdded =
+            !metadata.isTombstone
+            && location.map { $0.entry.isTombstone || table.isFlushed($0.entry) } ?? true
+        if let location, !isHuge, let place = table.freePlace(byteCount: byteCount) {
+            write(stored, metadata, to: place, over: location, forKey: key, fingerprint)
+            if isAdded { table.observer?(.added, key) }
+            return
+        }
+        if let location, isHuge { table.hide(location, fingerprint) }
+        defer { if isHuge { table.directory.endHiding() } }
+        // Room is made in this order because making room may move or evict entries, but not take index buckets.
+        guard evictor.prepareIndex(at: now, &table),
+            let place = evictor.allocate(byteCount: byteCount, at: now, &table)
+        else {
+            table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
+            if isHuge { table.observer?(.evicted, key) }
+            throw .noRoom(neededByteCount: byteCount, limitInBytes: table.budget.limitInBytes)
+        }
+        // Only now is it certain whether the older entry is still there, and where.
+        let latest = location == nil || isHuge ? nil : table.directory.find(key, fingerprint)
+        write(stored, metadata, to: place, over: latest, forKey: key, fingerprint)
+        if isAdded { table.observer?(.added, key) }
+    }
+
+    private mutating func write(
+        _ stored: Span<UInt8>, _ metadata: EntryMetadata, to place: EntryReference,
+        over location: HashIndex.Location?, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint
+    ) {
+        let isRewritten = location.map { !$0.entry.isTombstone } ?? false
+        let marks =
+            metadata.isTombstone
+            ? .held : isRewritten ? Self.rewrittenMarks : evictor.newcomerMarks(fingerprint)
+        let entry = table.arena.entry(at: place)
+        entry.write(
+            key: key, slotIndex: fingerprint.slotIndex, metadata: metadata, stored: stored, marks: marks)
+        if let location {
+            table.replace(location, with: entry, at: place)
+            table.reclaimIfDue()
+        } else {
+            table.insert(entry, at: place, fingerprint)
+        }
+        if marks.contains(.newcomer) { evictor.putOnProbation(place, fingerprint, &table) }
+    }
+
+    // MARK: Giving entries up
+
+    /// Gives up the entry of `key` if it is older than `version`, for which there is no room.
+    mutating func evict(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, olderThan version: Version) {
+        evictor.evict(key, fingerprint, olderThan: version, &table)
+    }
+
+    /// Evicts values of a key space from the next page that has some, as long as it takes too much.
+    ///
+    /// When it `isGentle`, those that were used only lose their marks.
+    ///
+    /// - Returns: `false` at the end of the shard.
+    mutating func trimPage(
+        of space: KeySpace, from position: inout ArenaPosition, sparing key: Span<UInt8>, isGentle: Bool,
+        at now: WallTime
+    ) -> Bool {
+        let next = table.arena.firstPage(from: position.pageNumber) { $0.keySpaces >> space.number & 1 == 1 }
+        guard let number = next else { return false }
+        if number != position.pageNumber { position = ArenaPosition(pageNumber: number) }
+        defer { table.reclaimIfDue() }
+        var mayKeepSome = position.placeIndex > 0
+        while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &position.placeIndex) {
+            guard entry.keySpace == space, !entry.isTombstone else { continue }
+            mayKeepSome = true
+            guard !entry.hasKey(key) else { continue }
+            if isGentle, entry.marks.contains(.used), !entry.isExpired(at: now) {
+                entry.remove(.used)
+                continue
+            }
+            evictor.dropValue(entry, at: reference, now: now, &table)
+            guard table.shared.keySpaces.isOverLimit(space) else { return true }
+        }
+        if !mayKeepSome { table.forget(space, inPage: number) }
+        position = ArenaPosition(pageNumber: number + 1)
+        return true
+    }
+
+    /// Goes on with the sweep; returns `false` at the end of the shard, which then gives back what it does not use.
+    mutating func sweep(
+        budget: Int, at now: WallTime, extendingGraceBy extra: Duration, result: inout SweepResult
+    ) -> Bool {
+        let hasMore = expiry.sweep(
+            budget: budget, at: now, extendingGraceBy: extra, result: &result, &evictor, &table)
+        if hasMore { return true }
+        expiry = ExpirySweep()
+        table.releaseMemory()
+        return false
+    }
+
+    mutating func beginFlush(upTo stamp: HybridTimestamp) { evictor.beginFlush(upTo: stamp, &table) }
 
     /// Forgets everything and gives the memory back; what has been counted stays.
     mutating func removeAll() {
-        leaveKeySpaces()
-        directory.setHomeCount(0)
-        readers.waitForReaders(ofShard: number)
-        retired.removeAll()
-        budget.giveBack(budget.usedByteCount)
-        arena.removeAll(budget: &budget)
-        index.removeAll()
-        counters.tombstoneCount = 0
-        counters.tombstoneByteCount = 0
-        counters.probationByteCount = 0
-        counters.compressionSavedByteCount = 0
-        handPageNumber = 0
-        tombstoneHandPageNumber = 0
-        probation = Probation()
-        digests.removeAll()
-        releaseMemory()
+        table.removeAll()
+        evictor.removeAll()
     }
 
-    /// Adds the entry's share to the counters.
-    @inline(__always)
-    mutating func count(_ entry: Entry, at reference: EntryReference) {
-        if countsEveryEntry || !entry.isOrdinary {
-            adjustCounters(for: entry, at: reference, by: 1)
-        }
-        arena.noteEnd(of: entry, at: reference)
+    // MARK: Sharing memory
+
+    /// How much changes hands at a time: so little that nobody waits for long.
+    private var sharedStepByteCount: Int { 16 * table.arena.pageByteCount }
+
+    mutating func takePressure() -> MemoryPressure {
+        evictor.takePressure(liveEntryCount: table.liveEntryCount)
     }
 
-    /// Takes the entry's share from the counters, before it changes or goes.
-    @inline(__always)
-    mutating func uncount(_ entry: Entry, at reference: EntryReference) {
-        if countsEveryEntry || !entry.isOrdinary {
-            adjustCounters(for: entry, at: reference, by: -1)
+    /// Gives up a little of what was not used lately, or of anything if that `isRegretted` elsewhere; returns how much.
+    mutating func giveMemory(isRegretted: Bool, at now: WallTime) -> Int {
+        let byteCount = min(table.spareByteCount, sharedStepByteCount)
+        if isRegretted {
+            _ = evictor.evict(for: .bytes(byteCount), at: now, &table)
+        } else {
+            evictor.dropUnused(byteCount: byteCount, at: now, &table)
         }
+        return table.budget.release(downTo: table.budget.limitInBytes - byteCount)
     }
 
-    @inline(never)
-    private mutating func adjustCounters(for entry: Entry, at reference: EntryReference, by sign: Int) {
-        if digests.isKept { adjustDigest(of: entry, by: sign) }
-        adjustKeySpace(of: entry, at: reference, by: sign)
-        if sign < 0, isFlushed(entry), !entry.isTombstone { fences.noteRemoval(from: entry.keySpace) }
-        if entry.isTombstone {
-            counters.hasHeldTombstone = true
-            counters.tombstoneCount += sign
-            counters.tombstoneByteCount += sign * arena.placeByteCount(of: reference)
-        } else if entry.isCompressed {
-            counters.compressionSavedByteCount +=
-                sign * (entry.uncompressedByteCount - entry.storedByteCount)
-        }
-        if entry.marks.contains(.newcomer) {
-            counters.probationByteCount += sign * arena.placeByteCount(of: reference)
-        }
+    /// Comes closer to a lower limit; returns whether there is more to do.
+    mutating func approach(limitInBytes target: Int, at now: WallTime) -> Bool {
+        let step = min(table.budget.limitInBytes - target, sharedStepByteCount)
+        // An index that has grown in between may leave no room.
+        guard step > 0, evictor.evict(for: .bytes(step), at: now, &table) else { return false }
+        table.budget.release(downTo: table.budget.limitInBytes - step)
+        return table.budget.limitInBytes > target
+    }
+
+    // MARK: Counting
+
+    /// Whether the shard has ever held a tombstone, or removed a value that had expired.
+    var hasHeldDeletions: Bool { table.hasHeldTombstone || evictor.counts.expirationCount > 0 }
+
+    /// Begins to keep digests, and adds up what is held.
+    ///
+    /// Nobody knows any more what was evicted before, so all of it may have been.
+    mutating func beginDigests(at now: WallTime) {
+        let hasEvicted = evictor.counts.evictionCount + evictor.counts.evictedTombstoneCount > 0
+        table.beginDigests(evictedStamp: hasEvicted ? HybridTimestamp(wall: now, counter: .max).packed : 0)
+    }
+
+    /// Counts a read that was made within the lock; returns how many hits there were.
+    mutating func count(_ outcome: ReadOutcome) -> UInt64 {
+        if outcome == .hit { reads.hitCount += 1 } else { reads.missCount += 1 }
+        if outcome == .deleted { reads.deletedMissCount += 1 }
+        if outcome == .expired { reads.expiredMissCount += 1 }
+        return reads.hitCount
     }
 
     /// Adds what the shard holds and has done to `total`.
     func addStatistics(to total: inout StoreStatistics) {
-        total.liveEntryCount += liveEntryCount
-        total.tombstoneCount += counters.tombstoneCount
-        total.arenaByteCount += arena.byteCount
+        total.liveEntryCount += table.liveEntryCount
+        total.tombstoneCount += table.sums.tombstoneCount
+        total.arenaByteCount += table.arena.byteCount
         // What the arena has not taken of the budget, the index and the probation have.
-        total.indexByteCount += budget.usedByteCount - arena.byteCount
-        total.peakByteCount += budget.peakByteCount
-        total.digestByteCount += digests.byteCount
-        total.hitCount += counters.hitCount
-        total.missCount += counters.missCount
-        total.deletedMissCount += counters.deletedMissCount
-        total.expiredMissCount += counters.expiredMissCount
-        total.evictionCount += counters.evictionCount
-        total.evictedTombstoneCount += counters.evictedTombstoneCount
-        total.expirationCount += counters.expirationCount
-        total.returnCount += counters.returnCount
-        total.compressionSavedByteCount += counters.compressionSavedByteCount
+        total.indexByteCount += table.budget.usedByteCount - table.arena.byteCount
+        total.peakByteCount += table.budget.peakByteCount
+        total.digestByteCount += table.digests.byteCount
+        total.hitCount += reads.hitCount
+        total.missCount += reads.missCount
+        total.deletedMissCount += reads.deletedMissCount
+        total.expiredMissCount += reads.expiredMissCount
+        total.evictionCount += evictor.counts.evictionCount
+        total.evictedTombstoneCount += evictor.counts.evictedTombstoneCount
+        total.expirationCount += evictor.counts.expirationCount
+        total.returnCount += evictor.counts.returnCount
+        total.compressionSavedByteCount += table.sums.compressionSavedByteCount
+    }
+
+    /// Checks the parts, and adds up what each key space has here, by its number.
+    mutating func checkInvariants(keySpaceByteCounts: inout [Int]) {
+        evictor.checkInvariants()
+        table.checkInvariants(otherByteCount: evictor.byteCount, keySpaceByteCounts: &keySpaceByteCounts)
     }
 }

@@ -1,0 +1,452 @@
+import GridDeterminism
+import GridVersioning
+
+/// How short of memory a shard is.
+struct MemoryPressure {
+    /// How many entries had to go, for a million that are there.
+    let evictionRate: Int
+    /// Whether many of them came back: with more memory they would still be there.
+    let isRegretted: Bool
+}
+
+/// How memory is found when the limit is reached.
+///
+/// First tombstones go, while they take more than their part. Then the oldest newcomers are judged, while they take more than
+/// theirs (see ``Probation``). Then a hand goes round the pages: it drops the entries that were not used since its last visit
+/// and takes the mark of use from the others. Because whole pages are visited, pages empty and can be given to another size
+/// class: what survives on a page moves into gaps of other pages of its class. The cost of taking marks away is paid for by the
+/// uses that set them.
+///
+/// Source: Corbató, "A Paging Experiment with the Multics System" (1968), for the hand.
+struct Evictor {
+    /// What memory is wanted for.
+    enum MemoryNeed {
+        /// A place of a size class, in a page that exists or in a new one.
+        case place(sizeClass: Int)
+        /// So many bytes from the budget.
+        case bytes(Int)
+    }
+
+    /// Which entries are dropped from a page, besides those that time has ended.
+    private enum Pressure {
+        /// Tombstones.
+        case slight
+        /// Those not used lately; newcomers are judged elsewhere.
+        case gentle
+        /// The coldest on a page of the wanted size class; on others, all but tombstones.
+        case strong
+        /// All.
+        case extreme
+    }
+
+    /// How long ago the last sweep can have been, at most: entries that end later are not taken for expired.
+    ///
+    /// Sweeps go by a clock that does not follow a jump by mistake. Writes have only the wall clock.
+    private static var longestSweepInterval: Duration { .seconds(60) }
+
+    /// How many entries a write looks at gently, at least, before pressure rises: bounds the time of a write.
+    private static var gentleEntryCount: Int { 4_096 }
+
+    /// How many newcomers are judged at a time: a few more than needed, for the writes that follow.
+    private static var judgedCount: Int { 16 }
+
+    /// Only the counts of what went, and of what came back.
+    private(set) var counts = StoreStatistics()
+    /// What they were when shards were last compared.
+    private var compared = (evictionCount: UInt64(0), returnCount: UInt64(0))
+    private var probation = Probation()
+    /// What time it was at the last sweep, if there was one.
+    private var sweptAt: WallTime?
+    /// The page at which eviction goes on.
+    private var handPageNumber = 0
+    /// The page at which the eviction of tombstones goes on.
+    private var tombstoneHandPageNumber = 0
+    /// The page at which the removal of flushed entries goes on.
+    private var flushedPageNumber = 0
+
+    /// What the evictor has taken of the budget.
+    var byteCount: Int { probation.byteCount }
+
+    mutating func noteSweep(at now: WallTime) { sweptAt = now }
+
+    /// Begins anew, because all entries are gone; what has been counted stays.
+    mutating func removeAll() {
+        handPageNumber = 0
+        tombstoneHandPageNumber = 0
+        probation = Probation()
+    }
+
+    /// How short of memory the shard was since the last call.
+    mutating func takePressure(liveEntryCount: Int) -> MemoryPressure {
+        let evictionCount = Int(counts.evictionCount - compared.evictionCount)
+        let returnCount = Int(counts.returnCount - compared.returnCount)
+        compared = (counts.evictionCount, counts.returnCount)
+        return MemoryPressure(
+            evictionRate: evictionCount * 1_000_000 / (liveEntryCount + 1),
+            isRegretted: returnCount > evictionCount / 8)
+    }
+
+    /// The largest entry for which there can be room at the moment.
+    func largestEntryByteCount(in table: borrowing EntryTable) -> Int {
+        let limit = table.budget.reachableLimitInBytes
+        // What remembers too much for the limit is adapted before anything is refused.
+        let probationByteCount =
+            probation.suits(limitInBytes: limit)
+            ? probation.byteCount : Probation.byteCount(limitInBytes: limit, entryCount: table.index.count)
+        let rest = limit - table.fixedByteCount - probationByteCount - SizeClasses.granuleByteCount
+        return min(table.settings.maximumEntryByteCount, rest)
+    }
+
+    // MARK: Making room
+
+    /// Takes a place, and evicts for it if need be.
+    ///
+    /// Any other entry may have been moved or evicted afterwards.
+    mutating func allocate(byteCount: Int, at now: WallTime, _ table: inout EntryTable) -> EntryReference? {
+        if let place = table.freePlace(byteCount: byteCount) { return place }
+        let sizeClass = table.arena.classes.sizeClass(forByteCount: byteCount)
+        let need = sizeClass.map(MemoryNeed.place) ?? .bytes(EntryArena.rounded(byteCount))
+        guard evict(for: need, at: now, &table) else { return nil }
+        return table.freePlace(byteCount: byteCount)
+    }
+
+    /// Makes sure that one reference can be inserted, and if possible that one bucket can be split.
+    mutating func prepareIndex(at now: WallTime, _ table: inout EntryTable) -> Bool {
+        while table.index.availableOverflowCount < table.index.neededOverflowCount {
+            guard !table.directory.overflows.addPage(budget: &table.budget) else { continue }
+            guard evict(for: .bytes(table.directory.overflows.growthByteCount), at: now, &table) else {
+                return false
+            }
+        }
+        while table.index.homeCount == table.directory.homes.capacity {
+            guard !table.directory.homes.addPage(budget: &table.budget) else { break }
+            guard evict(for: .bytes(table.directory.homes.growthByteCount), at: now, &table) else {
+                return table.index.homeCount > 0
+            }
+        }
+        table.openIndex()
+        return true
+    }
+
+    /// Evicts until `need` can be met; returns whether it can.
+    mutating func evict(for need: MemoryNeed, at wall: WallTime, _ table: inout EntryTable) -> Bool {
+        if isMet(need, &table) { return true }
+        let now = sweptAt.map { min(wall, $0 + Self.longestSweepInterval) } ?? wall
+        if !probation.suits(limitInBytes: table.budget.reachableLimitInBytes) {
+            resizeProbation(at: now, &table)
+        }
+        return makeRoom(for: need, at: now, &table)
+    }
+
+    /// Looks at a few thousand entries, or at pages worth twice the need if that is more, except when tombstones
+    /// are in the way.
+    private mutating func makeRoom(for need: MemoryNeed, at now: WallTime, _ table: inout EntryTable) -> Bool
+    {
+        var swept = SweepResult()
+        while swept.visitedCount < Self.gentleEntryCount,
+            !sweepFlushed(budget: swept.visitedCount + 1, result: &swept, &table)
+        {
+            if isMet(need, &table) { return true }
+        }
+        dropTombstones(for: need, at: now, &table)
+        var gentlePageCount = 2
+        if case .bytes(let byteCount) = need {
+            gentlePageCount += 2 * (byteCount / table.arena.pageByteCount)
+        }
+        var entryCount = 0
+        var pageCount = 0
+        // In the fourth round no mark of use is left.
+        while entryCount < Self.gentleEntryCount || pageCount < gentlePageCount,
+            pageCount < 4 * table.arena.pageCount
+        {
+            // Newcomers are of many sizes; a few more of them often have the one that is needed.
+            for _ in 0..<4 where hasManyNewcomers(&table) {
+                entryCount += judgeNewcomers(at: now, &table)
+                if isMet(need, &table) { return true }
+            }
+            if isMet(need, &table) { return true }
+            entryCount += visitNextPage(.gentle, for: need, at: now, &table)
+            pageCount += 1
+        }
+        for pressure in [Pressure.strong, .extreme] {
+            for _ in 0..<table.arena.pageCount {
+                if isMet(need, &table) { return true }
+                _ = visitNextPage(pressure, for: need, at: now, &table)
+            }
+        }
+        return isMet(need, &table)
+    }
+
+    /// Drops what is not in use, until there is room for `byteCount` bytes or twice as much was looked at.
+    mutating func dropUnused(byteCount: Int, at now: WallTime, _ table: inout EntryTable) {
+        for _ in 0..<2 * byteCount / table.arena.pageByteCount where !isMet(.bytes(byteCount), &table) {
+            if hasManyNewcomers(&table) { _ = judgeNewcomers(at: now, &table) }
+            _ = visitNextPage(.gentle, for: .bytes(byteCount), at: now, &table)
+        }
+    }
+
+    /// Drops the tombstones of one page after the other, until `need` can be met or they take no more than their part.
+    private mutating func dropTombstones(for need: MemoryNeed, at now: WallTime, _ table: inout EntryTable) {
+        while table.sums.tombstoneByteCount > table.tombstoneLimitInBytes, !isMet(need, &table),
+            let number = table.arena.nextPage(
+                from: tombstoneHandPageNumber, where: { $0.ends.deletion != .max })
+        {
+            tombstoneHandPageNumber = number + 1
+            table[endsOfPage: number].deletion = .max
+            visit(page: number, under: .slight, for: need, at: now, &table)
+        }
+    }
+
+    /// Whether newcomers are to be judged first, because they take more than their part.
+    ///
+    /// A tenth is what the source of ``Probation`` found best for most workloads.
+    private func hasManyNewcomers(_ table: inout EntryTable) -> Bool {
+        table.sums.probationByteCount > table.budget.reachableLimitInBytes / 10 || probation.isCrowded
+    }
+
+    /// Whether memory is there for `need`, after everything was freed that can be.
+    private func isMet(_ need: MemoryNeed, _ table: inout EntryTable) -> Bool {
+        // Waiting for a reader is better than evicting what others want to read.
+        table.waitForPlaces()
+        return switch need {
+        case .place(let sizeClass):
+            table.arena.classStates[sizeClass].freeCount > 0
+                || table.budget.findRoom(for: table.arena.cost(ofPage: table.arena.pageByteCount))
+        case .bytes(let byteCount):
+            table.budget.findRoom(for: table.arena.cost(ofPage: byteCount))
+        }
+    }
+
+    /// Visits the page at the hand and moves the hand on; returns how many entries it looked at.
+    private mutating func visitNextPage(
+        _ pressure: Pressure, for need: MemoryNeed, at now: WallTime, _ table: inout EntryTable
+    ) -> Int {
+        guard let number = table.arena.nextPage(from: handPageNumber, where: { $0.use != .none }) else {
+            return 0
+        }
+        handPageNumber = number + 1
+        let entryCount = table.arena.occupiedCount(ofPage: number)
+        visit(page: number, under: pressure, for: need, at: now, &table)
+        return entryCount
+    }
+
+    /// Drops entries of a page, and moves the others elsewhere if that helps.
+    private mutating func visit(
+        page number: Int, under pressure: Pressure, for need: MemoryNeed, at now: WallTime,
+        _ table: inout EntryTable
+    ) {
+        if pressure == .strong, case .place(let sizeClass) = need,
+            table.arena.sizeClass(ofPage: number) == sizeClass
+        {
+            dropColdestEntry(ofPage: number, at: now, &table)
+        } else {
+            var placeIndex = 0
+            while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
+                if shouldDrop(entry, under: pressure, at: now, &table) { drop(reference, at: now, &table) }
+            }
+        }
+        if !isMet(need, &table) { evacuate(page: number, &table) }
+    }
+
+    /// Drops a value, and counts it as expired or as evicted.
+    mutating func dropValue(
+        _ entry: Entry, at reference: EntryReference, now: WallTime, _ table: inout EntryTable
+    ) {
+        if entry.isExpired(at: now) { counts.expirationCount += 1 } else { counts.evictionCount += 1 }
+        drop(reference, at: now, &table)
+    }
+
+    /// Removes an entry for lack of room.
+    private mutating func drop(_ reference: EntryReference, at now: WallTime, _ table: inout EntryTable) {
+        let entry = table.arena.entry(at: reference)
+        guard !table.isFlushed(entry) else { return table.remove(reference) }
+        table.noteEviction(of: entry, at: now)
+        table.tell(entry.isExpired(at: now) ? .expired : .evicted, of: entry)
+        table.remove(reference)
+    }
+
+    /// Drops one live entry, if possible one that was not used: one place is all that is needed.
+    private mutating func dropColdestEntry(ofPage number: Int, at now: WallTime, _ table: inout EntryTable) {
+        var coldest: EntryReference?
+        var placeIndex = 0
+        while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
+            guard !entry.isTombstone else { continue }
+            coldest = reference
+            if !entry.marks.contains(.used) { break }
+        }
+        guard let coldest else { return }
+        counts.evictionCount += 1
+        drop(coldest, at: now, &table)
+    }
+
+    /// Decides about one entry under the hand; takes its mark of use away, or counts its removal.
+    private mutating func shouldDrop(
+        _ entry: Entry, under pressure: Pressure, at now: WallTime, _ table: inout EntryTable
+    ) -> Bool {
+        if table.isFlushed(entry) { return true }
+        if entry.isTombstone {
+            if table.shared.horizon.isPastGrace(entry.version, at: now) { return true }
+            guard pressure == .slight || pressure == .extreme else { return false }
+            counts.evictedTombstoneCount += 1
+            return true
+        }
+        if entry.isExpired(at: now) {
+            counts.expirationCount += 1
+            return true
+        }
+        guard pressure != .slight else { return false }
+        let marks = entry.marks
+        if pressure == .gentle, !marks.isDisjoint(with: [.used, .newcomer]) {
+            if !marks.contains(.newcomer) { entry.remove(.used) }
+            return false
+        }
+        counts.evictionCount += 1
+        return true
+    }
+
+    /// Gives up the entry of `key` if it is older than `version`, for which there is no room.
+    mutating func evict(
+        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, olderThan version: Version,
+        _ table: inout EntryTable
+    ) {
+        guard let location = table.directory.find(key, fingerprint), location.entry.version < version else {
+            return
+        }
+        counts.evictionCount += 1
+        table.noteRefusal(of: version, slotIndex: fingerprint.slotIndex)
+        table.tell(.evicted, of: location.entry)
+        table.remove(location.reference, fingerprint)
+        table.reclaimIfDue()
+    }
+
+    // MARK: Newcomers
+
+    /// How a new entry is marked: as a newcomer, unless its key went not long ago.
+    mutating func newcomerMarks(_ fingerprint: KeyFingerprint) -> Entry.Marks {
+        guard probation.isActive else { return .held }
+        guard probation.recall(fingerprint.hash) else { return [.held, .newcomer] }
+        counts.returnCount += 1
+        return .held
+    }
+
+    /// Puts an entry that is marked as a newcomer at the end of the queue.
+    mutating func putOnProbation(
+        _ reference: EntryReference, _ fingerprint: KeyFingerprint, _ table: inout EntryTable
+    ) {
+        let newcomer = Probation.Newcomer(
+            reference: reference, keyHash: UInt32(truncatingIfNeeded: fingerprint.hash))
+        guard let oldest = probation.append(newcomer), let (entry, _) = entry(of: oldest, &table) else {
+            return
+        }
+        table.establish(entry, at: oldest.reference)
+    }
+
+    /// Lets the oldest newcomers stay or go; returns how many it looked at.
+    private mutating func judgeNewcomers(at now: WallTime, _ table: inout EntryTable) -> Int {
+        for judgedCount in 0..<Self.judgedCount {
+            guard let newcomer = probation.popFirst() else { return judgedCount }
+            guard let (entry, fingerprint) = entry(of: newcomer, &table) else { continue }
+            if entry.marks.contains(.used), !entry.isExpired(at: now) {
+                entry.remove(.used)
+                table.establish(entry, at: newcomer.reference)
+                continue
+            }
+            if !entry.isExpired(at: now) { probation.remember(fingerprint.hash) }
+            dropValue(entry, at: newcomer.reference, now: now, &table)
+        }
+        return Self.judgedCount
+    }
+
+    /// Begins to remember newcomers, or adapts what is remembered to the limit, if there can be memory for it.
+    private mutating func resizeProbation(at now: WallTime, _ table: inout EntryTable) {
+        let limitInBytes = table.budget.reachableLimitInBytes
+        let byteCount = Probation.byteCount(limitInBytes: limitInBytes, entryCount: table.index.count)
+        let missing = byteCount - probation.byteCount
+        guard missing <= 0 || makeRoom(for: .bytes(missing), at: now, &table) else { return }
+        while probation.count > Probation.queueCapacity(limitInBytes) { _ = judgeNewcomers(at: now, &table) }
+        table.budget.giveBack(probation.byteCount)
+        probation.resize(limitInBytes: limitInBytes, entryCount: table.index.count)
+        table.budget.take(probation.byteCount)
+    }
+
+    /// The entry that a newcomer's record was made for, if it is still there and on probation.
+    private func entry(of newcomer: Probation.Newcomer, _ table: inout EntryTable) -> (Entry, KeyFingerprint)?
+    {
+        guard table.arena.isPlace(newcomer.reference) else { return nil }
+        let entry = table.arena.entry(at: newcomer.reference)
+        guard entry.marks.isSuperset(of: [.held, .newcomer]) else { return nil }
+        let fingerprint = table.fingerprint(of: entry)
+        guard UInt32(truncatingIfNeeded: fingerprint.hash) == newcomer.keyHash else { return nil }
+        return (entry, fingerprint)
+    }
+
+    // MARK: What time and flushes end
+
+    /// Removes an entry whose time is over.
+    mutating func end(_ entry: Entry, at reference: EntryReference, now: WallTime, _ table: inout EntryTable)
+    {
+        if entry.isTombstone { return table.remove(reference) }
+        table.tell(.expired, of: entry)
+        counts.expirationCount += 1
+        if table.shared.horizon.isPastGrace(entry.version, at: now) {
+            table.remove(reference)
+        } else if !table.turnIntoTombstone(entry, at: reference) {
+            counts.evictedTombstoneCount += 1
+            table.noteEviction(of: entry, at: now)
+            table.remove(reference)
+        }
+    }
+
+    /// A fence has risen to `stamp`.
+    mutating func beginFlush(upTo stamp: HybridTimestamp, _ table: inout EntryTable) {
+        table.beginFlush(upTo: stamp)
+        flushedPageNumber = 0
+    }
+
+    /// Removes flushed entries, page by page, until the result counts `budget` entries; returns whether none is left.
+    mutating func sweepFlushed(budget: Int, result: inout SweepResult, _ table: inout EntryTable) -> Bool {
+        guard table.directory.unsweptFence != 0 else { return true }
+        while flushedPageNumber < table.arena.pageCount {
+            guard result.visitedCount < budget else { return false }
+            result.visitedCount += removeFlushed(fromPage: flushedPageNumber, &table)
+            compact(page: flushedPageNumber, &table)
+            flushedPageNumber += 1
+        }
+        table.endFlush()
+        return true
+    }
+
+    /// Returns how many entries it looked at.
+    @discardableResult
+    private func removeFlushed(fromPage number: Int, _ table: inout EntryTable) -> Int {
+        var (placeIndex, entryCount) = (0, 0)
+        while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
+            entryCount += 1
+            if table.isFlushed(entry) { table.remove(reference) }
+        }
+        return entryCount
+    }
+
+    /// Gives a page back of which little is left, when that fits elsewhere.
+    mutating func compact(page number: Int, _ table: inout EntryTable) {
+        table.reclaimAll()
+        if table.arena.isSparse(page: number) { evacuate(page: number, &table) }
+    }
+
+    /// Moves the entries of a page into free places of other pages of its class, so that the page can go; does nothing
+    /// when those do not suffice.
+    private mutating func evacuate(page number: Int, _ table: inout EntryTable) {
+        // Moved, they might end up on a page that the sweep has passed.
+        if table.directory.unsweptFence != 0 { removeFlushed(fromPage: number, &table) }
+        guard table.beginEvacuation(ofPage: number) else { return }
+        var placeIndex = 0
+        while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
+            let (fingerprint, isNewcomer) = (table.fingerprint(of: entry), entry.marks.contains(.newcomer))
+            let place = table.move(reference, fingerprint)
+            if isNewcomer { putOnProbation(place, fingerprint, &table) }
+        }
+        table.reclaimAll()
+    }
+
+    func checkInvariants() { probation.checkInvariants() }
+}

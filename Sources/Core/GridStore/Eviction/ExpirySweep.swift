@@ -1,0 +1,67 @@
+import GridDeterminism
+
+/// Proactive removal of what time has ended.
+///
+/// Every page knows before when none of its entries ends, so a sweep touches only pages on which it finds something. That
+/// deletions may be forgotten earlier than thought changes nothing on any page: only what the pages are compared with.
+struct ExpirySweep {
+    private var position = ArenaPosition()
+    /// When the entries end that were met on the current page and stay.
+    private var ends = PageEnds()
+
+    /// Looks at entries from where the last call stopped until the result counts `budget` of them; returns
+    /// `false` when the end of the shard was reached.
+    mutating func sweep(
+        budget: Int, at now: WallTime, extendingGraceBy extra: Duration, result: inout SweepResult,
+        _ evictor: inout Evictor, _ table: inout EntryTable
+    ) -> Bool {
+        defer { table.reclaimAll() }
+        evictor.noteSweep(at: now)
+        guard evictor.sweepFlushed(budget: budget, result: &result, &table) else { return true }
+        let bounds = PageEnds(
+            expiry: now.milliseconds, deletion: table.shared.horizon.forgottenStamp(at: now - extra))
+        while result.visitedCount < budget {
+            if position.placeIndex == 0 {
+                let next = table.arena.firstPage(from: position.pageNumber) { $0.ends.isReached(by: bounds) }
+                guard let number = next else { return false }
+                (position, ends) = (ArenaPosition(pageNumber: number), PageEnds())
+                table[endsOfPage: number] = PageEnds()
+                prefetchBuckets(ofPage: number, endedBy: bounds, in: table)
+            } else if position.pageNumber >= table.arena.pageCount {
+                return false
+            }
+            let number = position.pageNumber
+            let places = table.arena.places(ofPage: number)
+            while let places {
+                guard result.visitedCount < budget else { return true }
+                let placeIndex = position.placeIndex
+                guard placeIndex < places.count else { break }
+                position.placeIndex += 1
+                guard let entry = places[placeIndex] else { continue }
+                result.visitedCount += 1
+                guard bounds.covers(entry) else {
+                    ends.note(entry)
+                    continue
+                }
+                if entry.isTombstone { result.collectedTombstoneCount += 1 } else { result.expiredCount += 1 }
+                evictor.end(
+                    entry, at: table.arena.reference(page: number, placeIndex: placeIndex), now: now, &table)
+            }
+            table[endsOfPage: number].note(ends)
+            evictor.compact(page: number, &table)
+            position = ArenaPosition(pageNumber: number + 1)
+        }
+        return true
+    }
+
+    /// Asks for the buckets of what has ended on a page, all at once, because a removal would wait for each.
+    private func prefetchBuckets(ofPage number: Int, endedBy bounds: PageEnds, in table: borrowing EntryTable)
+    {
+        guard let places = table.arena.places(ofPage: number) else { return }
+        places.prefetch()
+        for placeIndex in 0..<places.count {
+            guard let entry = places[placeIndex], bounds.covers(entry) else { continue }
+            table.directory.firstBucket(of: table.fingerprint(of: entry))?.prefetch()
+        }
+    }
+}

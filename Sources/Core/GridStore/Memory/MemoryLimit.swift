@@ -1,0 +1,105 @@
+import GridCollections
+import GridDeterminism
+import Synchronization
+
+/// How shards share the memory limit of their store.
+///
+/// A shard takes what it needs from the reserve, a page at a time. What it does not need any more goes back with each sweep.
+/// When the reserve is empty, a shard evicts within what it has, and after each round of sweeping the one in which entries have
+/// to go soonest gets a few pages of another. So entries stay about as long as if all shards were one.
+struct MemoryLimit: ~Copyable, Sendable {
+    let pool: MemoryPool
+    private let shards: [LockedShard]
+    private let reserve: MemoryReserve
+    private let limit: Atomic<Int>
+    private let greatestLimit: Atomic<Int>
+    /// The part of the limit that is for other things than entries and their index.
+    private let asideByteCount = Locked(0)
+    /// The shard that was asked last for memory that it can do without: they take turns.
+    private let giverIndex = Atomic(0)
+
+    /// Takes charge of shards that were each given an equal share of `limitInBytes`.
+    init(_ limitInBytes: Int, shards: [LockedShard], reserve: MemoryReserve, pool: MemoryPool) {
+        self.pool = pool
+        self.shards = shards
+        self.reserve = reserve
+        limit = Atomic(limitInBytes)
+        greatestLimit = Atomic(limitInBytes)
+        // What cannot be divided evenly.
+        reserve.add(limitInBytes % shards.count)
+    }
+
+    var limitInBytes: Int { limit.load(ordering: .relaxed) }
+
+    /// The highest limit that there was.
+    var greatestLimitInBytes: Int { greatestLimit.load(ordering: .relaxed) }
+
+    func setLimit(_ byteCount: Int, at now: WallTime) {
+        reserve.add(byteCount - limit.exchange(byteCount, ordering: .relaxed))
+        greatestLimit.max(byteCount, ordering: .relaxed)
+        for shard in shards {
+            shard.withLock { state in
+                state.table.releaseMemory()
+                // Whoever changes the limit meanwhile wants another one.
+                state.table.setEqualShare(limitInBytes / shards.count)
+            }
+        }
+        if reserve.byteCount < 0 { refillReserve(at: now) }
+        while pool.giveBack() {}
+    }
+
+    func setAside(byteCount: Int, at now: WallTime) {
+        let digestByteCount = shards.sum { $0.table.digests.byteCount }
+        let wanted = min(byteCount + digestByteCount, limitInBytes / 4)
+        asideByteCount.withLock { aside in
+            reserve.add(aside - wanted)
+            if reserve.byteCount < 0 { refillReserve(at: now) }
+            let missing = min(wanted, max(0, -reserve.byteCount))
+            reserve.add(missing)
+            aside = wanted - missing
+        }
+    }
+
+    /// Lets every shard give up the same part of what it can spare, so that the reserve is not below zero any more.
+    private func refillReserve(at now: WallTime) {
+        let spare = shards.sum { $0.table.spareByteCount }
+        // In 1,024ths.
+        let keptPart = max(0, 1_023 + reserve.byteCount * 1_024 / max(1, spare))
+        for shard in shards {
+            let target = shard.withLock { state in
+                let spare = state.table.spareByteCount
+                return state.table.budget.limitInBytes - spare + spare / 1_024 * keptPart
+            }
+            while reserve.byteCount < 0, shard.withLock({ $0.approach(limitInBytes: target, at: now) }) {}
+        }
+    }
+
+    /// Lets the shard in which entries have to go soonest have a little of another one, in which they stay at least twice as long.
+    func exchange(at now: WallTime) {
+        let pressures = shards.map { shard in shard.withLock { $0.takePressure() } }
+        var taker = 0
+        for index in shards.indices where pressures[index].evictionRate > pressures[taker].evictionRate {
+            taker = index
+        }
+        for offset in 1...shards.count {
+            let index = (giverIndex.load(ordering: .relaxed) + offset) % shards.count
+            guard pressures[index].evictionRate < pressures[taker].evictionRate / 2 else { continue }
+            let byteCount = shards[index].withLock { shard in
+                shard.table.spareByteCount == 0
+                    ? nil : shard.giveMemory(isRegretted: pressures[taker].isRegretted, at: now)
+            }
+            guard let byteCount else { continue }
+            shards[taker].withLock { shard in _ = shard.table.budget.findRoom(for: byteCount) }
+            return giverIndex.store(index, ordering: .relaxed)
+        }
+    }
+
+    func checkInvariants() {
+        let sum =
+            reserve.byteCount + asideByteCount.withLock { $0 } + shards.sum { $0.table.budget.limitInBytes }
+        precondition(
+            reserve.byteCount >= 0 && sum == limitInBytes,
+            "the shards and the reserve, \(reserve.byteCount) bytes, have \(sum), not \(limitInBytes)")
+        pool.checkInvariants()
+    }
+}

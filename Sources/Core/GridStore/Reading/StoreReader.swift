@@ -1,0 +1,131 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import Synchronization
+
+/// Reading values, which takes no lock, and finding the keys that are read most.
+///
+/// Nearly every hit is the first entry that the key's tag leads to. That is tried first, in a straight line of few instructions, so
+/// that the processor begins with the next read while this one waits for memory. Everything else takes a second look.
+final class StoreReader: Sendable {
+    private let directories: FixedTable<DirectoryParts>
+    private let settings: ShardSettings
+    private let shards: [LockedShard]
+    private let readers: ReaderRegistry
+    private let fences: FenceLedger
+    private let hotKeys = Locked(HotKeys())
+    private let isCounting = Atomic(true)
+
+    /// Takes over the directories that `shards` show.
+    init(
+        _ directories: consuming FixedTable<DirectoryParts>, of shards: [LockedShard],
+        _ settings: ShardSettings, _ shared: SharedLedgers
+    ) {
+        self.directories = directories
+        self.settings = settings
+        self.shards = shards
+        readers = shared.readers
+        fences = shared.fences
+    }
+
+    @inline(__always)
+    func directory(of slot: KeySlot) -> ShardDirectory {
+        // The table has an element for each shard.
+        unsafe ShardDirectory(directories.pointer(to: settings.shardNumber(ofSlot: slot.index)))
+    }
+
+    var countsReads: Bool {
+        get { isCounting.load(ordering: .relaxed) }
+        set { isCounting.store(newValue, ordering: .relaxed) }
+    }
+
+    func hottest(limit: Int) -> [HotKey] { hotKeys.withLock { $0.hottest(limit: limit) } }
+
+    /// What `body` makes of a live entry, or `nil` when there is none.
+    @inline(__always)
+    func read<Result>(
+        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime,
+        _ body: (Entry, LZ4Dictionary) -> Result
+    ) -> Result? {
+        var likely: Result?
+        if visitLikelyEntry(of: key, fingerprint, { $0 <= now }, { likely = body($0, settings.dictionary) }) {
+            return likely
+        }
+        var result: Result?
+        _ = visitEntry(of: key, fingerprint, { $0 <= now }) { result = body($0, $1) }
+        return result
+    }
+
+    /// Calls `body` with the entry that the tag leads to if it is a live value of the key, as written; returns whether it is.
+    @inline(__always)
+    func visitLikelyEntry(
+        of key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ hasPassed: (WallTime) -> Bool,
+        _ body: (Entry) -> Void
+    ) -> Bool {
+        let directory = directory(of: fingerprint.slot)
+        let number = settings.shardNumber(ofSlot: fingerprint.slotIndex)
+        guard let registration = readers.enterAgain(shard: number) else { return false }
+        defer { registration.leave() }
+        let unsweptFence = directory.unsweptFence
+        guard let bucket = directory.firstBucket(of: fingerprint),
+            let entry = directory.likelyEntry(of: fingerprint, in: bucket)
+        else { return false }
+        entry.prefetchRest()
+        guard
+            _fastPath(
+                entry.timestamp > unsweptFence && entry.hasKey(key) && !entry.hasExpired(hasPassed)
+                    && entry.isRawValue)
+        else { return false }
+        body(entry)
+        entry.noteUse()
+        count(.hit, of: key, fingerprint, registration)
+        return true
+    }
+
+    /// Calls `body` with a live entry, which stays in place meanwhile; returns whether there is one.
+    @inline(never)
+    func visitEntry(
+        of key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ hasPassed: (WallTime) -> Bool,
+        _ body: (Entry, LZ4Dictionary) -> Void
+    ) -> Bool {
+        func visit(_ entry: Entry?, behind unsweptFence: UInt64) -> ReadOutcome {
+            if let entry, fences.hides(entry, behind: unsweptFence) { return .absent }
+            let outcome = ReadOutcome(reading: entry, hasPassed)
+            if outcome == .hit, let entry { body(entry, settings.dictionary) }
+            return outcome
+        }
+        let directory = directory(of: fingerprint.slot)
+        let number = settings.shardNumber(ofSlot: fingerprint.slotIndex)
+        if let registration = readers.enter(shard: number) {
+            // A writer that holds the lock may wait for readers, so nobody asks for the lock before leaving.
+            defer { registration.leave() }
+            let unsweptFence = directory.unsweptFence
+            if case .settled(let entry) = directory.lookAgain(for: key, fingerprint) {
+                let outcome = visit(entry, behind: unsweptFence)
+                count(outcome, of: key, fingerprint, registration)
+                return outcome == .hit
+            }
+        }
+        return shards[number].withLock { state in
+            let outcome = visit(directory.find(key, fingerprint)?.entry, behind: directory.unsweptFence)
+            _ = state.count(outcome)
+            return outcome == .hit
+        }
+    }
+
+    @inline(__always)
+    private func count(
+        _ outcome: ReadOutcome, of key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        _ registration: Registration
+    ) {
+        guard countsReads else { return }
+        let count = registration.count(outcome)
+        if _slowPath(outcome == .hit && HotKeys.isNoted(count)) { noteHotKey(key, fingerprint) }
+    }
+
+    /// Notes one read of many; when another thread is about to do the same, this one is left out.
+    @inline(never)
+    func noteHotKey(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) {
+        hotKeys.withLockIfAvailable { hotKeys in hotKeys.note(key, hash: fingerprint.hash) }
+    }
+}

@@ -1,0 +1,450 @@
+import GridDeterminism
+import GridIdentity
+import GridVersioning
+
+/// The entries of one shard: it keeps index, arena and all sums in step, and uses no place again that a reader may see.
+///
+/// It has no policy: ``Shard`` decides what is written, and ``Evictor`` what goes.
+struct EntryTable: ~Copyable {
+    /// What the entries that are not plain values add up to.
+    struct Sums: Equatable {
+        var tombstoneCount = 0
+        /// The places of tombstones.
+        var tombstoneByteCount = 0
+        /// The places of newcomers.
+        var probationByteCount = 0
+        var compressionSavedByteCount = 0
+
+        @inline(__always)
+        mutating func add(
+            _ entry: Entry, at place: EntryReference, in arena: borrowing EntryArena, by sign: Int
+        ) {
+            if entry.isTombstone {
+                tombstoneCount += sign
+                tombstoneByteCount += sign * arena.placeByteCount(of: place)
+            } else if entry.isCompressed {
+                compressionSavedByteCount += sign * (entry.uncompressedByteCount - entry.storedByteCount)
+            }
+            if entry.marks.contains(.newcomer) {
+                probationByteCount += sign * arena.placeByteCount(of: place)
+            }
+        }
+    }
+
+    let directory: ShardDirectory
+    let shared: SharedLedgers
+    var budget: MemoryBudget
+    var digests: DigestLedger
+    var observer: EntryEvent.Observer?
+    private(set) var settings: ShardSettings
+    private(set) var arena: EntryArena
+    private(set) var index: HashIndex
+    private(set) var sums = Sums()
+    private(set) var hasHeldTombstone = false
+    /// Which of the store's shards this is.
+    private let number: Int
+    private var retired = RetiredPlaces()
+    /// Whether key space 0 has an account like the others, which it gets with its first limit.
+    private var accountsForSpaceZero = false
+    /// Whether ordinary entries are counted, too: for digests, for key space 0, or because some are flushed.
+    private var countsEveryEntry = false
+
+    init(_ settings: ShardSettings, number: Int, directory: ShardDirectory, shared: SharedLedgers) {
+        self.settings = settings
+        self.number = number
+        self.directory = directory
+        self.shared = shared
+        budget = MemoryBudget(limitInBytes: settings.equalShareInBytes, reserve: shared.reserve)
+        arena = EntryArena(pageByteCount: settings.pageByteCount, directory: directory, budget: &budget)
+        index = HashIndex(directory: directory)
+        digests = DigestLedger(shardCount: settings.shardCount)
+        releaseMemory()
+    }
+
+    var liveEntryCount: Int { index.count - sums.tombstoneCount }
+
+    /// Whether the entry is still in memory only because the sweep has not come by.
+    @inline(__always)
+    func isFlushed(_ entry: Entry) -> Bool { shared.fences.hides(entry, behind: directory.unsweptFence) }
+
+    func fingerprint(of entry: Entry) -> KeyFingerprint {
+        // The key is read before anything moves.
+        settings.fingerprint(of: unsafe entry.keyBytes.span, in: KeySlot(index: entry.slotIndex))
+    }
+
+    /// Where the index refers to `reference`, an entry with this fingerprint.
+    private func location(of reference: EntryReference, _ fingerprint: KeyFingerprint) -> HashIndex.Location {
+        let location = directory.find(fingerprint) { candidate, _ in candidate == reference }
+        guard let location else {
+            preconditionFailure("the entry \(reference.rawValue) is not in the index")
+        }
+        return location
+    }
+
+    // MARK: Changing entries
+
+    /// Makes the first home bucket, unless there is one.
+    mutating func openIndex() { if index.homeCount == 0 { index.makeFirstHome() } }
+
+    /// Lets the index refer to the entry of a new key, and splits a bucket or two when it has become crowded.
+    mutating func insert(_ entry: Entry, at place: EntryReference, _ fingerprint: KeyFingerprint) {
+        index.insert(place, fingerprint)
+        // Two, so that an index that could not grow for a while catches up.
+        for _ in 0..<2 where index.isCrowded && index.canSplit {
+            splitBucket { [hasher = settings.hasher] in hasher.hash(unsafe $0.keyBytes.span) }
+        }
+        count(entry, at: place)
+    }
+
+    /// Splits the next bucket in turn, by the hashes of its entries, which stay in place meanwhile.
+    mutating func splitBucket(by hash: (Entry) -> UInt64) {
+        index.splitNext { [directory] in hash(directory.entry(at: $0)) }
+    }
+
+    /// Lets the index refer to a new entry in place of the one at `location`.
+    @inline(always)
+    mutating func replace(_ location: HashIndex.Location, with entry: Entry, at place: EntryReference) {
+        location.bucket.replace(at: location.lane, with: place)
+        uncount(location.entry, at: location.reference)
+        retire(location.entry, at: location.reference)
+        count(entry, at: place)
+    }
+
+    /// Changes an entry that is too large to be held twice, after every reader has left it.
+    mutating func changeInPlace(
+        _ location: HashIndex.Location, _ fingerprint: KeyFingerprint, to metadata: EntryMetadata
+    ) {
+        directory.beginHiding(fingerprint)
+        defer { directory.endHiding() }
+        index.remove(at: location)
+        shared.readers.waitForReaders(ofShard: number)
+        uncount(location.entry, at: location.reference)
+        location.entry.writeVersion(metadata.version, expiry: metadata.expiry)
+        count(location.entry, at: location.reference)
+        index.insert(location.reference, fingerprint)
+    }
+
+    /// Drops the value of an expired entry, and keeps its version until no older one can come; returns `false` when
+    /// there is no memory for that without eviction, or tombstones have their part already.
+    mutating func turnIntoTombstone(_ entry: Entry, at reference: EntryReference) -> Bool {
+        let byteCount = Entry.byteCount(
+            keyByteCount: entry.keyByteCount, storedByteCount: 0, encoding: .raw)
+        guard sums.tombstoneByteCount + byteCount <= tombstoneLimitInBytes,
+            let place = arena.allocate(byteCount: byteCount, budget: &budget)
+        else { return false }
+        // The key stays in place while it is copied.
+        arena.entry(at: place).write(
+            key: unsafe entry.keyBytes.span, slotIndex: entry.slotIndex,
+            metadata: .tombstone(version: entry.version), stored: Span(), marks: .held)
+        replace(location(of: reference, fingerprint(of: entry)), with: arena.entry(at: place), at: place)
+        return true
+    }
+
+    /// Ends the probation of an entry.
+    mutating func establish(_ entry: Entry, at reference: EntryReference) {
+        entry.remove(.newcomer)
+        sums.probationByteCount -= arena.placeByteCount(of: reference)
+    }
+
+    /// Forgets an entry altogether, and merges a bucket or two when the index has become sparse.
+    mutating func remove(_ reference: EntryReference, _ known: KeyFingerprint? = nil) {
+        let location = location(of: reference, known ?? fingerprint(of: arena.entry(at: reference)))
+        index.remove(at: location)
+        // Before the place is given up: when it can be used again, nobody looks at merged buckets any more either.
+        for _ in 0..<2 where index.isSparse && index.canMerge { index.mergeLast() }
+        uncount(location.entry, at: reference)
+        retire(location.entry, at: reference)
+    }
+
+    /// Removes an entry that is too large to be held twice.
+    ///
+    /// Readers who miss it ask under the lock, until `directory.endHiding()`.
+    mutating func hide(_ location: HashIndex.Location, _ fingerprint: KeyFingerprint) {
+        directory.beginHiding(fingerprint)
+        remove(location.reference, fingerprint)
+        shared.readers.waitForReaders(ofShard: number)
+    }
+
+    /// Removes the entries of a slot from the buckets that one call looks at; returns where to go on.
+    mutating func remove(slotIndex: UInt16, from cursor: ScanCursor) -> ScanCursor? {
+        var references: [EntryReference] = []
+        let next = directory.scan(slotIndex: slotIndex, from: cursor, hiding: shared.fences) {
+            references.append($1)
+        }
+        for reference in references { remove(reference) }
+        return next
+    }
+
+    /// Removes every entry of these slots that was stamped before `bound`.
+    mutating func removeAll(in slots: SlotSet, stampedBefore bound: WallTime) {
+        var position = ArenaPosition()
+        while let (entry, reference) = arena.nextEntry(from: &position) {
+            guard entry.version.timestamp.wall < bound, slots.contains(KeySlot(index: entry.slotIndex))
+            else { continue }
+            remove(reference)
+        }
+        reclaimAll()
+    }
+
+    /// Forgets everything and gives the memory back.
+    mutating func removeAll() {
+        for number in 0..<arena.pageCount where arena.pages[number].keySpaces != 0 {
+            var placeIndex = 0
+            while let (entry, reference) = arena.nextEntry(inPage: number, from: &placeIndex) {
+                adjustKeySpace(of: entry, at: reference, by: -1)
+            }
+        }
+        directory.setHomeCount(0)
+        shared.readers.waitForReaders(ofShard: number)
+        retired.removeAll()
+        budget.giveBack(budget.usedByteCount)
+        arena.removeAll(budget: &budget)
+        index.removeAll()
+        sums = Sums()
+        digests.removeAll()
+        releaseMemory()
+    }
+
+    // MARK: Places
+
+    /// Takes a place if there is one.
+    @inline(__always)
+    mutating func freePlace(byteCount: Int) -> EntryReference? {
+        if let sizeClass = arena.classes.sizeClass(forByteCount: byteCount),
+            let place = retired.popUnseen(ofClass: sizeClass)
+        {
+            return place
+        }
+        return arena.allocate(byteCount: byteCount, budget: &budget)
+    }
+
+    /// Gives back a place that was taken and not used.
+    mutating func free(_ place: EntryReference) { arena.free(place, budget: &budget) }
+
+    /// Asks for the place that the next entry is likely to get.
+    @inline(__always)
+    mutating func prefetchFreePlace() {
+        if let next = retired.nextUnseen { arena.entry(at: next).prefetchAll() }
+    }
+
+    /// Takes no more entries into a page if those that it has fit into others of its class; returns whether they do.
+    mutating func beginEvacuation(ofPage number: Int) -> Bool {
+        reclaimAll()
+        return retired.isEmpty && arena.beginEvacuation(ofPage: number)
+    }
+
+    /// Moves an entry out of a page that is being evacuated; returns its new place.
+    mutating func move(_ reference: EntryReference, _ fingerprint: KeyFingerprint) -> EntryReference {
+        let (location, number) = (location(of: reference, fingerprint), arena.pageNumber(of: reference))
+        let place = arena.takePlace(ofClass: arena.sizeClass(ofPage: number))
+        location.entry.copy(to: arena.entry(at: place), marks: location.entry.marks)
+        location.bucket.replace(at: location.lane, with: place)
+        arena.noteEnd(of: location.entry, at: place)
+        let spaces = arena.pages[number].keySpaces
+        arena.pages[arena.pageNumber(of: place)].keySpaces |= spaces
+        retire(location.entry, at: reference, isReusable: false)
+        return place
+    }
+
+    /// What time ends on a page; who looks at all its entries may correct that.
+    subscript(endsOfPage number: Int) -> PageEnds {
+        get { arena.pages[number].ends }
+        set { arena.pages[number].ends = newValue }
+    }
+
+    /// Notes that a page has no value of a key space.
+    mutating func forget(_ space: KeySpace, inPage number: Int) {
+        arena.pages[number].keySpaces &= ~(1 << space.number)
+    }
+
+    /// Puts a place aside that the index refers to no more.
+    ///
+    /// It may be used again as it is, unless its page is to become empty.
+    @inline(__always)
+    private mutating func retire(_ entry: Entry, at reference: EntryReference, isReusable: Bool = true) {
+        // A reader may mark it as used in between, which means nothing any more.
+        entry.marks = []
+        let byteCount = entry.byteCount
+        let sizeClass = isReusable ? arena.classes.sizeClass(forByteCount: byteCount) : nil
+        retired.append(
+            .init(reference: reference, sizeClass: UInt32(truncatingIfNeeded: sizeClass ?? 0)),
+            byteCount: byteCount)
+    }
+
+    /// When many places were given up, keeps those at hand that no reader sees any more, and frees the ones before.
+    @inline(__always)
+    mutating func reclaimIfDue() {
+        if retired.isDue || retired.waitingByteCount > settings.retiredLimitInBytes { reclaimSome() }
+    }
+
+    @inline(never)
+    private mutating func reclaimSome() {
+        freeUnseen()
+        _ = retired.advance(shared.readers, ofShard: number, patience: 4, isUrgent: false)
+    }
+
+    /// Frees all that no reader sees any more; with more `patience` it asks them more often.
+    ///
+    /// When nobody else reads, nothing is left: a store that is used by one thread behaves the same in every run.
+    mutating func reclaimAll(patience: Int = 4) {
+        repeat {
+            freeUnseen()
+        } while retired.advance(shared.readers, ofShard: number, patience: patience, isUrgent: true)
+        // A place was given up after each reference that left the index, and has waited for everybody who was there.
+        if retired.isEmpty { index.releasePages(budget: &budget) }
+    }
+
+    /// Frees every place that was given up, however long its readers take.
+    mutating func waitForPlaces() {
+        while !retired.isEmpty {
+            reclaimAll(patience: 1_024)
+            if !retired.isEmpty { shared.readers.letOthersRun() }
+        }
+    }
+
+    private mutating func freeUnseen() {
+        while let reference = retired.popUnseen() { arena.free(reference, budget: &budget) }
+    }
+
+    // MARK: Sums
+
+    /// Begins to keep digests, and adds up what is held; no stamp after `evictedStamp` has been evicted so far.
+    mutating func beginDigests(evictedStamp: UInt64) {
+        countsEveryEntry = true
+        digests.begin(evictedStamp: evictedStamp)
+        var position = ArenaPosition()
+        while let (entry, _) = arena.nextEntry(from: &position) { digests.add(entry, by: 1) }
+    }
+
+    /// Gives key space 0 an account, unless it has one, and adds up what is held.
+    mutating func openAccountOfSpaceZero() {
+        guard !exchange(&accountsForSpaceZero, with: true) else { return }
+        countsEveryEntry = true
+        var position = ArenaPosition()
+        while let (entry, reference) = arena.nextEntry(from: &position) {
+            if entry.keySpace == .zero { adjustKeySpace(of: entry, at: reference, by: 1) }
+        }
+    }
+
+    /// Hides the entries behind a fence that has risen to `stamp`, until they are removed.
+    mutating func beginFlush(upTo stamp: HybridTimestamp) {
+        directory.unsweptFence = max(directory.unsweptFence, stamp.packed)
+        countsEveryEntry = true
+    }
+
+    /// No flushed entry is left.
+    mutating func endFlush() {
+        directory.unsweptFence = 0
+        countsEveryEntry = digests.isKept || accountsForSpaceZero
+    }
+
+    /// Adds the entry's share to the counters.
+    @inline(__always)
+    private mutating func count(_ entry: Entry, at reference: EntryReference) {
+        if countsEveryEntry || !entry.isOrdinary { adjustCounters(for: entry, at: reference, by: 1) }
+        arena.noteEnd(of: entry, at: reference)
+    }
+
+    /// Takes the entry's share from the counters, before it changes or goes.
+    @inline(__always)
+    private mutating func uncount(_ entry: Entry, at reference: EntryReference) {
+        if countsEveryEntry || !entry.isOrdinary { adjustCounters(for: entry, at: reference, by: -1) }
+    }
+
+    @inline(never)
+    private mutating func adjustCounters(for entry: Entry, at reference: EntryReference, by sign: Int) {
+        if digests.isKept { digests.add(entry, by: sign) }
+        adjustKeySpace(of: entry, at: reference, by: sign)
+        if sign < 0, isFlushed(entry), !entry.isTombstone { shared.fences.noteRemoval(from: entry.keySpace) }
+        if entry.isTombstone { hasHeldTombstone = true }
+        sums.add(entry, at: reference, in: arena, by: sign)
+    }
+
+    /// Adds a value to the account of its key space, or takes it away.
+    @inline(__always)
+    private mutating func adjustKeySpace(of entry: Entry, at reference: EntryReference, by sign: Int) {
+        let space = entry.keySpace
+        guard isAccountedFor(entry) else { return }
+        shared.keySpaces.add(
+            entryCount: sign, byteCount: sign * arena.placeByteCount(of: reference), to: space)
+        arena.pages[arena.pageNumber(of: reference)].keySpaces |= 1 << space.number
+    }
+
+    @inline(__always)
+    private func isAccountedFor(_ entry: Entry) -> Bool {
+        (accountsForSpaceZero || entry.keySpace != .zero) && !entry.isTombstone
+    }
+
+    /// Checks that index, arena, budget and sums agree, and adds up what each key space has here, by its number.
+    ///
+    /// `otherByteCount`: what others have taken of the budget.
+    ///
+    /// - Complexity: O(n).
+    mutating func checkInvariants(otherByteCount: Int, keySpaceByteCounts: inout [Int]) {
+        reclaimAll(patience: 1_024)
+        precondition(retired.isEmpty, "\(retired.waitingByteCount) bytes wait for readers")
+        precondition(budget.usedByteCount <= budget.limitInBytes, "\(budget.usedByteCount) bytes are used")
+        precondition(
+            arena.byteCount + index.byteCount + otherByteCount == budget.usedByteCount,
+            "\(arena.byteCount) + \(index.byteCount) + \(otherByteCount) bytes, not \(budget.usedByteCount)"
+        )
+        arena.checkInvariants()
+        index.checkInvariants { reference in
+            let entry = arena.entry(at: reference)
+            precondition(
+                entry.marks.contains(.held), "the index refers to a free place, \(reference.rawValue)")
+            return fingerprint(of: entry)
+        }
+        var (position, entryCount, expected) = (ArenaPosition(), 0, Sums())
+        while let (entry, reference) = arena.nextEntry(from: &position) {
+            let placeByteCount = arena.placeByteCount(of: reference)
+            precondition(location(of: reference, fingerprint(of: entry)).reference == reference)
+            precondition(entry.byteCount <= placeByteCount)
+            entryCount += 1
+            expected.add(entry, at: reference, in: arena, by: 1)
+            guard isAccountedFor(entry) else { continue }
+            precondition(
+                arena.pages[position.pageNumber].keySpaces >> entry.keySpace.number & 1 == 1,
+                "page \(position.pageNumber) does not know a key space")
+            keySpaceByteCounts[Int(entry.keySpace.number)] += placeByteCount
+        }
+        precondition(entryCount == index.count, "\(entryCount) entries, \(index.count) references")
+        precondition(expected == sums, "the entries add up to \(expected), not \(sums)")
+        if digests.isKept { digests.checkInvariants(against: arena) }
+    }
+
+    // MARK: Limits
+
+    /// Beyond this, tombstones make room before live entries do, and expired values leave none.
+    var tombstoneLimitInBytes: Int { budget.reachableLimitInBytes / 4 }
+
+    /// A larger entry is not kept twice while it is replaced: a 32nd of an equal share, and an eighth of what the shard has.
+    var hugeEntryByteCount: Int { min(settings.equalShareInBytes >> 5, budget.limitInBytes >> 3) }
+
+    /// What entries cannot have: index and tables as they are, and two pages by which the index may grow.
+    var fixedByteCount: Int {
+        index.byteCount + directory.homes.growthByteCount + directory.overflows.growthByteCount
+            + arena.tableByteCount
+    }
+
+    /// What a shard keeps in any case: the largest value has room beside index and tables as they are, and half of the memory is
+    /// for entries at least.
+    var leastLimitInBytes: Int {
+        // A quarter is for the index, which may grow. A 32nd is for what eviction remembers.
+        max(
+            (settings.largestValueEntryByteCount + 2) / 3 * 4, 2 * index.byteCount,
+            (fixedByteCount + settings.largestValueEntryByteCount) * 32 / 31 + 1)
+    }
+
+    /// What others could have if need be.
+    var spareByteCount: Int { max(0, budget.limitInBytes - leastLimitInBytes) }
+
+    /// Adapts to what an equal share is after the limit of the store has changed.
+    mutating func setEqualShare(_ byteCount: Int) {
+        settings.equalShareInBytes = byteCount
+        budget.claim(limitInBytes: min(byteCount, leastLimitInBytes))
+    }
+
+    /// Gives back what is not in use.
+    mutating func releaseMemory() { budget.release(downTo: leastLimitInBytes) }
+}

@@ -1,0 +1,59 @@
+import GridIdentity
+
+/// What every shard of one store has in common.
+struct ShardSettings: Sendable {
+    let hasher: KeyHasher
+    /// What each shard would have if the memory were divided evenly.
+    var equalShareInBytes: Int
+    let pageByteCount: Int
+    let maximumValueByteCount: Int
+    let shardCount: Int
+    let dictionary: LZ4Dictionary
+
+    init(_ configuration: StoreConfiguration, dictionary: LZ4Dictionary = .none) {
+        let shardCount = StoreConfiguration.effectiveShardCount(
+            configuration.shardCount, memoryLimitInBytes: configuration.memoryLimitInBytes)
+        hasher = KeyHasher(seed: configuration.hashSeed)
+        equalShareInBytes = configuration.memoryLimitInBytes / shardCount
+        pageByteCount = Self.pageByteCount(limitInBytes: equalShareInBytes)
+        maximumValueByteCount = configuration.maximumValueByteCount
+        self.shardCount = shardCount
+        self.dictionary = dictionary
+    }
+
+    /// The largest entry that is taken, header and key included: index and tables need the rest of the share.
+    var maximumEntryByteCount: Int { equalShareInBytes / 4 * 3 }
+
+    /// What the largest value takes, with the longest key.
+    var largestValueEntryByteCount: Int {
+        maximumValueByteCount + StoreConfiguration.maximumEntryOverheadByteCount
+    }
+
+    /// So many bytes may wait for readers before they are asked whether they have left.
+    var retiredLimitInBytes: Int { equalShareInBytes >> 8 }
+
+    @inline(__always)
+    func fingerprint(of key: Span<UInt8>, in slot: KeySlot) -> KeyFingerprint {
+        KeyFingerprint(hash: hasher.hash(key), slot: slot)
+    }
+
+    /// The number of the shard that holds a slot.
+    @inline(__always)
+    func shardNumber(ofSlot index: UInt16) -> Int { Int(index) & (shardCount &- 1) }
+
+    /// About five hundred pages to a shard: with fewer, the half-empty last pages of many classes would weigh.
+    private static func pageByteCount(limitInBytes: Int) -> Int {
+        var size = 4_096
+        while size < 65_536, size * 2 <= limitInBytes / 512 { size *= 2 }
+        return size
+    }
+}
+
+/// What all shards of one store use together; each of them is thread-safe.
+struct SharedLedgers: Sendable {
+    let readers = ReaderRegistry()
+    let reserve = MemoryReserve()
+    let keySpaces = KeySpaceLedger()
+    let fences = FenceLedger()
+    let horizon: DeletionHorizon
+}
