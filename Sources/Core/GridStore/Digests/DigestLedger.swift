@@ -1,0 +1,142 @@
+import GridDeterminism
+import GridIdentity
+
+/// The sums over the versions that a shard holds, one for each slot and period in which versions end.
+///
+/// A version is added when it is written and subtracted when it goes, so two stores that hold the same versions have
+/// the same sums, whatever happened before. Nothing is kept, and a write pays for one comparison, until somebody asks
+/// for digests: a node that is alone never does.
+///
+/// Sums are found by open addressing; a sum that has come back to zero stands for nothing and is dropped when the table
+/// is made anew. There are at most ten periods for each order of magnitude of the lives of a slot's versions.
+struct DigestLedger {
+    private struct Sum: BitwiseCopyable {
+        /// Slot and period; zero marks a free place.
+        var key: UInt64 = 0
+        var value: UInt64 = 0
+    }
+
+    private static let slotShift: UInt64 = 50
+    private static let smallestCapacity = 64
+
+    private(set) var isKept = false
+    private var sums: [Sum] = []
+    private var usedCount = 0
+    /// For each slot of the shard the greatest stamp that was evicted from it, packed; zero if none was.
+    private var evictedStamps: [UInt64] = []
+    /// Whether any of them is not zero, or was.
+    private var hasEvicted = false
+    private let shardBitCount: Int
+
+    init(shardCount: Int) {
+        shardBitCount = shardCount.trailingZeroBitCount
+    }
+
+    /// The bytes allocated.
+    var byteCount: Int { sums.count * MemoryLayout<Sum>.stride + evictedStamps.count * 8 }
+
+    /// Begins to keep sums; the caller then adds what is held already.
+    ///
+    /// `evictedStamp`: no later one has been evicted so far, or zero when nothing has.
+    mutating func begin(evictedStamp: UInt64) {
+        precondition(!isKept, "the digests of a shard begin twice")
+        isKept = true
+        sums = [Sum](repeating: Sum(), count: Self.smallestCapacity)
+        evictedStamps = [UInt64](repeating: evictedStamp, count: KeySlot.count >> shardBitCount)
+        hasEvicted = evictedStamp != 0
+    }
+
+    /// Forgets all sums, because all entries are gone.
+    mutating func removeAll() {
+        guard isKept else { return }
+        isKept = false
+        begin(evictedStamp: 0)
+    }
+
+    /// Adds an entry to the sum of its slot and period, or subtracts it, wrapping around.
+    mutating func add(_ entry: Entry, by sign: Int) {
+        if usedCount * 4 >= sums.count * 3 { rebuild() }
+        let key = UInt64(entry.slotIndex) << Self.slotShift | DigestPeriod(of: entry).rawValue
+        let position = place(of: key)
+        if sums[position].key == 0 {
+            sums[position].key = key
+            usedCount += 1
+        }
+        let hash = entry.keyVersion.hash
+        sums[position].value &+= sign > 0 ? hash : 0 &- hash
+    }
+
+    @inline(__always)
+    private func place(of key: UInt64) -> Int {
+        let mask = sums.count - 1
+        // The highest bits of the product depend on all bits of the key.
+        let product = key &* 0x9E37_79B9_7F4A_7C15
+        var position = Int(truncatingIfNeeded: product &>> UInt64(mask.leadingZeroBitCount))
+        while sums[position].key != 0, sums[position].key != key { position = (position + 1) & mask }
+        return position
+    }
+
+    private mutating func rebuild() {
+        let kept = sums.filter { $0.value != 0 }
+        var capacity = Self.smallestCapacity
+        while kept.count * 2 >= capacity { capacity *= 2 }
+        sums = [Sum](repeating: Sum(), count: capacity)
+        usedCount = kept.count
+        for sum in kept { sums[place(of: sum.key)] = sum }
+    }
+
+    /// Adds the sums of what lasts beyond `cutoff` to those of its slots.
+    func addSums(asOf cutoff: WallTime, to digests: inout [UInt64]) {
+        for sum in sums where sum.value != 0 {
+            let period = DigestPeriod(rawValue: sum.key & (1 << Self.slotShift - 1))
+            guard period.begins(after: cutoff) || PlantedDefect.digestOfExpired.isPlanted else { continue }
+            digests[Int(sum.key >> Self.slotShift)] &+= sum.value
+        }
+    }
+
+    // MARK: Evictions
+
+    func evictedStamp(slotIndex: UInt16) -> UInt64 {
+        isKept ? evictedStamps[Int(slotIndex) >> shardBitCount] : 0
+    }
+
+    /// Adds the slots from which something was evicted.
+    func addEvicting(shardIndex: Int, to slots: inout SlotSet) {
+        guard hasEvicted else { return }
+        for (index, stamp) in evictedStamps.enumerated() where stamp != 0 {
+            slots.insert(KeySlot(index: UInt16(index << shardBitCount | shardIndex)))
+        }
+    }
+
+    mutating func noteEviction(of stamp: UInt64, slotIndex: UInt16) {
+        guard isKept, !PlantedDefect.evictionRefill.isPlanted else { return }
+        let index = Int(slotIndex) >> shardBitCount
+        evictedStamps[index] = max(evictedStamps[index], stamp)
+        hasEvicted = true
+    }
+
+    mutating func forgetEvictions(slotIndex: UInt16) {
+        guard isKept else { return }
+        evictedStamps[Int(slotIndex) >> shardBitCount] = 0
+    }
+
+    /// Checks that the sums are those of the entries, and that those of values are apart from those of tombstones.
+    func checkInvariants(against arena: borrowing EntryArena) {
+        var position = ArenaPosition()
+        guard arena.nextEntry(from: &position) != nil else {
+            return precondition(sums.allSatisfy { $0.value == 0 }, "there are digests of nothing")
+        }
+        for cutoff in [WallTime(milliseconds: 0), WallTime(milliseconds: 1)] {
+            var rest = [UInt64](repeating: 0, count: KeySlot.count)
+            addSums(asOf: cutoff, to: &rest)
+            position = ArenaPosition()
+            while let (entry, _) = arena.nextEntry(from: &position) {
+                guard DigestPeriod(of: entry).begins(after: cutoff) || PlantedDefect.digestOfExpired.isPlanted
+                else { continue }
+                rest[Int(entry.slotIndex)] &-= entry.keyVersion.hash
+            }
+            precondition(
+                rest == Array(repeating: 0, count: rest.count), "the digests as of \(cutoff) are wrong")
+        }
+    }
+}

@@ -1,0 +1,28 @@
+package import GridDeterminism
+package import GridVersioning
+
+/// What a caller of ``ShardedStore/update(forKey:in:at:newValue:decide:)`` decided.
+package enum EntryChange: Hashable, Sendable {
+    /// Leave the entry as it is.
+    case none
+    /// Store the new value.
+    case store(version: Version, expiry: WallTime?)
+    /// Store this value, which was made from the old one; it is not compressed, because others wait meanwhile.
+    case rewrite([UInt8], version: Version, expiry: WallTime?)
+    /// Keep the value of the live entry under a new version and expiry. Without a live entry nothing happens.
+    case changeExpiry(version: Version, expiry: WallTime?)
+    /// Write a tombstone.
+    case delete(version: Version)
+
+    /// Asks `decide` about what is held, within the lock of its shard.
+    init(
+        of held: Entry?, _ dictionary: LZ4Dictionary, readsValue: Bool, at now: WallTime,
+        _ decide: ShardedStore.EntryDecision
+    ) {
+        guard let held, held.isLive(at: now), readsValue else {
+            self = decide(held?.metadata, held?.isLive(at: now) == true ? Span() : nil)
+            return
+        }
+        self = held.withStoredEntry(dictionary) { $0.withValue { decide(held.metadata, $0) } }
+    }
+}

@@ -1,0 +1,93 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import Synchronization
+
+/// What the values of a key space take in one store.
+package struct KeySpaceUsage: Hashable, Sendable {
+    package var entryCount: Int
+    /// Their places: headers, keys and values as stored.
+    package var byteCount: Int
+
+    package init(entryCount: Int, byteCount: Int) {
+        self.entryCount = entryCount
+        self.byteCount = byteCount
+    }
+}
+
+/// What each key space takes and may take; all shards of a store share it.
+///
+/// Nothing is added up for number 0 before it has a limit, so that writers of different shards have no counter in common.
+final class KeySpaceLedger: Sendable {
+    /// Where the eviction from a key space goes on.
+    private struct Hand {
+        var shardIndex = 0
+        var position = ArenaPosition()
+    }
+
+    private struct Account: ~Copyable {
+        let entryCount = Atomic(0)
+        let byteCount = Atomic(0)
+        let limitInBytes = Atomic(Int.max)
+        let hand = Locked(Hand())
+    }
+
+    private let accounts = InlineArray<16, Account> { _ in Account() }
+    /// Mostly no key space has ever had a limit, and a write then pays for one look.
+    private let hasHadLimit = Atomic(false)
+
+    func usage(of space: KeySpace) -> KeySpaceUsage {
+        KeySpaceUsage(
+            entryCount: accounts[Int(space.number)].entryCount.load(ordering: .relaxed),
+            byteCount: accounts[Int(space.number)].byteCount.load(ordering: .relaxed))
+    }
+
+    /// Adds entries, or takes them away.
+    func add(entryCount: Int, byteCount: Int, to space: KeySpace) {
+        accounts[Int(space.number)].entryCount.add(entryCount, ordering: .relaxed)
+        accounts[Int(space.number)].byteCount.add(byteCount, ordering: .relaxed)
+    }
+
+    subscript(limitOf space: KeySpace) -> Int {
+        get { accounts[Int(space.number)].limitInBytes.load(ordering: .relaxed) }
+        set {
+            if newValue != .max { hasHadLimit.store(true, ordering: .relaxed) }
+            accounts[Int(space.number)].limitInBytes.store(newValue, ordering: .relaxed)
+        }
+    }
+
+    /// The longest value that the key space of a key could hold under it, if it held nothing else.
+    func maximumValueByteCount(forKey key: Span<UInt8>) -> Int {
+        max(0, self[limitOf: KeySpace(of: key)] - Entry.headerByteCount - key.count)
+    }
+
+    @inline(__always)
+    func isLimited(_ space: KeySpace) -> Bool { self[limitOf: space] != .max }
+
+    @inline(__always)
+    func isLimited(spaceOf key: Span<UInt8>) -> Bool {
+        _slowPath(hasHadLimit.load(ordering: .relaxed)) && isLimited(KeySpace(of: key))
+    }
+
+    func isOverLimit(_ space: KeySpace) -> Bool { usage(of: space).byteCount > self[limitOf: space] }
+
+    /// Evicts from a key space, in whatever shard, while it takes too much; no shard may be locked.
+    ///
+    /// Each has a hand that goes round all shards and passes over the pages on which it has nothing; see <doc:Store>.
+    @inline(never)
+    func trim(_ space: KeySpace, sparing key: Span<UInt8>, in shards: [LockedShard], at now: WallTime) {
+        accounts[Int(space.number)].hand.withLock { hand in
+            var passedShardCount = 0
+            // Readers may set marks of use as fast as they are taken away, so after a whole round they count no more.
+            while isOverLimit(space), passedShardCount <= 2 * shards.count + 1 {
+                let isGentle = passedShardCount <= shards.count
+                let hasMore = shards[hand.shardIndex].withLock {
+                    $0.trimPage(of: space, from: &hand.position, sparing: key, isGentle: isGentle, at: now)
+                }
+                guard !hasMore else { continue }
+                hand = Hand(shardIndex: (hand.shardIndex + 1) % shards.count)
+                passedShardCount += 1
+            }
+        }
+    }
+}

@@ -1,0 +1,153 @@
+private import CGridMemory
+import Synchronization
+
+/// Who is reading a store without a lock, and where.
+///
+/// A reader may look at the entries of a shard for as long as it is registered there. Memory that nothing refers to any more is
+/// therefore used again only after everybody has left who was registered then; see ``GracePeriod``.
+///
+/// Every thread has a record of its own, so registering is writing one word, and readers do not slow each other down. A
+/// processor may begin to read before it has written that word. It is the writers who see to the order, by a fence in all
+/// threads: there are far fewer of those than reads. Threads beyond the first 64 have no record and read within the lock.
+///
+/// Source: Desnoyers, McKenney, Stern, Dagenais, Walpole, "User-Level Implementations of Read-Copy Update" (IEEE TPDS 2012),
+/// section 5.3.
+final class ReaderRegistry: Sendable {
+    /// Stands for all shards of a store.
+    static let everyShard = 0xFFFE
+
+    /// Whether the system can fence other threads; if not, every reader fences itself.
+    private static let canFenceOthers = grid_can_fence_all_threads()
+
+    // Memory safety: the records stay in place as long as the registry. The last one stands for all threads without a number,
+    // and is never written.
+    private let records = FixedTable(count: grid_thread_number_count + 1) { _ in ReaderRecord() }
+    /// A bit for each thread that has ever read the store.
+    private let knownThreads = Atomic<UInt64>(0)
+    /// How many fences in all threads have begun, and the greatest number of one that has ended.
+    private let begunFenceCount = Atomic<UInt64>(0)
+    private let endedFence = Atomic<UInt64>(0)
+
+    /// Registers the running thread as a reader of a shard; everything that it finds there from now on stays in place until it
+    /// leaves.
+    ///
+    /// - Returns: `nil` when too many threads are about; read within the lock then.
+    /// - Precondition: the thread is not registered.
+    func enter(shard number: Int) -> Registration? {
+        if let registration = enterAgain(shard: number) { return registration }
+        let thread = Int(grid_thread_number())
+        guard thread < grid_thread_number_count else { return nil }
+        if records[thread].place.load(ordering: .relaxed) == 0 {
+            // Whoever does not see the bit yet has made its changes before this thread reads.
+            knownThreads.bitwiseOr(1 << UInt64(thread), ordering: .relaxed)
+            records[thread].isFencedByOthers.store(Self.canFenceOthers, ordering: .relaxed)
+        }
+        defer { atomicMemoryFence(ordering: .sequentiallyConsistent) }
+        return unsafe Registration(records.pointer(to: thread), shard: number)
+    }
+
+    /// The same for a thread that has been here before and needs no fence; `nil` for any other.
+    @inline(__always)
+    func enterAgain(shard number: Int) -> Registration? {
+        let record = unsafe records.pointer(to: Int(grid_known_thread_number()))
+        guard unsafe record.pointee.isFencedByOthers.load(ordering: .relaxed) else { return nil }
+        return unsafe Registration(record, shard: number)
+    }
+
+    /// Adds what readers have counted to `total`.
+    func addStatistics(to total: inout StoreStatistics) {
+        for thread in BitPositions(bits: knownThreads.load(ordering: .acquiring)) {
+            total.hitCount += records[thread].hitCount.load(ordering: .relaxed)
+            let deletedCount = records[thread].deletedCount.load(ordering: .relaxed)
+            let expiredCount = records[thread].expiredCount.load(ordering: .relaxed)
+            total.deletedMissCount += deletedCount
+            total.expiredMissCount += expiredCount
+            total.missCount +=
+                deletedCount + expiredCount + records[thread].absentCount.load(ordering: .relaxed)
+        }
+    }
+}
+
+// MARK: - Waiting for readers
+
+/// The time until nobody sees any more what had been taken out of the index of a shard when it began.
+struct GracePeriod {
+    fileprivate let shardNumber: Int
+    /// How many fences had begun before; any later one counts.
+    fileprivate let earlierFenceCount: UInt64
+    /// Whether there has been one, so that ``awaited`` is complete.
+    fileprivate var isFenced = false
+    /// Threads that were reading the shard then, and what their records said.
+    fileprivate var awaited: [(thread: Int, word: UInt64)] = []
+}
+
+extension ReaderRegistry {
+    /// Begins a grace period for what was taken out of the index of a shard before this call.
+    func beginGracePeriod(inShard number: Int) -> GracePeriod {
+        let ownPlace = records[Int(grid_known_thread_number())].place.load(ordering: .relaxed)
+        precondition(ReaderRecord.isAway(ownPlace), "the store is changed by what it calls")
+        // The changes are there for all to see before the fences are counted.
+        atomicMemoryFence(ordering: .sequentiallyConsistent)
+        return GracePeriod(
+            shardNumber: number, earlierFenceCount: begunFenceCount.load(ordering: .sequentiallyConsistent))
+    }
+
+    /// Whether a grace period is over; looks at its readers up to `patience` times.
+    ///
+    /// A fence in all threads takes as long as several writes, and one is enough for all shards. Who is not in a hurry waits for
+    /// the fence of somebody who is.
+    func hasPassed(_ period: inout GracePeriod, patience: Int, isUrgent: Bool) -> Bool {
+        if !period.isFenced {
+            let others = otherThreads
+            if others.isEmpty { return true }
+            guard hasFenced(since: period.earlierFenceCount, isUrgent: isUrgent) else {
+                return false
+            }
+            period.isFenced = true
+            for thread in others {
+                let word = records[thread].place.load(ordering: .acquiring)
+                if ReaderRecord.isReading(word, shard: period.shardNumber) {
+                    period.awaited.append((thread, word))
+                }
+            }
+        }
+        for _ in 0..<patience {
+            period.awaited.removeAll { thread, word in
+                records[thread].place.load(ordering: .acquiring) != word
+            }
+            if period.awaited.isEmpty { return true }
+        }
+        return false
+    }
+
+    /// Waits until everybody has left a shard who is registered there now.
+    ///
+    /// Readers only copy, so they are gone in a moment, or as soon as the system lets them run.
+    func waitForReaders(ofShard number: Int) {
+        var period = beginGracePeriod(inShard: number)
+        while !hasPassed(&period, patience: 1_024, isUrgent: true) { letOthersRun() }
+    }
+
+    /// Lets the system run other threads, perhaps the reader that is waited for.
+    func letOthersRun() { grid_yield() }
+
+    /// Whether any thread but the running one has ever read the store.
+    var hasOtherThreads: Bool { !otherThreads.isEmpty }
+
+    /// Who may be reading: whoever changes a shard is not.
+    private var otherThreads: BitPositions<UInt64> {
+        let own: UInt64 = 1 << UInt64(grid_thread_number())
+        return BitPositions(bits: knownThreads.load(ordering: .sequentiallyConsistent) & ~own)
+    }
+
+    /// Whether all threads have been fenced since so many fences had begun; sees to it when it is urgent.
+    private func hasFenced(since earlierFenceCount: UInt64, isUrgent: Bool) -> Bool {
+        if !Self.canFenceOthers || endedFence.load(ordering: .acquiring) > earlierFenceCount { return true }
+        guard isUrgent else { return false }
+        let number = begunFenceCount.wrappingAdd(1, ordering: .sequentiallyConsistent).newValue
+        let isDone = grid_fence_all_threads()
+        precondition(isDone, "the system has ceased to fence threads")
+        endedFence.max(number, ordering: .acquiringAndReleasing)
+        return true
+    }
+}

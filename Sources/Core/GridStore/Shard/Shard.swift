@@ -1,0 +1,329 @@
+import GridDeterminism
+import GridIdentity
+import GridVersioning
+
+/// The entries of some slots: it merges writes into its table, and has its evictor make room for them.
+///
+/// A shard is not thread-safe; the store calls it within its lock. Others may read meanwhile, through the directory.
+struct Shard: ~Copyable {
+    /// Who writes a key again is using it.
+    private static var rewrittenMarks: Entry.Marks { [.held, .used] }
+
+    /// The store calls it directly for what needs neither the join nor room.
+    var table: EntryTable
+    private var evictor = Evictor()
+    private var expiry = ExpirySweep()
+    /// Only the counts of reads that were made within the lock.
+    private var reads = StoreStatistics()
+
+    init(_ table: consuming EntryTable) { self.table = table }
+
+    // MARK: Writing
+
+    /// Merges an entry whose compressed form, if any, has been checked.
+    @inline(__always)
+    mutating func merge(
+        _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        let value = metadata.isTombstone ? Span() : stored
+        // The wait for the new place passes during that for the old one.
+        table.prefetchFreePlace()
+        let location = table.directory.find(key, fingerprint)
+        if let location {
+            switch JoinOrder(of: metadata, value, against: location.entry, table.settings.dictionary) {
+            case .lower: return .superseded
+            case .equal: return .alreadyHeld
+            case .greater: break
+            }
+            let byteCount = Entry.byteCount(
+                keyByteCount: key.count, storedByteCount: value.count, encoding: metadata.encoding)
+            // Most writes put a value in place of a value.
+            if !metadata.isTombstone, !location.entry.isTombstone,
+                max(byteCount, location.entry.byteCount) <= table.hugeEntryByteCount,
+                let place = table.freePlace(byteCount: byteCount)
+            {
+                let entry = table.arena.entry(at: place)
+                entry.write(
+                    key: key, slotIndex: fingerprint.slotIndex, metadata: metadata, stored: value,
+                    marks: Self.rewrittenMarks)
+                table.replace(location, with: entry, at: place)
+                table.reclaimIfDue()
+                return .applied
+            }
+        } else if !metadata.isLive(at: now), table.shared.horizon.isPastGrace(metadata.version, at: now) {
+            // Nothing is left that it could supersede. Taking it would let two replicas hand it to and fro.
+            return .superseded
+        } else if table.shared.fences.covers(metadata.version.timestamp.packed, in: KeySpace(of: key)) {
+            return .superseded
+        }
+        try makeRoomAndWrite(value, metadata, over: location, forKey: key, fingerprint, at: now)
+        return .applied
+    }
+
+    /// Merges an entry, unless its key space could not hold it even if it held nothing else.
+    mutating func admit(
+        _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        let limit = table.shared.keySpaces.maximumValueByteCount(forKey: key)
+        let byteCount = max(stored.count, metadata.encoding.claimedByteCount)
+        guard byteCount <= limit else {
+            table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
+            throw .valueTooLarge(byteCount: byteCount, maximumByteCount: limit)
+        }
+        return try merge(stored, metadata, forKey: key, fingerprint, at: now)
+    }
+
+    /// Makes a change; `stored` is the new value as it is to be stored.
+    mutating func make(
+        _ change: EntryChange, ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ stored: Span<UInt8>,
+        _ encoding: EntryMetadata.Encoding, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome? {
+        switch change {
+        case .none:
+            return nil
+        case .store(let version, let expiry):
+            let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
+            return try admit(stored, metadata, forKey: key, fingerprint, at: now)
+        case .rewrite(let value, let version, let expiry):
+            let metadata = EntryMetadata(version: version, expiry: expiry, encoding: .raw)
+            return try admit(value.span, metadata, forKey: key, fingerprint, at: now)
+        case .changeExpiry(let version, let expiry):
+            return try changeExpiry(to: expiry, version: version, forKey: key, fingerprint, at: now)
+        case .delete(let version):
+            return try merge(Span(), .tombstone(version: version), forKey: key, fingerprint, at: now)
+        }
+    }
+
+    /// Gives the live entry of `key` a new version and expiry; returns `nil` when there is no live entry.
+    private mutating func changeExpiry(
+        to expiry: WallTime?, version: Version, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        at now: WallTime
+    ) throws(StoreError) -> MergeOutcome? {
+        guard let location = table.directory.find(key, fingerprint), !table.isFlushed(location.entry),
+            location.entry.isLive(at: now)
+        else { return nil }
+        let held = location.entry
+        let incoming = EntryMetadata(version: version, expiry: expiry, encoding: held.metadata.encoding)
+        // The value compared is the one held, which stays in place.
+        switch JoinOrder(of: incoming, unsafe held.storedBytes.span, against: held, table.settings.dictionary)
+        {
+        case .lower: return .superseded
+        case .equal: return .alreadyHeld
+        case .greater: break
+        }
+        let byteCount = held.byteCount
+        guard byteCount <= table.hugeEntryByteCount else {
+            table.changeInPlace(location, fingerprint, to: incoming)
+            return .applied
+        }
+        guard let place = evictor.allocate(byteCount: byteCount, at: now, &table) else {
+            throw .noRoom(neededByteCount: byteCount, limitInBytes: table.budget.limitInBytes)
+        }
+        // Making room may have moved the entry, or evicted it.
+        guard let location = table.directory.find(key, fingerprint) else {
+            table.free(place)
+            return nil
+        }
+        let copy = table.arena.entry(at: place)
+        location.entry.copy(to: copy, marks: Self.rewrittenMarks)
+        copy.writeVersion(version, expiry: incoming.expiry)
+        table.replace(location, with: copy, at: place)
+        table.reclaimIfDue()
+        return .applied
+    }
+
+    /// Makes `stored` the entry of `key`, whose older entry is at `location`.
+    @inline(never)
+    private mutating func makeRoomAndWrite(
+        _ stored: Span<UInt8>, _ metadata: EntryMetadata, over location: HashIndex.Location?,
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime
+    ) throws(StoreError) {
+        let byteCount = Entry.byteCount(
+            keyByteCount: key.count, storedByteCount: stored.count, encoding: metadata.encoding)
+        // Nothing is evicted for what does not fit.
+        guard byteCount <= table.hugeEntryByteCount || byteCount <= evictor.largestEntryByteCount(in: table)
+        else {
+            table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
+            throw .entryExceedsShard(
+                byteCount: byteCount, maximumByteCount: evictor.largestEntryByteCount(in: table))
+        }
+        let isHuge = location.map { $0.entry.byteCount > table.hugeEntryByteCount } ?? false
+        let isAdded =
+            !metadata.isTombstone
+            && location.map { $0.entry.isTombstone || table.isFlushed($0.entry) } ?? true
+        if let location, !isHuge, let place = table.freePlace(byteCount: byteCount) {
+            write(stored, metadata, to: place, over: location, forKey: key, fingerprint)
+            if isAdded { table.observer?(.added, key) }
+            return
+        }
+        if let location, isHuge { table.hide(location, fingerprint) }
+        defer { if isHuge { table.directory.endHiding() } }
+        // Room is made in this order because making room may move or evict entries, but not take index buckets.
+        guard evictor.prepareIndex(at: now, &table),
+            let place = evictor.allocate(byteCount: byteCount, at: now, &table)
+        else {
+            table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
+            if isHuge { table.observer?(.evicted, key) }
+            throw .noRoom(neededByteCount: byteCount, limitInBytes: table.budget.limitInBytes)
+        }
+        // Only now is it certain whether the older entry is still there, and where.
+        let latest = location == nil || isHuge ? nil : table.directory.find(key, fingerprint)
+        write(stored, metadata, to: place, over: latest, forKey: key, fingerprint)
+        if isAdded { table.observer?(.added, key) }
+    }
+
+    private mutating func write(
+        _ stored: Span<UInt8>, _ metadata: EntryMetadata, to place: EntryReference,
+        over location: HashIndex.Location?, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint
+    ) {
+        let isRewritten = location.map { !$0.entry.isTombstone } ?? false
+        let marks =
+            metadata.isTombstone
+            ? .held : isRewritten ? Self.rewrittenMarks : evictor.newcomerMarks(fingerprint)
+        let entry = table.arena.entry(at: place)
+        entry.write(
+            key: key, slotIndex: fingerprint.slotIndex, metadata: metadata, stored: stored, marks: marks)
+        if let location {
+            table.replace(location, with: entry, at: place)
+            table.reclaimIfDue()
+        } else {
+            table.insert(entry, at: place, fingerprint)
+        }
+        if marks.contains(.newcomer) { evictor.putOnProbation(place, fingerprint, &table) }
+    }
+
+    // MARK: Giving entries up
+
+    /// Gives up the entry of `key` if it is older than `version`, for which there is no room.
+    mutating func evict(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, olderThan version: Version) {
+        evictor.evict(key, fingerprint, olderThan: version, &table)
+    }
+
+    /// Evicts values of a key space from the next page that has some, as long as it takes too much.
+    ///
+    /// When it `isGentle`, those that were used only lose their marks.
+    ///
+    /// - Returns: `false` at the end of the shard.
+    mutating func trimPage(
+        of space: KeySpace, from position: inout ArenaPosition, sparing key: Span<UInt8>, isGentle: Bool,
+        at now: WallTime
+    ) -> Bool {
+        let next = table.arena.firstPage(from: position.pageNumber) { $0.keySpaces >> space.number & 1 == 1 }
+        guard let number = next else { return false }
+        if number != position.pageNumber { position = ArenaPosition(pageNumber: number) }
+        defer { table.reclaimIfDue() }
+        var mayKeepSome = position.placeIndex > 0
+        while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &position.placeIndex) {
+            guard entry.keySpace == space, !entry.isTombstone else { continue }
+            mayKeepSome = true
+            guard !entry.hasKey(key) else { continue }
+            if isGentle, entry.marks.contains(.used), !entry.isExpired(at: now) {
+                entry.remove(.used)
+                continue
+            }
+            evictor.dropValue(entry, at: reference, now: now, &table)
+            guard table.shared.keySpaces.isOverLimit(space) else { return true }
+        }
+        if !mayKeepSome { table.forget(space, inPage: number) }
+        position = ArenaPosition(pageNumber: number + 1)
+        return true
+    }
+
+    /// Goes on with the sweep; returns `false` at the end of the shard, which then gives back what it does not use.
+    mutating func sweep(
+        budget: Int, at now: WallTime, extendingGraceBy extra: Duration, result: inout SweepResult
+    ) -> Bool {
+        let hasMore = expiry.sweep(
+            budget: budget, at: now, extendingGraceBy: extra, result: &result, &evictor, &table)
+        if hasMore { return true }
+        expiry = ExpirySweep()
+        table.releaseMemory()
+        return false
+    }
+
+    mutating func beginFlush(upTo stamp: HybridTimestamp) { evictor.beginFlush(upTo: stamp, &table) }
+
+    /// Forgets everything and gives the memory back; what has been counted stays.
+    mutating func removeAll() {
+        table.removeAll()
+        evictor.removeAll()
+    }
+
+    // MARK: Sharing memory
+
+    /// How much changes hands at a time: so little that nobody waits for long.
+    private var sharedStepByteCount: Int { 16 * table.arena.pageByteCount }
+
+    mutating func takePressure() -> MemoryPressure {
+        evictor.takePressure(liveEntryCount: table.liveEntryCount)
+    }
+
+    /// Gives up a little of what was not used lately, or of anything if that `isRegretted` elsewhere; returns how much.
+    mutating func giveMemory(isRegretted: Bool, at now: WallTime) -> Int {
+        let byteCount = min(table.spareByteCount, sharedStepByteCount)
+        if isRegretted {
+            _ = evictor.evict(for: .bytes(byteCount), at: now, &table)
+        } else {
+            evictor.dropUnused(byteCount: byteCount, at: now, &table)
+        }
+        return table.budget.release(downTo: table.budget.limitInBytes - byteCount)
+    }
+
+    /// Comes closer to a lower limit; returns whether there is more to do.
+    mutating func approach(limitInBytes target: Int, at now: WallTime) -> Bool {
+        let step = min(table.budget.limitInBytes - target, sharedStepByteCount)
+        // An index that has grown in between may leave no room.
+        guard step > 0, evictor.evict(for: .bytes(step), at: now, &table) else { return false }
+        table.budget.release(downTo: table.budget.limitInBytes - step)
+        return table.budget.limitInBytes > target
+    }
+
+    // MARK: Counting
+
+    /// Whether the shard has ever held a tombstone, or removed a value that had expired.
+    var hasHeldDeletions: Bool { table.hasHeldTombstone || evictor.counts.expirationCount > 0 }
+
+    /// Begins to keep digests, and adds up what is held.
+    ///
+    /// Nobody knows any more what was evicted before, so all of it may have been.
+    mutating func beginDigests(at now: WallTime) {
+        let hasEvicted = evictor.counts.evictionCount + evictor.counts.evictedTombstoneCount > 0
+        table.beginDigests(evictedStamp: hasEvicted ? HybridTimestamp(wall: now, counter: .max).packed : 0)
+    }
+
+    /// Counts a read that was made within the lock; returns how many hits there were.
+    mutating func count(_ outcome: ReadOutcome) -> UInt64 {
+        if outcome == .hit { reads.hitCount += 1 } else { reads.missCount += 1 }
+        if outcome == .deleted { reads.deletedMissCount += 1 }
+        if outcome == .expired { reads.expiredMissCount += 1 }
+        return reads.hitCount
+    }
+
+    /// Adds what the shard holds and has done to `total`.
+    func addStatistics(to total: inout StoreStatistics) {
+        total.liveEntryCount += table.liveEntryCount
+        total.tombstoneCount += table.sums.tombstoneCount
+        total.arenaByteCount += table.arena.byteCount
+        // What the arena has not taken of the budget, the index and the probation have.
+        total.indexByteCount += table.budget.usedByteCount - table.arena.byteCount
+        total.peakByteCount += table.budget.peakByteCount
+        total.digestByteCount += table.digests.byteCount
+        total.hitCount += reads.hitCount
+        total.missCount += reads.missCount
+        total.deletedMissCount += reads.deletedMissCount
+        total.expiredMissCount += reads.expiredMissCount
+        total.evictionCount += evictor.counts.evictionCount
+        total.evictedTombstoneCount += evictor.counts.evictedTombstoneCount
+        total.expirationCount += evictor.counts.expirationCount
+        total.returnCount += evictor.counts.returnCount
+        total.compressionSavedByteCount += table.sums.compressionSavedByteCount
+    }
+
+    /// Checks the parts, and adds up what each key space has here, by its number.
+    mutating func checkInvariants(keySpaceByteCounts: inout [Int]) {
+        evictor.checkInvariants()
+        table.checkInvariants(otherByteCount: evictor.byteCount, keySpaceByteCounts: &keySpaceByteCounts)
+    }
+}
