@@ -29,9 +29,6 @@ extension Rule {
         LongType("GridSimulator.Inspector", atMost: 1_050, "feeds every checker from one view of the run"),
         LongType(
             "GridSimulator.World", atMost: 2_000, "one event loop orders all members, clients and faults"),
-        LongType("GridMembership.Membership", atMost: 1_500, "probing, gossip and joining share their state"),
-        LongType("GridStore.Shard", atMost: 1_500, "index, eviction and expiry share their state"),
-        LongType("GridStore.ShardedStore", atMost: 1_100, "wraps every operation of a shard in its lock"),
     ]
 
     /// A nested type counts by itself, and so does the code of one file that is outside of any type.
