@@ -14,7 +14,9 @@ struct PlacementCommand {
             let table = PlacementTable(members: Array(members.dropLast()), configuration: configuration)
             let larger = PlacementTable(members: members, configuration: configuration)
             let indexes = (0..<UInt16(count))
-            let primaries = indexes.map(table.primarySlotCount).max() ?? 0
+            let primaries =
+                indexes.map { member in SlotSet.all.sorted.count { table.primary(of: $0) == member } }.max()
+                ?? 0
             let copies = indexes.map(table.slotCount).max() ?? 0
             let moved = Self.movement(from: table, to: larger)
             let (slots, owners) = (KeySlot.count, table.ownerCount)

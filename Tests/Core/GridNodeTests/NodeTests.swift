@@ -223,7 +223,7 @@ struct NodeTests {
         let ownership = cluster.replicas[1].ownership
         let waiting = ownership.outboxes.compactMap { $0?.statistics.waitingSlotCount }
         #expect(waiting.reduce(0, +) >= owned.count)
-        #expect(ownership.table.slotCount(of: 1) == 0)
+        #expect(ownership.table.slots(ownedBy: 1).count == 0)
         #expect(!cluster.hasLeft(1))
         #expect(cluster.memberNames(0).count == 4)
         #expect(cluster.replicas[1].acceptsRequests)

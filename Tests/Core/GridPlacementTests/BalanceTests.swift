@@ -11,7 +11,7 @@ struct BalanceTests {
         let table = makeTable(makeMembers(memberCount))
 
         let primaries = (0..<UInt16(memberCount)).map { table.primarySlotCount(of: $0) }
-        let copies = (0..<UInt16(memberCount)).map { table.slotCount(of: $0) }
+        let copies = (0..<UInt16(memberCount)).map { table.slots(ownedBy: $0).count }
 
         #expect(primaries.reduce(0, +) == 16_384)
         #expect(copies.reduce(0, +) == 3 * 16_384)
@@ -28,7 +28,7 @@ struct BalanceTests {
         for (index, member) in table.members.enumerated() {
             let weight = Int(member.weight)
             let primaries = table.primarySlotCount(of: UInt16(index))
-            let copies = table.slotCount(of: UInt16(index))
+            let copies = table.slots(ownedBy: UInt16(index)).count
             #expect(primaries * 24 * 100 <= 106 * 16_384 * weight)
             #expect(primaries * 24 * 100 >= 80 * 16_384 * weight)
             #expect(copies * 24 * 100 <= 106 * 3 * 16_384 * weight)
@@ -40,9 +40,9 @@ struct BalanceTests {
     func heavyMember() {
         let table = makeTable(makeMembers(5, weight: { $0 == 0 ? 100 : 1 }))
 
-        #expect(table.slotCount(of: 0) == 16_384)
+        #expect(table.slots(ownedBy: 0).count == 16_384)
         for member in 1..<UInt16(5) {
-            let slotCount = table.slotCount(of: member)
+            let slotCount = table.slots(ownedBy: member).count
             #expect((7_300...8_700).contains(slotCount), "\(slotCount)")
         }
     }
@@ -75,7 +75,7 @@ struct BalanceTests {
 
         for (zone, size) in [("a", 2), ("b", 3), ("c", 15)] {
             let counts = table.members.indices.filter { table.members[$0].zone == zone }
-                .map { table.slotCount(of: UInt16($0)) }
+                .map { table.slots(ownedBy: UInt16($0)).count }
             #expect(counts.count == size)
             #expect(counts.reduce(0, +) == 16_384)
             #expect((counts.max() ?? 0) * 100 * size <= 106 * 16_384)

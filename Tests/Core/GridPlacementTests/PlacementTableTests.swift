@@ -43,7 +43,7 @@ struct PlacementTableTests {
         #expect(table.owners(of: slot).isEmpty)
         #expect(table.primary(of: slot) == nil)
         #expect(!table.owns(0, slot))
-        #expect(table.slotCount(of: 0) == 0)
+        #expect(table.slots(ownedBy: 0).count == 0)
         #expect(table.slots(ownedBy: 0).ranges.isEmpty)
         #expect(table.index(of: NodeID(name: "node-0", epoch: 1)) == nil)
     }
@@ -52,7 +52,7 @@ struct PlacementTableTests {
     func singleMember() {
         let table = makeTable(makeMembers(1))
 
-        #expect(table.slotCount(of: 0) == 16_384)
+        #expect(table.slots(ownedBy: 0).count == 16_384)
         #expect(table.primarySlotCount(of: 0) == 16_384)
         #expect(table.slots(ownedBy: 0).ranges == [0..<16_384])
     }
@@ -71,7 +71,7 @@ struct PlacementTableTests {
 
         let index = try #require(table.index(of: NodeID(name: "node-2", epoch: 1)))
         #expect(table.members.count == 4)
-        #expect(table.slotCount(of: index) == 0)
+        #expect(table.slots(ownedBy: index).count == 0)
         #expect(table.ownerCount == 3)
     }
 
@@ -155,7 +155,7 @@ struct PlacementTableTests {
             let ranges = table.slots(ownedBy: member).ranges
             let slots = ranges.joined().map { KeySlot(index: UInt16($0)) }
             #expect(slots == allSlots.filter { table.owns(member, $0) })
-            #expect(slots.count == table.slotCount(of: member))
+            #expect(slots.count == table.slots(ownedBy: member).count)
             for (range, next) in zip(ranges, ranges.dropFirst()) {
                 #expect(range.upperBound < next.lowerBound)
             }

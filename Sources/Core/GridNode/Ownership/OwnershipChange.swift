@@ -86,10 +86,8 @@ struct OwnershipChange {
                 if owners.contains(where: { $0 == new.localIndex }) {
                     replica.keepCarried(form, forKey: key)
                 }
-                for target in owners.compactMap({ new.outboxes[Int($0)] }) {
-                    if target.enqueue(key, in: slot, carryingOn: form) == .wakesFlusher {
-                        woken.append(target)
-                    }
+                woken += owners.compactMap { new.outboxes[Int($0)] }.filter {
+                    $0.enqueue(key, in: slot, carryingOn: form) == .wakesFlusher
                 }
             }
         }

@@ -1,6 +1,5 @@
 import GridDeterminism
 import GridIdentity
-import GridLink
 import GridMembership
 import GridPlacement
 import GridReplication

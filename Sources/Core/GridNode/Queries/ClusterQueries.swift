@@ -1,8 +1,5 @@
 import GridCollections
 import GridDeterminism
-import GridIdentity
-import GridLink
-import GridPlacement
 import GridReplication
 import GridStore
 import GridWire

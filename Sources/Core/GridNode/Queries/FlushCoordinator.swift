@@ -1,7 +1,6 @@
 import GridCollections
 import GridDeterminism
 import GridIdentity
-import GridLink
 import GridPlacement
 import GridReplication
 import GridStore

@@ -154,7 +154,8 @@ struct PeerRPC: ~Copyable {
 
     /// Forgets the next alarms as long as they are for requests that were answered.
     mutating func skipObsoleteAlarms() {
-        while case .request(let request) = alarms.first, !isPending(request) { alarms.removeFirst() }
+        alarms.skip { [requests] in if case .request(let key) = $0 { !requests.contains(key) } else { false }
+        }
     }
 
     // MARK: Peers

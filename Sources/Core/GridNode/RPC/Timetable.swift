@@ -20,10 +20,6 @@ struct Timetable<Task: Sendable>: Sendable {
     /// When the first task is due.
     var next: Instant { items.first?.instant ?? .distantFuture }
 
-    var first: Task? { items.first?.task }
-
-    mutating func removeFirst() { _ = items.popFirst() }
-
     mutating func add(_ task: Task, at instant: Instant) { items.insert(Item(instant: instant, task: task)) }
 
     /// Removes and returns the first task if it is due.

@@ -101,8 +101,7 @@ struct BoundedReadCoordinator: ~Copyable {
         _ reader: inout WireReader, _ header: DataHeader, on link: LinkID, over rpc: inout PeerRPC,
         at now: Moment
     ) throws(WireError) {
-        let key = [UInt8](
-            copying: try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount))
+        let key = try reader.readKey()
         let stamp = HybridTimestamp(packed: try reader.readUInt64())
         let proofs = prover.prove(
             key, upTo: stamp, for: .peer(link, request: header.request), over: &rpc, at: now)

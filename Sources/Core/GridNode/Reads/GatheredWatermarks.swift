@@ -1,4 +1,3 @@
-import GridIdentity
 import GridPlacement
 import GridReplication
 import GridVersioning

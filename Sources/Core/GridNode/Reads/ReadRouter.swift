@@ -1,11 +1,8 @@
-import GridCollections
 import GridDeterminism
 import GridIdentity
-import GridLink
 import GridPlacement
 import GridReplication
 import GridStore
-import GridVersioning
 import GridWire
 
 /// Answers reads from this node's own memory, for its users and for peers, and says who has to be asked otherwise.

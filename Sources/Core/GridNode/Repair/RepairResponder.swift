@@ -4,7 +4,6 @@ import GridLink
 import GridPlacement
 import GridReplication
 import GridStore
-import GridVersioning
 import GridWire
 
 /// Answers the questions that the ``RepairScheduler`` of another owner asks about this node's copy.

@@ -1,10 +1,7 @@
-import GridCollections
 import GridDeterminism
 import GridIdentity
-import GridPlacement
 import GridReplication
 import GridStore
-import GridVersioning
 import GridWire
 
 /// Anti-entropy with one other owner: finds out what either of them lacks, one question at a time.

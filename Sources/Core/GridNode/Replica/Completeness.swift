@@ -30,12 +30,7 @@ final class Completeness: Sendable {
     }
 
     /// Other members own what is not in `slots`.
-    func keep(_ slots: SlotSet) {
-        state.withLock { state in
-            guard !state.slots.isEmpty else { return }
-            state.slots = state.slots.subtracting(SlotSet.all.subtracting(slots))
-        }
-    }
+    func keep(_ slots: SlotSet) { state.withLock { $0.slots = $0.slots.intersection(slots) } }
 
     /// Members that were given up, and seeds that never answered: they may accept writes where nobody hears of it.
     var absentees: [NodeID] {

@@ -21,8 +21,8 @@ final class RefusedCopies: Sendable {
     ///
     /// `isDelivered` tells whether every outbox has delivered the writes up to a stamp.
     func arrival(at now: HybridTimestamp, _ isDelivered: (HybridTimestamp) -> Bool) -> HybridTimestamp? {
-        let latest = state.withLock { $0.latest }
-        guard let latest else { return state.withLock { $0.arrival } }
+        let (pending, arrival) = state.withLock { ($0.latest, $0.arrival) }
+        guard let latest = pending else { return arrival }
         guard isDelivered(latest) else { return nil }
         return state.withLock { state in
             guard state.latest == latest else { return nil }

@@ -2,7 +2,6 @@ import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
-import GridPlacement
 import GridReplication
 import GridStore
 import GridVersioning

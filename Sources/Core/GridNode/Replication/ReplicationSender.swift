@@ -4,7 +4,6 @@ import GridIdentity
 import GridLink
 import GridPlacement
 import GridReplication
-import GridStore
 import GridWire
 
 /// Drains the outboxes that are assigned to one data plane: batches, retries, detours and the pace of handoffs.

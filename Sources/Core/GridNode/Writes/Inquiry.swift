@@ -153,8 +153,7 @@ extension WireWriter {
 extension WireReader {
     @_lifetime(self: copy self)
     mutating func readInquiry() throws(WireError) -> Inquiry {
-        let key = [UInt8](
-            copying: try readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount))
+        let key = try readKey()
         let flags = try readUInt8()
         return Inquiry(
             key: key, wantsEntry: flags & InquiryFlags.wantsEntry != 0,

@@ -201,8 +201,7 @@ extension WireReader {
         case OrderTag.update: return .update(try readEntryUpdate())
         case OrderTag.transaction: return .transaction(try readSlotTransaction())
         case OrderTag.read, OrderTag.thoroughRead:
-            let key = try readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
-            return .read(key: [UInt8](copying: key), isThorough: tag == OrderTag.thoroughRead)
+            return .read(key: try readKey(), isThorough: tag == OrderTag.thoroughRead)
         default: throw .invalidValue(field: "decision", value: UInt64(tag))
         }
     }

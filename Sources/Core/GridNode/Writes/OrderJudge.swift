@@ -1,6 +1,5 @@
 import GridDeterminism
 import GridIdentity
-import GridPlacement
 import GridReplication
 import GridStore
 import GridVersioning

@@ -68,8 +68,4 @@ extension WireReader {
         return transaction
     }
 
-    @_lifetime(self: copy self)
-    private mutating func readKey() throws(WireError) -> [UInt8] {
-        [UInt8](copying: try readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount))
-    }
 }

@@ -161,7 +161,7 @@ extension WireReader {
     }
 
     @_lifetime(self: copy self)
-    fileprivate mutating func readKey() throws(WireError) -> [UInt8] {
+    package mutating func readKey() throws(WireError) -> [UInt8] {
         [UInt8](copying: try readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount))
     }
 }
