@@ -50,22 +50,7 @@ extension ShardedStore {
     /// processor has under way. It changes nothing but the time.
     ///
     /// Source: Chen, Ailamaki, Gibbons, Mowry, "Improving Hash Join Performance through Prefetching" (ICDE 2004), group prefetching.
-    package func prefetch(_ fingerprints: Span<KeyFingerprint>) {
-        guard let registration = shared.readers.enter(shard: ReaderRegistry.everyShard) else { return }
-        defer { registration.leave() }
-        var buckets = InlineArray<16, HashBucket?>(repeating: nil)
-        let indices = 0..<min(fingerprints.count, buckets.count)
-        for index in indices {
-            buckets[index] = reader.directory(of: fingerprints[index].slot).firstBucket(
-                of: fingerprints[index])
-            buckets[index]?.prefetch()
-        }
-        for index in indices {
-            guard let bucket = buckets[index] else { continue }
-            reader.directory(of: fingerprints[index].slot).likelyEntry(of: fingerprints[index], in: bucket)?
-                .prefetchAll()
-        }
-    }
+    package func prefetch(_ fingerprints: Span<KeyFingerprint>) { reader.prefetch(fingerprints) }
 
     /// The keys that were read most lately, the hottest first.
     ///

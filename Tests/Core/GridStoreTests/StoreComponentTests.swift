@@ -147,7 +147,7 @@ struct StoreComponentTests {
         let looks = ["10", "1000"].map(bytes).map { key in
             let fingerprint = store.fingerprint(of: key.span)
             // The second look comes first here, because it registers the thread.
-            let second = store.reader.visitEntry(of: key.span, fingerprint, { _ in false }, { _ in })
+            let second = store.reader.visitEntry(of: key.span, fingerprint, { _ in false }, { _, _ in })
             let first = store.reader.visitLikelyEntry(of: key.span, fingerprint, { _ in false }, { _ in })
             return (first: first, second: second)
         }

@@ -152,7 +152,7 @@ extension HashIndex {
         directory.homes.bucket(target).clear()
         var next: HashBucket? = directory.homes.bucket(source)
         while let bucket = next {
-            directory.prefetchEntries(of: bucket)
+            for lane in 0..<bucket.count { directory.entry(at: bucket.reference(at: lane)).prefetch() }
             for lane in 0..<bucket.count where moves(bucket.reference(at: lane)) {
                 append(bucket.reference(at: lane), tag: bucket.tag(at: lane), toHome: target)
             }

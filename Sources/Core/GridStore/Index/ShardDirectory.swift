@@ -158,11 +158,6 @@ import Synchronization
         return Self.homeNumber(of: fingerprint.hash, among: range & 0xFFFF_FFFF, mask: range >> 32)
     }
 
-    /// Asks for all entries of a bucket, before they are needed.
-    func prefetchEntries(of bucket: HashBucket) {
-        for lane in 0..<bucket.count { entry(at: bucket.reference(at: lane)).prefetch() }
-    }
-
     /// The next bucket of a chain.
     @inline(__always)
     func overflow(of bucket: HashBucket) -> HashBucket? {

@@ -41,6 +41,22 @@ final class StoreReader: Sendable {
 
     func hottest(limit: Int) -> [HotKey] { hotKeys.withLock { $0.hottest(limit: limit) } }
 
+    func prefetch(_ fingerprints: Span<KeyFingerprint>) {
+        guard let registration = readers.enter(shard: ReaderRegistry.everyShard) else { return }
+        defer { registration.leave() }
+        var buckets = InlineArray<16, HashBucket?>(repeating: nil)
+        let indices = 0..<min(fingerprints.count, buckets.count)
+        for index in indices {
+            buckets[index] = directory(of: fingerprints[index].slot).firstBucket(of: fingerprints[index])
+            buckets[index]?.prefetch()
+        }
+        for index in indices {
+            guard let bucket = buckets[index] else { continue }
+            directory(of: fingerprints[index].slot).likelyEntry(of: fingerprints[index], in: bucket)?
+                .prefetchAll()
+        }
+    }
+
     /// What `body` makes of a live entry, or `nil` when there is none.
     @inline(__always)
     func read<Result>(
