@@ -16,6 +16,11 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Flushes as fences.
     package static let flushFences = Capabilities(rawValue: 8)
 
+    /// Requests to discard entries that evicted changes may have replaced.
+    package static let discarding = Capabilities(rawValue: 16)
+
     /// What this code understands.
-    package static let current: Capabilities = [.unsupportedReply, .extendedEntries, .ordering, .flushFences]
+    package static let current: Capabilities = [
+        .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding,
+    ]
 }

@@ -340,6 +340,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             try boundedReads.serveWatermark(message, &reader, over: &rpc, at: now)
         case DataKind.check: try responder.serveCheck(message, &reader, over: &rpc, at: now)
         case DataKind.compare: try responder.serveQuestions(message, &reader, over: &rpc, at: now)
+        case DataKind.discard: try responder.serveDiscards(message, &reader, over: &rpc, at: now)
         case DataKind.request: try responder.serveRequests(message, &reader, over: &rpc)
         case DataKind.publish: rpc.effects.messages.append(try reader.readChannelMessage())
         case DataKind.trace: traces.announce(header.request, on: link, try reader.readTraceContext())
@@ -389,6 +390,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 kind == DataKind.checkAnswer
                     ? .check(try reader.readDigestAnswer()) : .slots(try reader.readSlotAnswers()),
                 of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
+        case .comparison(let outbox) where kind == DataKind.discardAnswer:
+            sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch, .indirectBatch, .comparison:
             return
         }

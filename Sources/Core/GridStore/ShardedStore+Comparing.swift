@@ -1,5 +1,6 @@
 package import GridDeterminism
 package import GridIdentity
+package import GridVersioning
 
 /// What owners need to find out how their copies differ.
 ///
@@ -75,6 +76,14 @@ extension ShardedStore {
 
     /// Whether any key may be missing for lack of room.
     package var hasEvicted: Bool { shards.contains { $0.directory.hasEvicted } }
+
+    /// Evicts the entry of `key` unless it is newer than `version`.
+    package func evict(_ key: Span<UInt8>, upTo version: Version) {
+        let fingerprint = fingerprint(of: key)
+        let next = Version(
+            timestamp: HybridTimestamp(packed: version.timestamp.packed + 1), origin: OriginTag(rawValue: 0))
+        shard(of: fingerprint.slot).withLock { $0.evict(key, fingerprint, olderThan: next) }
+    }
 
     /// The node wants everything of a slot that it has lost, because it has become an owner.
     package func forgetEvictions(in slot: KeySlot) {

@@ -1,9 +1,11 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
 import GridPlacement
 import GridReplication
 import GridStore
+import GridVersioning
 import GridWire
 
 /// Answers the questions that the ``RepairScheduler`` of another owner asks about this node's copy.
@@ -86,6 +88,28 @@ struct RepairResponder {
         guard let outbox = rpc.outbox(behind: message.link, in: replica.ownership) else { return }
         for request in requests {
             rpc.effects.wake(outbox, after: outbox.enqueue(request.selection, of: request.slot))
+        }
+    }
+
+    /// This node has missed changes, and an owner that had them has evicted some: in doubt, a miss.
+    func serveDiscards(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
+    ) throws(WireError) {
+        for request in try reader.readEntryRequests() {
+            var cursor: ScanCursor? = .start
+            while let position = cursor {
+                var doomed: [(key: [UInt8], version: Version)] = []
+                cursor = replica.store.scan(slot: request.slot, from: position, limit: 256) {
+                    key, metadata, _ in
+                    guard !metadata.isTombstone,
+                        request.selection.contains(KeyVersion(metadata.version, ofKey: key))
+                    else { return }
+                    doomed.append(([UInt8](copying: key), metadata.version))
+                }
+                for (key, version) in doomed { replica.store.evict(key.span, upTo: version) }
+            }
+        }
+        rpc.reply(kind: DataKind.discardAnswer, to: message.header.request, on: message.link, at: now) { _ in
         }
     }
 

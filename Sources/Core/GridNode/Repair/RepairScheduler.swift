@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridIdentity
+import GridLink
 import GridReplication
 import GridStore
 import GridWire
@@ -14,6 +15,8 @@ struct RepairScheduler: Sendable {
         case check(DigestAnswer)
         /// What it holds of some slots.
         case slots([SlotAnswer])
+        /// It has evicted what it was told to.
+        case discarded
     }
 
     private struct Comparison: Sendable {
@@ -23,6 +26,10 @@ struct RepairScheduler: Sendable {
         var slots = ReplicaComparison()
         /// What this node lacks of them.
         var lacking: [EntryRequest] = []
+        /// Those of which the other owner has missed changes that nobody remembers by key.
+        var missed = SlotSet()
+        /// The slots that are finished when the other owner has discarded what is doubtful.
+        var doubted: [ReplicaComparison.Outcome] = []
         /// Versions that end before this are left out.
         var cutoff = WallTime(milliseconds: 0)
         /// What the latest check is about.
@@ -53,6 +60,12 @@ struct RepairScheduler: Sendable {
     mutating func advance(over rpc: inout PeerRPC, at now: Moment) -> Duration? {
         guard !isUnderWay, outbox.needsComparison else { return nil }
         guard replica.store.prepareDigests(at: now.wall) else { return configuration.batchWindow }
+        guard comparison.doubted.isEmpty else {
+            let requests = comparison.doubted.map {
+                EntryRequest(slot: $0.slot, selection: $0.difference.doubtful)
+            }
+            return ask(DataKind.discard, over: &rpc, at: now) { $0.write(requests) }
+        }
         if comparison.slots.isEmpty, !takeUpSlots(at: now) {
             return outbox.takeCheck() ? check(over: &rpc, at: now) : nil
         }
@@ -69,17 +82,21 @@ struct RepairScheduler: Sendable {
         comparison.request = nil
         if answer != nil { patience.confirmed(after: now.instant.elapsed(since: sentAt)) }
         switch answer {
-        case .check(let answer) where comparison.slots.isEmpty:
+        case .discarded where !comparison.doubted.isEmpty:
+            for outcome in exchange(&comparison.doubted, with: []) { finish(outcome) }
+        case .check(let answer) where comparison.slots.isEmpty && comparison.doubted.isEmpty:
             rpc.statistics.differingSlotCount += UInt64(learn(answer, at: now))
-        case .slots(let answers):
-            learn(answers)
+        case .slots(let answers) where comparison.doubted.isEmpty:
+            learn(
+                answers,
+                mayDiscard: rpc.links.capabilities(at: outbox.address)?.contains(.discarding) ?? false)
             guard comparison.slots.isEmpty || comparison.lacking.count >= EntryRequest.gatheredCount,
                 !comparison.lacking.isEmpty
             else { break }
             // When the message is lost, the next check finds the difference again.
             let requests = exchange(&comparison.lacking, with: [])
             rpc.tell(outbox.address, kind: DataKind.request, at: now) { $0.write(requests) }
-        case .check, nil:
+        case .check, .slots, .discarded, nil:
             abandon()
             return false
         }
@@ -99,6 +116,7 @@ struct RepairScheduler: Sendable {
     /// Takes up the next slots of the outbox; returns whether there are any.
     private mutating func takeUpSlots(at now: Moment) -> Bool {
         while let batch = outbox.beginComparison() {
+            comparison.missed = outbox.takeMissed(among: batch.slots)
             guard batch.reason != .repair else {
                 comparison.cutoff = now.wall + SharedDigest.margin
                 comparison.slots.begin(repairing: batch.slots)
@@ -106,7 +124,11 @@ struct RepairScheduler: Sendable {
             }
             let isHandOver = batch.reason == .handOver
             let digests = replica.store.digests(asOf: WallTime(milliseconds: 0))
-            let filled = digests.filled(among: batch.slots)
+            let emptied =
+                replica.store.hasEvicted
+                ? comparison.missed.sorted.filter { replica.store.evictedStamp(in: $0) != 0 } : []
+            let filled = digests.filled(among: batch.slots).union(SlotSet(emptied))
+            comparison.missed = comparison.missed.intersection(filled)
             outbox.finishComparison(ofEmpty: batch.slots.subtracting(filled), isHandOver: isHandOver)
             guard !filled.isEmpty else { continue }
             // Whatever has not ended yet counts.
@@ -151,6 +173,7 @@ struct RepairScheduler: Sendable {
     }
 
     private mutating func abandon() {
+        outbox.noteMissed(comparison.missed)
         comparison = Comparison()
         outbox.abandonComparison()
     }
@@ -173,15 +196,18 @@ struct RepairScheduler: Sendable {
         return differing.count
     }
 
-    private mutating func learn(_ answers: [SlotAnswer]) {
+    private mutating func learn(_ answers: [SlotAnswer], mayDiscard: Bool) {
         let (store, cutoff) = (replica.store, comparison.cutoff)
         let outcomes = comparison.slots.receive(
             answers, ownEvictedStamp: store.evictedStamp(in:),
             ownVersions: { store.keyVersions(of: $0, asOf: cutoff, limit: Self.maximumVersionCount) })
         for outcome in outcomes {
             let difference = outcome.difference
-            outbox.finishComparison(
-                of: outcome.slot, isHandOver: outcome.isHandOver, lacking: difference.toSend)
+            if mayDiscard, difference.doubtful != .nothing, comparison.missed.contains(outcome.slot) {
+                comparison.doubted.append(outcome)
+            } else {
+                finish(outcome)
+            }
             if !outcome.isHandOver { replica.counters.count(.repaired, times: difference.toSend.count) }
             // Who hands a slot over may find that its new owner has more already, and has no use for it.
             guard difference.toRequest != .nothing, replica.owns(outcome.slot) else { continue }
@@ -190,7 +216,16 @@ struct RepairScheduler: Sendable {
                 EntryRequest(slot: outcome.slot, selection: difference.toRequest))
         }
         // The repair may be lost, and a third owner may lack the same.
-        let repaired = outcomes.filter { $0.difference != SlotDifference() && evicted.contains($0.slot) }
+        let repaired = outcomes.filter {
+            ($0.difference.toSend != .nothing || $0.difference.toRequest != .nothing)
+                && evicted.contains($0.slot)
+        }
         replica.ownership.suspect(SlotSet(repaired.map(\.slot)))
+    }
+
+    private mutating func finish(_ outcome: ReplicaComparison.Outcome) {
+        comparison.missed.remove(outcome.slot)
+        outbox.finishComparison(
+            of: outcome.slot, isHandOver: outcome.isHandOver, lacking: outcome.difference.toSend)
     }
 }

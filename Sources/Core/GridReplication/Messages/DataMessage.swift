@@ -70,13 +70,17 @@ package enum DataKind {
     package static let barrier: UInt8 = 62
     /// The answer to that, without content.
     package static let barrierAnswer: UInt8 = 63
+    /// Entries that the receiver is to evict, each slot as an ``EntryRequest``.
+    package static let discard: UInt8 = 64
+    /// The answer to that, without content.
+    package static let discardAnswer: UInt8 = 65
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
 
     /// Whether a kind is an answer that this version knows.
     package static func isAnswer(_ kind: UInt8) -> Bool {
-        !isRequest(kind) && (replicated...barrierAnswer).contains(kind)
+        !isRequest(kind) && (replicated...discardAnswer).contains(kind)
             && kind != news && kind != replicateIndirectly && kind != trace
     }
 }

@@ -43,6 +43,9 @@ struct BatchComposer {
         self.byteLimit = byteLimit
     }
 
+    /// The slots of which an entry that the owner lacks may have been evicted since the comparison.
+    private(set) var shortSlots = SlotSet()
+
     var isFull: Bool {
         scan != nil || entries.bytes.count >= byteLimit || stepCount >= Self.maximumStepCount
     }
@@ -87,7 +90,7 @@ struct BatchComposer {
     }
 
     private mutating func add(_ delivery: SlotDelivery, from start: ScanCursor, _ store: ShardedStore) {
-        let selection = delivery.selection
+        let (selection, countBefore) = (delivery.selection, entryCount)
         var cursor = selection == .nothing ? nil : start
         while let position = cursor, !isFull {
             stepCount += 1
@@ -97,6 +100,11 @@ struct BatchComposer {
                 entries.writeEntry(key: key, metadata: metadata, stored: stored)
                 entryCount += 1
             }
+        }
+        if cursor == nil, selection != .everything, entryCount - countBefore < selection.count,
+            store.evictedStamp(in: delivery.slot) != 0
+        {
+            shortSlots.insert(delivery.slot)
         }
         if let cursor {
             scan = .slot(delivery, from: cursor)

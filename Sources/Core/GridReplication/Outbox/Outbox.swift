@@ -59,7 +59,9 @@ package final class Outbox: Sendable {
         self.number = number
         self.limits = limits
         self.lostAt = lostAt
-        state = Locked(OutboxState(limits: limits))
+        var state = OutboxState(limits: limits)
+        if lostAt != .zero { state.noteMissed(.all) }
+        self.state = Locked(state)
     }
 
     /// Remembers that the entry of `key`, which this node holds, has changed, or in a repetition that the owner may lack it.
@@ -163,6 +165,15 @@ package final class Outbox: Sendable {
         state.withLock { $0.beginComparison() }
     }
 
+    /// Of which of these slots the owner has missed changes without their keys being known: it was given up, or too many waited.
+    ///
+    /// It is up to the caller from now on, who hands back with ``noteMissed(_:)`` what it cannot finish.
+    package func takeMissed(among slots: SlotSet) -> SlotSet {
+        state.withLock { $0.takeMissed(among: slots) }
+    }
+
+    package func noteMissed(_ slots: SlotSet) { state.withLock { $0.noteMissed(slots) } }
+
     /// It is known what the owner lacks of a slot: it will be sent.
     package func finishComparison(of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection) {
         state.withLock { $0.finishComparison(of: slot, isHandOver: isHandOver, lacking: selection) }
@@ -199,7 +210,11 @@ package final class Outbox: Sendable {
         }
         guard !composer.isEmpty else { return nil }
         composer.write(settledSlots: settled(composer.finishedSlots), into: &writer)
-        state.withLock { $0.composed(batch, oldestChange: composer.oldestChange, rest: composer.scan) }
+        state.withLock { state in
+            state.composed(batch, oldestChange: composer.oldestChange, rest: composer.scan)
+            state.noteMissed(composer.shortSlots)
+            state.slots.insert(composer.shortSlots, for: .repair)
+        }
         return composer.content
     }
 

@@ -63,6 +63,8 @@ struct OutboxState: Sendable {
     private var firstExpiry = WallTime.maximum
     private var keyByteCount = 0
     var slots = RepairQueue()
+    /// The slots of which the owner has missed changes that nobody remembers by key; this node may have evicted them since.
+    private var missed = SlotSet()
     /// What comparisons found that the owner lacks, or what it asked for.
     private var deliveries = Deliveries()
     /// The slots that were handed over, and of which the owner lacks nothing; it does not know yet.
@@ -174,7 +176,10 @@ struct OutboxState: Sendable {
         let current = keys[key]
         if added.carried == nil {
             // It will be compared as it is then.
-            if slots[.handOver].contains(added.slot) { return wake() }
+            guard !slots[.handOver].contains(added.slot) else {
+                missed.insert(added.slot)
+                return wake()
+            }
             let isFull =
                 keys.count >= limits.keyCount || keyByteCount + key.count > limits.keyByteCount
             if isFull, current == nil { return overflow(into: added.slot) }
@@ -246,6 +251,7 @@ struct OutboxState: Sendable {
     private mutating func overflow(into slot: KeySlot) -> Outbox.Admission {
         overflowCount += 1
         if PlantedDefect.silentOverflow.isPlanted { return wake() }
+        missed.insert(slot)
         // By then the entry may have been evicted here.
         slots.insert(slot, for: .gap)
         slots.insert(slot, for: .repair)
@@ -266,6 +272,15 @@ struct OutboxState: Sendable {
     }
 
     // MARK: Comparing
+
+    mutating func noteMissed(_ slots: SlotSet) { missed.formUnion(slots) }
+
+    /// Removes and returns those of `slots` that are missed.
+    mutating func takeMissed(among slots: SlotSet) -> SlotSet {
+        guard !missed.isEmpty else { return missed }
+        defer { missed = missed.subtracting(slots) }
+        return missed.intersection(slots)
+    }
 
     mutating func beginComparison() -> (slots: SlotSet, reason: RepairReason)? {
         slots.take(isSending: slotCountToSend > 0 || flights.contains(where: \.hasSlots))

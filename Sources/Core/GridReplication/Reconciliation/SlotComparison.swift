@@ -8,6 +8,8 @@ package struct SlotDifference: Hashable, Sendable {
     package var toSend = SlotSelection.nothing
     /// What this one lacks.
     package var toRequest = SlotSelection.nothing
+    /// What only the other one holds, and is no newer than what this one has evicted: a change that is gone may have replaced it.
+    package var doubtful = SlotSelection.nothing
 
     package init(toSend: SlotSelection = .nothing, toRequest: SlotSelection = .nothing) {
         self.toSend = toSend
@@ -93,12 +95,14 @@ package struct SlotComparison: Sendable {
             stage = .decoding(SymbolDecoder(), nil)
             return nil
         case .tooMany:
-            return giveUp(isEvicting: ownEvictedStamp != 0)
+            return giveUp(isEvicting: ownEvictedStamp != 0, hasEvicted: ownEvictedStamp != 0)
         case .versions(let versions, let stamp):
             if versions.isEmpty, isHandOver, min(stamp, greatestEvictedStamp) == 0 {
                 return SlotDifference(toSend: .everything)
             }
-            guard let own = own ?? ownVersions() else { return giveUp(isEvicting: stamp != 0) }
+            guard let own = own ?? ownVersions() else {
+                return giveUp(isEvicting: stamp != 0, hasEvicted: ownEvictedStamp != 0)
+            }
             let sorted = versions.sorted()
             let (mine, theirs) = (Self.missing(from: sorted, own), Self.missing(from: own, sorted))
             return difference(mine, theirs, evictedStamp: stamp, ownEvictedStamp: ownEvictedStamp)
@@ -106,7 +110,9 @@ package struct SlotComparison: Sendable {
             guard case .decoding(var decoder, let known) = stage, symbols.count == askedSymbolCount else {
                 return unanswered
             }
-            guard let own = own ?? ownVersions() else { return giveUp(isEvicting: stamp != 0) }
+            guard let own = own ?? ownVersions() else {
+                return giveUp(isEvicting: stamp != 0, hasEvicted: ownEvictedStamp != 0)
+            }
             self.own = own
             var encoder = known ?? SymbolEncoder(own)
             decoder.receive(symbols, encoder.next(symbols.count))
@@ -118,7 +124,8 @@ package struct SlotComparison: Sendable {
                 return difference(mine, theirs, evictedStamp: stamp, ownEvictedStamp: ownEvictedStamp)
             }
             guard !decoder.isContradictory, decoder.symbolCount < Self.maximumSymbolCount else {
-                return giveUp(isEvicting: stamp != 0 || ownEvictedStamp != 0)
+                return giveUp(
+                    isEvicting: stamp != 0 || ownEvictedStamp != 0, hasEvicted: ownEvictedStamp != 0)
             }
             return nil
         }
@@ -128,9 +135,11 @@ package struct SlotComparison: Sendable {
     package var unanswered: SlotDifference { SlotDifference(toSend: isHandOver ? .everything : .nothing) }
 
     /// Sends everything both ways, unless that would bring back what one of them has evicted.
-    private func giveUp(isEvicting: Bool) -> SlotDifference {
-        guard isHandOver || !isEvicting else { return SlotDifference() }
-        return SlotDifference(toSend: .everything, toRequest: .everything)
+    private func giveUp(isEvicting: Bool, hasEvicted: Bool) -> SlotDifference {
+        let selection = isHandOver || !isEvicting ? SlotSelection.everything : .nothing
+        var difference = SlotDifference(toSend: selection, toRequest: selection)
+        if hasEvicted { difference.doubtful = .everything }
+        return difference
     }
 
     /// The versions of `others` that are not in `versions`; both ascend.
@@ -146,10 +155,14 @@ package struct SlotComparison: Sendable {
     private func difference(
         _ mine: [KeyVersion], _ theirs: [KeyVersion], evictedStamp: UInt64, ownEvictedStamp: UInt64
     ) -> SlotDifference {
-        SlotDifference(
+        var difference = SlotDifference(
             toSend: SlotSelection(
                 Self.news(in: mine, to: theirs, floor: min(evictedStamp, greatestEvictedStamp))),
             toRequest: SlotSelection(Self.news(in: theirs, to: mine, floor: ownEvictedStamp)))
+        let held = mine.map(\.keyHash).sorted()
+        difference.doubtful = SlotSelection(
+            theirs.filter { $0.timestamp <= ownEvictedStamp && !held.containsInOrder($0.keyHash) })
+        return difference
     }
 
     /// The versions that the holder of `known` wants: newer ones of the same keys, and other keys above `floor`.

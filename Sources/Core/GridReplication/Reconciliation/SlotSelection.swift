@@ -21,14 +21,20 @@ package enum SlotSelection: Hashable, Sendable {
         }
     }
 
-    func contains(_ version: KeyVersion) -> Bool {
+    package func contains(_ version: KeyVersion) -> Bool {
         guard case .versions(let names) = self else { return true }
-        let wanted = version.shortName
-        var range = names.indices
+        return names.containsInOrder(version.shortName)
+    }
+}
+
+extension Array where Element: Comparable {
+    /// Whether the elements, which ascend, include `wanted`.
+    func containsInOrder(_ wanted: Element) -> Bool {
+        var range = indices
         while !range.isEmpty {
             let middle = range.lowerBound + range.count / 2
-            if names[middle] == wanted { return true }
-            range = names[middle] < wanted ? middle + 1..<range.upperBound : range.lowerBound..<middle
+            if self[middle] == wanted { return true }
+            range = self[middle] < wanted ? middle + 1..<range.upperBound : range.lowerBound..<middle
         }
         return false
     }

@@ -1,0 +1,54 @@
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+import Testing
+
+@testable import GridNode
+
+@Suite("Values that an evicted change may have replaced")
+struct DiscardTests {
+    @Test(
+        "An owner gives them up only if it has missed changes, and understands the request",
+        arguments: [(true, false, nil), (false, false, "old"), (true, true, "old")] as [(Bool, Bool, String?)]
+    )
+    func discarding(hasMissed: Bool, isLegacy: Bool, expected: String?) throws {
+        let cluster = PlaneCluster(2, legacy: isLegacy ? [1] : [])
+        let (replaced, common) = (bytes("{t}replaced"), bytes("{t}common"))
+        cluster.plant("old", replaced, at: 1, age: .seconds(60))
+        for owner in 0..<2 { cluster.plant("same", common, at: owner, age: .seconds(50)) }
+        cluster.plant("new", replaced, at: 0, age: .seconds(30))
+        cluster.evict(replaced, at: 0)
+        let (outbox, slot) = (
+            try #require(cluster.replicas[0].ownership.outboxes[1]), SlotSet([KeySlot(of: common.span)])
+        )
+        if hasMissed { outbox.noteMissed(slot) }
+
+        _ = outbox.enqueue(slot, for: .repair)
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(cluster.held(replaced, at: 1) == expected)
+        #expect(cluster.held(common, at: 1) == "same")
+        #expect(outbox.statistics.isEmpty)
+    }
+
+    @Test(
+        "A change that is evicted after it was found to be missing, and before it is sent, counts as missed")
+    func evictedLate() throws {
+        let cluster = PlaneCluster(2)
+        let key = bytes("key")
+        let (outbox, slot) = (try #require(cluster.replicas[0].ownership.outboxes[1]), KeySlot(of: key.span))
+        cluster.plant("old", key, at: 1, age: .seconds(60))
+        cluster.plant("new", key, at: 0, age: .seconds(30))
+        let version = try #require(cluster.replicas[0].store.metadata(forKey: key.span, in: slot)?.version)
+        _ = outbox.enqueue(SlotSelection([KeyVersion(version, ofKey: key.span)]), of: slot)
+
+        cluster.evict(key, at: 0)
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(cluster.held(key, at: 1) == nil)
+    }
+}
