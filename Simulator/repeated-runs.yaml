@@ -12,6 +12,15 @@ runs:
   - scenario: clock-ahead
     seed: 42
     cause: a clock that was far ahead for a moment left stamps that others refused for as long as it had been ahead
+  - scenario: clock-behind
+    seed: 42
+    cause: a node whose clock was behind refused the stamps of all others
+  - scenario: long-pause
+    seed: 42
+    cause: a node that had been given up kept values whose changes the others had evicted
+  - scenario: scale-down
+    seed: 42
+    cause: nodes that left together handed their slots to each other
   - { scenario: clock-jump, seed: 42 }
   - { scenario: clock-set-back, seed: 42 }
   - { scenario: cold-join, seed: 42 }

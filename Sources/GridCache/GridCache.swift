@@ -270,7 +270,7 @@ public final class GridCache: Sendable {
     /// What the wall clock of the member says.
     var wall: WallTime {
         switch clock {
-        case .system: SystemClock().wall
+        case .system: replica.wall
         case .simulated(let wall): wall()
         }
     }

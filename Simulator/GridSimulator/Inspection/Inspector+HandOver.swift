@@ -138,8 +138,9 @@ extension Inspector {
         for holding in holdings where holding.isOwner && world.members[holding.member].isInCore {
             guard let version = returns[key] else { continue }
             let finding = returns.check(holding, of: key)
-            // Only a fault keeps a member with an older copy from hearing of a version before the owners evict it.
+            // A process that has ended may have been the only one to know that the member had missed the version.
             if finding != nil, world.model.windows.hasHadFault,
+                lives.contains(where: { world.members[$0.member].life !== $0 }),
                 hasAnybodyEvicted(version.timestamp, of: key, in: world)
             {
                 excuse(.comeback, in: world)

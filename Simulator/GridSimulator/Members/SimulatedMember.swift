@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridIdentity
+import GridNode
 
 /// One member over all its lives: its name, its address, its clock, and the process that runs now.
 ///
@@ -61,13 +62,19 @@ final class SimulatedMember {
         initialClockOffset = clockOffset
     }
 
-    /// What the wall clock of the member says at `now`.
-    func wall(at now: Instant) -> WallTime {
+    /// What time the member goes by at `now`: its wall clock, unless its process follows the cluster's time.
+    func wall(at now: Instant) -> WallTime { moment(at: now).wall }
+
+    /// What the wall clock of the machine says.
+    private func reading(at now: Instant) -> WallTime {
         let milliseconds = Self.origin + Int64(now.nanoseconds / 1_000_000) + clockOffset + gained(at: now)
         return WallTime(milliseconds: UInt64(max(0, milliseconds)))
     }
 
-    func moment(at now: Instant) -> Moment { Moment(instant: now, wall: wall(at: now)) }
+    func moment(at now: Instant) -> Moment {
+        let moment = Moment(instant: now, wall: reading(at: now))
+        return life?.replica.clusterTime.adjust(moment) ?? moment
+    }
 
     /// What the drift came to, in milliseconds.
     private func gained(at now: Instant) -> Int64 {

@@ -80,7 +80,7 @@ struct HealthyScenario {
 
     /// A join, a graceful leave, both within a second or apart, or neither.
     private mutating func joinAndLeave() {
-        let times = Duration.seconds(10) ... .seconds(17)
+        let (times, founderCount) = (Duration.seconds(10) ... .seconds(17), scenario.nodeCount)
         let (join, leaver) = (chance.duration(in: times), chance.next(below: scenario.nodeCount))
         if chance.next(below: 3) > 0 {
             scenario.lateNodes = [scenario.nodeCount]
@@ -90,7 +90,10 @@ struct HealthyScenario {
         if chance.next(below: 3) > 0 {
             let near = join - .milliseconds(500)...join + .seconds(1)
             let leave = chance.duration(in: chance.next(below: 2) == 0 ? near : times)
-            scenario.timeline.append(TimedFault(at: leave, .leave([leaver])))
+            // Sometimes several leave together, as long as two stay.
+            let count = 1 + chance.next(below: 2) * chance.next(below: max(1, founderCount - 2))
+            scenario.timeline.append(
+                TimedFault(at: leave, .leave((leaver..<leaver + count).map { $0 % founderCount })))
         } else if !scenario.lateNodes.isEmpty {
             slowHandoff()
         }

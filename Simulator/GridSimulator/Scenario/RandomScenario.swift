@@ -138,6 +138,7 @@ extension Scenario {
         faults.interval = chance.duration(in: .seconds(2) ... .seconds(15))
         faults.kinds = RandomFaults.Kind.allCases.filter { _ in chance.next(below: 2) == 0 }
         faults.maximumClockStep = chance.duration(in: .zero ... .milliseconds(300))
+        if chance.next(below: 3) == 0 { faults.maximumClockStep *= 10 }
         return faults
     }
 }

@@ -1,3 +1,4 @@
+import GridDriver
 internal import GridDeterminism
 internal import GridNode
 internal import GridRuntime
@@ -78,9 +79,7 @@ extension GridCache {
             let wall = wall
             return replica.visitLocalValue(forKey: key, fingerprint, hasPassed: { $0 <= wall }, body).isAnswer
         }
-        return replica.visitLocalValue(
-            forKey: key, fingerprint, hasPassed: { SystemClock().hasPassed($0) }, body
-        ).isAnswer
+        return replica.visitLocalValue(forKey: key, fingerprint, hasPassed: { replica.hasPassed($0) }, body).isAnswer
     }
 }
 

@@ -121,7 +121,8 @@ struct Daemon {
                 log.write(LogEvent(aloneWithSeeds: others))
             case .changed(.died(let member, _)) where member.id.name.hasSameBytes(as: name):
                 log.write(LogEvent(heldDown: member))
-            case .started, .ready, .changed, .refused, .distrusted, .foreign, .crowded, .notAccepted,
+            case .started, .ready, .changed, .clockCorrected, .refused, .distrusted, .foreign, .crowded,
+                .notAccepted,
                 .traced, .troubled, .unfinished:
                 occurrences.write(occurrence)
             }

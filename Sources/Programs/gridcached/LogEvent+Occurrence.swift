@@ -1,5 +1,6 @@
 import GridAdmin
 import GridConfiguration
+import GridDeterminism
 import GridDriver
 import GridIdentity
 import GridLink
@@ -29,6 +30,13 @@ extension LogEvent {
         case .traced(let request):
             self = LogEvent(.debug, "peer.asked").with("member", request.sender.name)
                 .with("request", request.kind.rawValue).with(request.trace)
+        case .clockCorrected(by: .zero):
+            self = LogEvent(.info, "clock.recovered")
+        case .clockCorrected(let correction):
+            self = LogEvent(.warn, "clock.behind").with("correction_ms", correction.wholeMilliseconds)
+                .with(
+                    "remedy",
+                    "the node follows the time of the others; check time synchronization on all machines")
         case .unfinished(let handOver):
             self = LogEvent(.warn, "node.hand_over_unfinished").with("member", handOver.owner.name)
                 .with("keys", handOver.keyCount).with("slots", handOver.slotCount)
@@ -101,7 +109,7 @@ extension LogEvent {
             return "crowded \(address?.host ?? "")"
         case .notAccepted:
             return "not accepted"
-        case .started, .ready, .changed, .traced, .unfinished, .failed:
+        case .started, .clockCorrected, .ready, .changed, .traced, .unfinished, .failed:
             return nil
         }
     }

@@ -8,6 +8,7 @@ import GridReplication
 import GridRuntime
 import GridStore
 import GridTransport
+import GridVersioning
 import Synchronization
 
 /// The control plane on its loop: drives the ``Node``, receives strangers, and passes on what the data planes must know.
@@ -39,6 +40,7 @@ final class ControlDriver: @unchecked Sendable {
 
     private var driver: MachineDriver<Node>?
     private var acceptor: Acceptor?
+    private var isClockBehind = false
     private var listener: (any PeerListener)?
     private var sweepTimer: LoopTimer?
     private var remainingSweepRestCount = 0
@@ -93,7 +95,17 @@ final class ControlDriver: @unchecked Sendable {
         let node = Node(
             configuration: configuration, replica: replica, random: SeededRandom(seed: SystemEntropy.seed()))
         let transport = makeTransport(on: loop, connectTimeout: configuration.controlLink.connectTimeout)
-        let driver = MachineDriver(node, on: loop, over: transport) { [weak self] effects in
+        transport.onDistrust = { [weak self, observer] peer in
+            observer(.distrusted(peer))
+            if let address = peer.address { self?.noteRefusal(.authentication, by: address) }
+        }
+        transport.onForeignPeer = { [weak self, observer] peer in
+            observer(.foreign(peer))
+            self?.noteRefusal(.otherTransport, by: peer.address)
+        }
+        let clusterTime = node.replica.clusterTime
+        let driver = MachineDriver(node, following: clusterTime, on: loop, over: transport) {
+            [weak self] effects in
             self?.perform(effects)
         }
         self.driver = driver
@@ -235,6 +247,12 @@ final class ControlDriver: @unchecked Sendable {
         loop.submit { [weak self] in self?.publish() }
     }
 
+    private func noteRefusal(_ reason: SeedRefusal.Reason, by address: NodeAddress) {
+        // The machine may be driven right now.
+        loop.submit { [weak self] in self?.driver?.run { node, _, _ in node.noteRefusal(reason, by: address) }
+        }
+    }
+
     /// Looks a seed up, unless that is still being done: questions must not pile up while no name server answers.
     private func lookUp(_ seed: NodeAddress) {
         guard soughtSeeds.insert(seed).inserted else { return }
@@ -254,6 +272,7 @@ final class ControlDriver: @unchecked Sendable {
         driver.inspect { node in
             overview.members = node.members
             overview.isReady = node.isReady
+            overview.refusal = node.refusal
             overview.viewHash = node.viewHash
             publishedRevision = node.viewRevision
             overview.membership = node.membershipStatistics
@@ -275,7 +294,9 @@ final class ControlDriver: @unchecked Sendable {
     private func publishStatistics() {
         guard let driver else { return }
         let (statistics, condition) = driver.inspect { ($0.membershipStatistics, $0.membershipCondition) }
+        let refusal = driver.inspect { $0.refusal }
         published.withLock { published in
+            published.refusal = refusal
             published.membership = statistics
             published.condition = condition
         }
@@ -297,11 +318,23 @@ final class ControlDriver: @unchecked Sendable {
         sweepTimer = timer
         timer.onFire = { [weak self, weak timer] in
             guard let self, let timer else { return }
+            reviewClock(of: replica)
             let pause = loop.withoutHurry { sweepExpired(of: replica) }
             publishStatistics()
             timer.arm(at: SystemClock().monotonic + pause)
         }
         timer.arm(at: loop.now + Self.sweepInterval)
+    }
+
+    /// Reports a wall clock that is behind by more than the permitted offset, and that it has caught up.
+    private func reviewClock(of replica: Replica) {
+        replica.clusterTime.review(at: Moment(instant: SystemClock().monotonic, wall: SystemClock().wall))
+        let correction = replica.clusterTime.correction
+        guard isClockBehind ? correction == .zero : correction > replica.clock.maximumOffset / 2 else {
+            return
+        }
+        isClockBehind.toggle()
+        observer(.clockCorrected(by: correction))
     }
 
     /// Goes on with the sweep; returns how long to wait before the next time.
@@ -318,7 +351,7 @@ final class ControlDriver: @unchecked Sendable {
         sweepBeganAt = beginning
         let intervalCount = Int(start.elapsed(since: beginning) / Self.sweepInterval)
         while SystemClock().monotonic.elapsed(since: start) < Self.sweepTime {
-            let now = Moment(instant: loop.now, wall: SystemClock().wall)
+            let now = Moment(instant: loop.now, wall: replica.wall)
             if replica.sweep(budget: Self.sweepBudget, at: now).didCompleteRound {
                 sweepBeganAt = nil
                 remainingSweepRestCount = max(0, Self.sweepIntervalCount - intervalCount - 1)

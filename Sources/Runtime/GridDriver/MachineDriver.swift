@@ -17,6 +17,7 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
     /// When the timer fires.
     private var alarm = Instant.distantFuture
     private let clock = SystemClock()
+private let clusterTime: ClusterTime
     private var machine: Machine
     /// What the machine wants and has not got yet.
     private var effects = Machine.Effects()
@@ -29,12 +30,13 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
 
     /// Makes a driver on the current loop, which alone uses `transport` from now on.
     init(
-        _ machine: consuming Machine, on loop: EventLoop, over transport: LinkTransport,
+        _ machine: consuming Machine, following clusterTime: ClusterTime, on loop: EventLoop, over transport: LinkTransport,
         performOthers: @escaping (inout Machine.Effects) -> Void
     ) {
         precondition(loop.isCurrent, "a driver is made on its own loop, \(loop.name)")
         self.loop = loop
         self.machine = machine
+self.clusterTime = clusterTime
         self.performOthers = performOthers
         self.transport = transport
         timer = LoopTimer(on: loop)
@@ -73,7 +75,7 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
     @discardableResult
     func run<Result>(_ event: (inout Machine, Moment, inout Machine.Effects) -> Result) -> Result {
         precondition(loop.isCurrent, "a machine is driven on its own loop, \(loop.name)")
-        let result = event(&machine, Moment(instant: loop.now, wall: clock.wall), &effects)
+        let result = event(&machine, clusterTime.adjust(Moment(instant: loop.now, wall: clock.wall)), &effects)
         performEffects()
         return result
     }
@@ -82,7 +84,7 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
     func accept(_ peer: AcceptedPeer, over connection: any HandedOverStream) {
         // A connection that broke meanwhile is made again by the peer when it needs it.
         guard let stream = try? connection.adopt(on: loop) else { return }
-        let now = Moment(instant: loop.now, wall: clock.wall)
+        let now = clusterTime.adjust(Moment(instant: loop.now, wall: clock.wall))
         let link = machine.accept(peer, at: now, into: &effects)
         // The transport must know the connection before the welcome is written to it.
         transport.serve(stream, as: link)

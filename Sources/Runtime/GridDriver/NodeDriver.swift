@@ -145,7 +145,7 @@ package final class NodeDriver: Sendable {
     package func performLocally(_ update: EntryUpdate, _ concern: WriteConcern) throws(OperationFailure)
         -> Version?
     {
-        let write = try replica.writeLocally(update, concern, at: SystemClock().wall)
+        let write = try replica.writeLocally(update, concern, at: replica.wall)
         guard let write else { return nil }
         control.wake(write.wokenOutboxes)
         return write.version
@@ -155,7 +155,7 @@ package final class NodeDriver: Sendable {
     package func storeLocally(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?, _ concern: WriteConcern
     ) throws(OperationFailure) -> Version? {
-        let wall = SystemClock().wall
+        let wall = replica.wall
         // A time that has passed makes it a deletion.
         guard expiry.map({ $0 > wall }) ?? true else { return nil }
         var woken: [Outbox] = []

@@ -29,6 +29,8 @@ package enum NodeOccurrence: Hashable, Sendable {
     case troubled(LinkReport)
     /// The node leaves, and another one does not get everything that it should have.
     case unfinished(UnfinishedHandOver)
+    /// The wall clock is behind the cluster's, and the node adds so much to it; zero when that has ended.
+    case clockCorrected(by: Duration)
     /// The node cannot listen, and does not serve.
     case failed(SocketError)
 }
@@ -60,6 +62,7 @@ package struct NodeOverview: Hashable, Sendable {
     /// Everybody who is known, in the order of their identities; this node included.
     package var members: [Member] = []
     package var isReady = false
+    package var refusal: SeedRefusal?
     /// A fingerprint of the live members: equal at nodes that agree.
     package var viewHash: UInt64 = 0
     package var membership = MembershipStatistics()

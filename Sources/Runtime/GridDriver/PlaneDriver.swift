@@ -34,7 +34,8 @@ package final class PlaneDriver: @unchecked Sendable {
         onTraced: @escaping (TracedRequest) -> Void, onWoken: @escaping ([Outbox]) -> Void,
         onDissent: @escaping (NodeAddress) -> Void
     ) {
-        driver = MachineDriver(plane, on: loop, over: transport) { [self] effects in
+        let clusterTime = plane.replica.clusterTime
+ driver = MachineDriver(plane, following: clusterTime, on: loop, over: transport) { [self] effects in
             if !effects.wokenOutboxes.isEmpty { onWoken(effects.wokenOutboxes) }
             if let dissenter = effects.dissenter { onDissent(dissenter) }
             for completed in effects.completed { complete(completed) }

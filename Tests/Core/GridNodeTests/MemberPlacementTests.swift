@@ -13,7 +13,7 @@ struct MemberPlacementTests {
     func trial(count: Int, trialCount: Int, areSpared: Bool) throws {
         let members = try (0..<count).map { try member($0, isOnTrial: $0 < trialCount) }
 
-        let weights = members.ringMembers(without: nil).map(\.weight)
+        let weights = members.ringMembers(without: []).map(\.weight)
 
         let expected = (0..<count).map { areSpared && $0 < trialCount ? 0 : 7 } as [UInt16]
         #expect(weights == expected)
@@ -23,7 +23,7 @@ struct MemberPlacementTests {
     func leaver() throws {
         let members = try (0..<3).map { try member($0, isOnTrial: false) }
 
-        #expect(members.ringMembers(without: members[1].id).map(\.weight) == [7, 0, 7])
+        #expect(members.ringMembers(without: [members[1].id]).map(\.weight) == [7, 0, 7])
     }
 
     private func member(_ index: Int, isOnTrial: Bool) throws -> Member {

@@ -82,6 +82,15 @@ groups:
             A member's clock is more than maximum_clock_offset ahead, or this node is out of memory. Check
             time synchronization on all machines first.
 
+      - alert: GridCacheClockBehind
+        expr: gridcache_clock_correction_seconds > 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The wall clock of {{ $labels.instance }} is behind the cluster's"
+          description: >-
+            The node follows the time of the others. Check time synchronization on all machines.
+
       - alert: GridCacheMemoryTooSmall
         expr: rate(gridcache_returns_total[30m]) > 0.1 * rate(gridcache_accepted_writes_total[30m])
         for: 30m

@@ -8,6 +8,8 @@ import GridReplication
 struct Departure: Sendable {
     /// What the node has to do.
     enum Step: Hashable, Sendable {
+        /// To tell all members that a handoff is under way.
+        case giveNotice
         case refuseRequests
         case resign
         case announce(unfinished: [UnfinishedHandOver])
@@ -23,6 +25,8 @@ struct Departure: Sendable {
 
     /// How often the node looks whether everything is handed over.
     private static let interval = Duration.milliseconds(5)
+    /// How often it gives notice.
+    static let noticeInterval = Duration.milliseconds(500)
     /// How long answers may take to the requests of users that were accepted last: whoever hears of the end answers no more.
     private static let answerTime = Duration.milliseconds(80)
     /// How long the answers to the last orders of peers may take; writes to the slots of this node wait meanwhile.
@@ -32,6 +36,7 @@ struct Departure: Sendable {
     /// The last quarter is for what users wrote until then.
     private let servesUntil: Instant
     private var looksAt: Instant
+    private var noticeDueAt = Instant.zero
     private var phase = Phase.handingOver
     /// What the outboxes have to deliver in this phase; what comes later does not count, or steady load would keep the node.
     private var marks: [(outbox: Outbox, mark: UInt64)]?
@@ -52,6 +57,10 @@ struct Departure: Sendable {
     mutating func nextStep(sendingThrough outboxes: [Outbox], at now: Instant) -> Step? {
         looksAt = min(now + Self.interval, patienceEndsAt)
         let mayWait = !outboxes.isEmpty && now < patienceEndsAt
+        if mayWait, !isAnnounced, noticeDueAt <= now {
+            noticeDueAt = now + Self.noticeInterval
+            return .giveNotice
+        }
         switch phase {
         case .handingOver:
             guard undelivered(of: outboxes).isEmpty || servesUntil <= now else { return nil }

@@ -33,6 +33,12 @@ package struct Node: ~Copyable, LinkOwner {
         static let horizon: UInt8 = 19
         /// The ``GridStore/FlushFences`` of the sender.
         static let fences: UInt8 = 20
+        /// The sender is handing over in order to leave; it has no content.
+        static let departure: UInt8 = 21
+        /// A placement's fingerprint: has the receiver handed over everything that it has for the sender under it?
+        static let handoffQuestion: UInt8 = 22
+        /// The same fingerprint, if it has; otherwise there is no answer.
+        static let handoffAnswer: UInt8 = 23
     }
 
     package let configuration: NodeConfiguration
@@ -48,6 +54,7 @@ package struct Node: ~Copyable, LinkOwner {
     private var checks: CheckSchedule
     private var tombstones: TombstoneGC
     private var fenceGossip = FenceGossip()
+    private var refusals = SeedRefusals()
     /// The incarnation with which this node last contradicted a rumour about itself.
     private var spokenUpAs: UInt64 = 0
 
@@ -111,6 +118,9 @@ package struct Node: ~Copyable, LinkOwner {
     /// Whether the node takes part in a cluster and knows what it owns.
     package var isReady: Bool { replica.ownership.localIndex != nil }
 
+    /// Why the node does not become ready, if it has met nobody but seeds that turn it down.
+    package var refusal: SeedRefusal? { isReady || membership.liveMemberCount > 1 ? nil : refusals.first }
+
     /// Whether the slots are about to be placed anew: a few milliseconds of work, more with many members.
     package func isPlacementDue(at now: Instant) -> Bool { schedule.dueAt.map { $0 <= now } ?? false }
 
@@ -169,6 +179,11 @@ package struct Node: ~Copyable, LinkOwner {
     private mutating func continueDeparture(at now: Moment, into effects: inout NodeEffects) {
         while let step = departure?.nextStep(sendingThrough: placer.outboxes, at: now.instant) {
             switch step {
+            case .giveNotice:
+                for outbox in placer.outboxes {
+                    tell(outbox.address, kind: MessageKind.departure, at: now, into: &effects) { _ in }
+                }
+                links.flush(into: &effects.links)
             case .refuseRequests: replica.refuseRequests()
             case .resign: replica.resign()
             case .announce(let unfinished):
@@ -197,6 +212,12 @@ package struct Node: ~Copyable, LinkOwner {
             perform(at: now, into: &effects)
             handoff.settle(despite: silent, keepsStrays: membership.isHeldDown || departure != nil, at: now)
         }
+        let asked = handoff.membersToAsk(at: now.instant)
+        for address in asked {
+            let placement = replica.ownership.table.fingerprint
+            tell(address, kind: MessageKind.handoffQuestion, at: now, into: &effects) { $0.write(placement) }
+        }
+        if !asked.isEmpty { links.flush(into: &effects.links) }
         handoff.dispose(through: placer.outboxes, at: now, into: &effects)
         if let due = departure?.nextLookAt, due <= now.instant { continueDeparture(at: now, into: &effects) }
         tombstones.reachedDeadline(
@@ -227,6 +248,10 @@ package struct Node: ~Copyable, LinkOwner {
             try membership.receive(
                 message, from: address, speakingAs: links.peer(of: link)?.name, at: now.instant,
                 into: &membershipEffects)
+            if let peer = links.peer(of: link), peer != id {
+                replica.clusterTime.hear(
+                    clock.wall, from: peer.name, peerCount: membership.liveMemberCount - 1, at: now)
+            }
             perform(at: now, into: &effects)
         case MessageKind.lineage:
             try tombstones.receiveLineage(
@@ -237,6 +262,21 @@ package struct Node: ~Copyable, LinkOwner {
             tombstones.receiveProgress(try reader.readProgress(), on: link, through: &links)
         case MessageKind.horizon:
             try tombstones.receiveHorizon(&reader, from: links.peer(of: link))
+        case MessageKind.departure:
+            handoff.keepStrays(until: now.instant + Departure.noticeInterval * 6)
+            guard let leaver = links.peer(of: link), placer.noteDeparture(of: leaver), departure != nil else {
+                return
+            }
+            place(at: now, into: &effects)
+        case MessageKind.handoffQuestion:
+            let placement = try reader.readUInt64()
+            guard let peer = links.peer(of: link), handoff.isDelivered(to: peer, placedAs: placement) else {
+                return
+            }
+            _ = links.answer(kind: MessageKind.handoffAnswer, on: link) { $0.write(placement) }
+        case MessageKind.handoffAnswer:
+            let placement = try reader.readUInt64()
+            if let peer = links.peer(of: link) { handoff.noteDelivery(by: peer, placedAs: placement) }
         default:
             // A newer minor version may send kinds that are not known here.
             return
@@ -244,12 +284,18 @@ package struct Node: ~Copyable, LinkOwner {
     }
 
     package mutating func linkWasLost(_ lost: LostLink, at now: Moment, into effects: inout NodeEffects) {
+        if !isReady { refusals.note(lost) }
         // Whoever turns this node down lives; silence, and a way that is not found, may be the network's.
         membership.hintUnreachable(
             // Where a connection came from, only its maker says.
             lost.address, wasRefused: lost.reason == .reset && lost.isDialled, at: now.instant,
             into: &membershipEffects)
         perform(at: now, into: &effects)
+    }
+
+    /// Reports a refusal that only the transport knows of.
+    package mutating func noteRefusal(_ reason: SeedRefusal.Reason, by address: NodeAddress) {
+        if !isReady { refusals.note(reason, by: address) }
     }
 
     /// Reports where the host name of a seed was found; nowhere if the search failed.
@@ -303,8 +349,16 @@ package struct Node: ~Copyable, LinkOwner {
         }
         swap(&pending, &membershipEffects)
         effects.viewRevision = viewRevision
-        if !isReady, membership.isJoined { placeSoon(at: now.instant) }
+        if !isReady, membership.isJoined, refusal == nil { placeSoon(at: now.instant) }
         links.flush(into: &effects.links)
+    }
+
+    private mutating func tell(
+        _ address: NodeAddress, kind: UInt8, at now: Moment, into effects: inout NodeEffects,
+        _ payload: (inout WireWriter) -> Void
+    ) {
+        _ = links.send(
+            kind: kind, to: address, expectsAnswer: false, at: now.instant, into: &effects.links, payload)
     }
 
     /// Does what a change among the members asks for, apart from reporting it.
@@ -345,7 +399,8 @@ package struct Node: ~Copyable, LinkOwner {
     private mutating func place(at now: Moment, into effects: inout NodeEffects) {
         schedule.placed()
         defer { replica.isPlacementDue = false }
-        guard let new = placer.place(on: &membership, isLeaving: departure != nil, at: now) else { return }
+        guard refusal == nil, let new = placer.place(on: &membership, isLeaving: departure != nil, at: now)
+        else { return }
         tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
         // A node that leaves has nobody to ask for its users.
         if let departure, new.table.ownerCount == 0 {

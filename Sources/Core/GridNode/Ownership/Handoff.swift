@@ -29,6 +29,7 @@ struct Handoff: Sendable {
     private let configuration: NodeConfiguration
     private var phase = Phase.idle
     private var disposal = Disposal()
+    private var poll = HandoffPoll(.none, at: .zero)
     /// The slots that this node owned at any time since nothing was left to be handed over.
     private var ownedRecently = SlotSet()
 
@@ -37,7 +38,7 @@ struct Handoff: Sendable {
         self.configuration = configuration
     }
 
-    var nextDeadline: Instant { min(phaseEndsAt, disposal.continuesAt ?? .distantFuture) }
+    var nextDeadline: Instant { min(min(phaseEndsAt, poll.dueAt), disposal.continuesAt ?? .distantFuture) }
 
     var isSettling: Bool { if case .settling = phase { true } else { false } }
 
@@ -67,18 +68,43 @@ struct Handoff: Sendable {
                 isKnown
                 ? replica.store.digests(asOf: WallTime(milliseconds: 0)).filled(among: .all) : SlotSet()
         }
+        // What another leaver has given to this one has no other way to those who stay.
+        if replica.isLeaving { ownedRecently.formUnion(replica.slots.drainingSlots) }
         effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently)
         ownedRecently.formUnion(new.localSlots)
         effects.wokenOutboxes += change.rerouteCarried(by: replica)
+        poll = HandoffPoll(new, at: now.instant)
     }
 
     /// Asks others about what is not held here, until they have had time to hand over what was missed.
     mutating func unsettleEverything(at now: Moment) {
         guard replica.ownership.localIndex != nil, replica.ownership.table.members.count > 1 else { return }
         replica.slots.unsettle(.all)
+        poll.stop()
         replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
         beginSettling(at: now.instant)
     }
+
+    /// The members to be asked now whether they have handed everything over.
+    mutating func membersToAsk(at now: Instant) -> [NodeAddress] {
+        guard poll.dueAt <= now else { return [] }
+        if !isSettling || replica.slots.settledCount == replica.slots.ownedCount { poll.stop() }
+        return poll.takeDue(at: now)
+    }
+
+    /// Whether this node has nothing more for a member, and knows of nobody else who might have.
+    func isDelivered(to member: NodeID, placedAs placement: UInt64) -> Bool {
+        knowsEverybody && poll.isDelivered(to: member, placedAs: placement)
+    }
+
+    /// A member has nothing more for this node.
+    mutating func noteDelivery(by member: NodeID, placedAs placement: UInt64) {
+        if knowsEverybody, poll.noteDelivery(by: member, placedAs: placement) {
+            replica.slots.settleEverything()
+        }
+    }
+
+    private var knowsEverybody: Bool { !replica.isPlacementDue && replica.completeness.absentees.isEmpty }
 
     /// The other owners, when it is time to settle the slots of those that have been heard since ``beganAt``.
     ///
@@ -123,6 +149,11 @@ struct Handoff: Sendable {
         if !keepsStrays, !ownership.others.isEmpty {
             disposal.begin(at: now.instant + configuration.dataPlane.writeTimeout)
         }
+    }
+
+    /// A member that leaves is sending slots which this node will own only when it has gone.
+    mutating func keepStrays(until end: Instant) {
+        if let due = disposal.continuesAt { disposal.begin(at: max(due, end)) }
     }
 
     /// Forgets what others own, once they have confirmed everything that this node had for them.

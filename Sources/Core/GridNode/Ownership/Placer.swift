@@ -16,6 +16,8 @@ struct Placer: Sendable {
     private let configuration: NodeConfiguration
     private let placements: PlacementMemory
     private var nextOutboxNumber: UInt32 = 0
+    /// The members that have given notice: it is no use to hand slots to them.
+    private var leavers: [NodeID] = []
     /// Owners that died or left, and since when.
     private var absences: [(member: NodeID, since: HybridTimestamp)] = []
 
@@ -35,12 +37,18 @@ struct Placer: Sendable {
         replica.completeness.absentees = members.filter(\.state.isDead).map(\.id) + strangers
         // A node that others gave up and that stays away for a while owns nothing, and goes on asking the owners.
         let live = members.filter { $0.state.isLive || ($0.id == own && membership.isHeldDown) }
-        let leaver = !isLeaving && !membership.isStandingBack ? nil : own
-        let table = placements.table(of: live.ringMembers(without: leaver), configuration.placement)
+        leavers.removeAll { leaver in !live.contains { $0.id == leaver } }
+        var ring = live.ringMembers(without: isLeaving || membership.isStandingBack ? [own] : [])
+        if isLeaving {
+            // When everybody leaves, the last one to go serves the longest.
+            let staying = live.ringMembers(without: leavers + [own])
+            if staying.contains(where: { $0.weight > 0 }) { ring = staying }
+        }
+        let table = placements.table(of: ring, configuration.placement)
         // Until it says good-bye, the others take a node that leaves for the primary that it was.
         let ordering =
             !isLeaving || membership.isStandingBack
-            ? table : placements.table(of: live.ringMembers(without: nil), configuration.placement)
+            ? table : placements.table(of: live.ringMembers(without: []), configuration.placement)
         let (old, stamp) = (replica.ownership, replica.clock.stamp(at: now.wall))
         guard table.fingerprint != old.table.fingerprint || live.map(\.address) != old.addresses else {
             return nil
@@ -55,6 +63,15 @@ struct Placer: Sendable {
         return Ownership(
             table: table, localIndex: localIndex, addresses: live.map(\.address), outboxes: boxes,
             former: old.table, placedAt: stamp, ordering: ordering, capabilities: live.map(\.capabilities))
+    }
+
+    /// A member has given notice; returns whether that is news.
+    mutating func noteDeparture(of member: NodeID) -> Bool {
+        guard !leavers.contains(member), replica.ownership.table.index(of: member) != nil else {
+            return false
+        }
+        leavers.append(member)
+        return true
     }
 
     /// Remembers since when an owner gets nothing any more, because it may come back.

@@ -17,6 +17,7 @@ package final class Replica: Sendable {
     package let node: NodeID
     package let store: ShardedStore
     package let clock: HybridLogicalClock
+    package let clusterTime: ClusterTime
 
     /// Copies of what others own.
     package let hotCache: HotCache
@@ -52,6 +53,7 @@ package final class Replica: Sendable {
         self.node = node
         self.store = store
         self.clock = clock
+        clusterTime = ClusterTime(maximumOffset: clock.maximumOffset)
         self.hotCache = hotCache
         self.readsFromPrimary = readsFromPrimary
         readable = readsFromPrimary ? primacy.confirmed : slots.owned

@@ -10,10 +10,13 @@ struct SteadyWallClock: Sendable {
     private static let tolerance = Duration.seconds(1)
     /// For how long a jump must last before others are told of it, and before a node that is alone believes it.
     private static let patience = Duration.seconds(60)
+    /// The same for a clock that was ahead of the cluster when this node joined: the others may be the ones who are wrong.
+    private static let patienceAtStart = Duration.seconds(3)
 
     /// The last reading that was believed.
     private var base: Moment?
     private var jumpedAt: Instant?
+    private var wasConfirmed = false
     /// Up to which time writes may be stamped until the next reading.
     private(set) var stampLimit = WallTime.maximum
 
@@ -29,15 +32,15 @@ struct SteadyWallClock: Sendable {
             stampLimit = expected
             return expected
         }
-        jumpedAt = nil
-        base = now
+        (jumpedAt, base, wasConfirmed) = (nil, now, true)
         stampLimit = now.wall + Self.tolerance
         return now.wall
     }
 
     /// What others are told: a jump that lasts, too, so that those who have made it as well can confirm it.
     func announcement(at now: Moment) -> WallTime {
-        jumpedAt == nil || hasJumpLasted(at: now.instant) ? now.wall : expectedTime(at: now)
+        let patience = wasConfirmed ? Self.patience : Self.patienceAtStart
+        return jumpedAt.map { now.instant < $0 + patience } ?? false ? expectedTime(at: now) : now.wall
     }
 
     private func expectedTime(at now: Moment) -> WallTime {

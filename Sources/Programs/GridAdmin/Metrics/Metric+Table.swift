@@ -85,7 +85,11 @@ extension Metric {
             .gauge, "gridcache_settled_slots",
             "Owned slots that are fully synced; fewer than the owned slots during a handoff."
         ) { .count($0.cache.settledSlotCount) },
-        Metric(.counter, "gridcache_accepted_writes_total", "Writes accepted by this node.") {
+        Metric(
+            .gauge, "gridcache_clock_correction_seconds",
+            "What this node adds to its wall clock, which is behind the cluster's; normally 0."
+        ) { .seconds($0.cache.clockCorrection) },
+Metric(.counter, "gridcache_accepted_writes_total", "Writes accepted by this node.") {
             .count($0.cache.acceptedWriteCount)
         },
         Metric(

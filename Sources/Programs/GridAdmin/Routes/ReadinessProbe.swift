@@ -1,4 +1,6 @@
 import GridCache
+import GridDriver
+import GridLink
 import GridNode
 import GridReplication
 private import Synchronization
@@ -21,6 +23,9 @@ final class ReadinessProbe: Sendable {
     ///
     /// As long as it has not received what it owns, the other members are asked whether there is anything to receive.
     func obstacle(of cache: GridCache) async -> String? {
+        if let refusal = cache.host.overview.refusal, !isEnding.load(ordering: .relaxed) {
+            return "the seed \(refusal.seed) refuses this node: \(refusal.reason.explanation)"
+        }
         if cache.replica.slots.wasComplete { wasSynchronised.store(true, ordering: .relaxed) }
         let obstacle = obstacle(cache.statistics)
         guard obstacle != nil, cache.statistics.isReady, !wasSynchronised.load(ordering: .relaxed) else {
@@ -53,5 +58,18 @@ final class ReadinessProbe: Sendable {
         guard !wasSynchronised.load(ordering: .relaxed) else { return nil }
         return
             "the node has synced \(statistics.settledSlotCount) of its \(statistics.ownedSlotCount) slots"
+    }
+}
+
+extension SeedRefusal.Reason {
+    fileprivate var explanation: String {
+        switch self {
+        case .authentication, .handshake(.otherCertificate): "the secrets or certificates do not match"
+        case .otherTransport: "network.type differs"
+        case .handshake(.otherCluster): "cluster_name differs"
+        case .handshake(.otherSettings): "replica_count, virtual_nodes or storage.max_value_mb differs"
+        case .handshake(.unsupportedVersion), .handshake(.malformedHello), .handshake(.sameNode):
+            "the protocol versions differ"
+        }
     }
 }

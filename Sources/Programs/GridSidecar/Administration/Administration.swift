@@ -161,7 +161,7 @@ final class Administration: Sendable {
     /// What one member of several forgets comes back from the others, key by key, at reads and repairs.
     private func removeAllEntries() -> AdministrativeAnswer {
         guard node.overview.liveMemberCount <= 1 else { return .sharesEntries }
-        node.replica.removeAll(at: SystemClock().wall)
+        node.replica.removeAll(at: node.replica.wall)
         return .done
     }
 

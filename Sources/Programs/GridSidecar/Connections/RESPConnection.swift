@@ -32,7 +32,7 @@ final class RESPConnection: @unchecked Sendable {
     private let counters: ServerCounters
     private let onOccurrence: @Sendable (ServerOccurrence) -> Void
     private let inputHighWaterByteCount: Int
-    private let clock = SystemClock()
+    
     @safe @exclusivity(unchecked) private var session: CommandSession
     private var isAdvancing = false
     @safe @exclusivity(unchecked) private var isAwaitingDrain = false
@@ -101,7 +101,7 @@ final class RESPConnection: @unchecked Sendable {
             session.receive(bytes)
             return advance()
         }
-        guard session.receive(bytes, at: clock.wall, using: replica) else { return advance() }
+        guard session.receive(bytes, at: replica.wall, using: replica) else { return advance() }
         deliverOutput(atOnce: true)
         if !session.wokenOutboxes.isEmpty { wakeOutboxes() }
         countCommands()
@@ -161,7 +161,7 @@ final class RESPConnection: @unchecked Sendable {
         let isOver = progress.hasStalled(
             received: receivedByteCount, unread: stream.queuedByteCount,
             isBehind: session.isWithinRequest && !backlog.hasUnreadReplies || session.isAnonymous,
-            isIdle: timeout > .zero && !isMonitoring && session.idleTime(at: clock.wall) > timeout)
+            isIdle: timeout > .zero && !isMonitoring && session.idleTime(at: replica.wall) > timeout)
         if isOver { cutOff() } else { backlog.trimIfWorkedOff(waitingByteCount: session.bufferedByteCount) }
     }
 
@@ -185,7 +185,7 @@ final class RESPConnection: @unchecked Sendable {
         guard !isAdvancing else { return }
         isAdvancing = true
         defer { if !session.wokenOutboxes.isEmpty { wakeOutboxes() } }
-        let now = clock.wall
+        let now = replica.wall
         var needsNothing = false
         while !needsNothing, !isAwaitingDrain, !session.isAwaitingAnswer {
             let step = session.next(at: now, using: replica)

@@ -1,3 +1,4 @@
+import GridDriver
 import GridCollections
 import GridCommands
 import GridDeterminism
@@ -199,7 +200,7 @@ final class TrackedKeys: Sendable {
         for client in clients.withLock({ exchange(&$0.overtaxed, with: []) }) {
             directory[client]?(Invalidation(of: nil))
         }
-        let now = SystemClock().wall
+        let now = replica.wall
         for index in segments.indices {
             var ended: [Registration] = []
             segments[index].withLock { segment in

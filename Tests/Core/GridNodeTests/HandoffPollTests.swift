@@ -1,0 +1,42 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import Testing
+
+@testable import GridNode
+
+@Suite("The poll that ends a handoff early")
+struct HandoffPollTests {
+    private let ownership = makeOwnership(local: 0, count: 3)
+
+    @Test("It ends when every other member has confirmed the same placement")
+    func confirmations() {
+        var poll = HandoffPoll(ownership, at: .zero)
+        let placement = ownership.table.fingerprint
+
+        let isOver = [(1, placement), (1, placement), (2, placement + 1)].map {
+            poll.noteDelivery(by: identity($0).node, placedAs: $1)
+        }
+        let asked = poll.takeDue(at: .zero + .seconds(1))
+        let isOverAtLast = poll.noteDelivery(by: identity(2).node, placedAs: placement)
+
+        #expect(isOver == [false, false, false])
+        #expect(asked == [identity(2).address])
+        #expect(isOverAtLast)
+        #expect(poll.dueAt == .distantFuture)
+    }
+
+    @Test("A member confirms nothing while it has slots to hand over")
+    func pending() {
+        _ = ownership.outboxes[1]?.enqueue(SlotSet([KeySlot(index: 1)]), for: .handOver)
+        let poll = HandoffPoll(ownership, at: .zero)
+
+        let isDelivered = [1, 2].map {
+            poll.isDelivered(to: identity($0).node, placedAs: ownership.table.fingerprint)
+        }
+
+        #expect(isDelivered == [false, true])
+    }
+}
