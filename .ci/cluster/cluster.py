@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Self
 
-from node import ANY_PORT, Node, wait_for
+from node import ANY_PORT, LOOPBACK, Host, Node, wait_for
 
 SLOT_COUNT = 16_384
 # A load of some tens of megabytes fills nodes with these flags.
@@ -41,34 +41,49 @@ class Cluster:
             self.join(f"n{number}", binaries)
         self.settle()
 
-    def join(self, name: str, binaries: Path, address: str = ANY_PORT) -> Node:
+    def launch(self, name: str, binaries: Path, flags: Sequence[str], host: Host) -> Node:
+        """Starts a node that takes no clients yet."""
+        log = Path(self._logs.name) / f"{len(self.started)}.log"
+        self.started.append(Node(name, binaries, [*self._flags, *flags], log, host))
+        return self.started[-1]
+
+    def join(self, name: str, binaries: Path, address: str = ANY_PORT, host: Host = LOOPBACK) -> Node:
         """Starts a node; it takes clients as soon as it is ready."""
-        flags = [*self._flags, "--local-address", address]
+        flags = ["--local-address", address]
         if self.nodes:
             flags += ["--seed-addrs", ",".join(node.address for node in self.nodes)]
-        node = Node(name, binaries, flags, Path(self._logs.name) / f"{len(self.started)}.log")
-        self.started.append(node)
+        node = self.launch(name, binaries, flags, host)
         wait_for(f"{name} to be ready", node.is_ready)
         self.nodes = [*self.nodes, node]
         return node
 
-    def leave(self, node: Node) -> None:
-        """Stops a node gracefully; it takes clients until it has ended."""
+    def leave(self, *nodes: Node, seconds_apart: float = 0) -> None:
+        """Stops nodes gracefully and together; they take clients until they have ended."""
         try:
-            node.leave()
+            for node in nodes:
+                node.begin_leave()
+                time.sleep(seconds_apart)
+            for node in nodes:
+                node.finish_leave()
         finally:
-            self.nodes = [other for other in self.nodes if other is not node]
+            self.nodes = [other for other in self.nodes if other not in nodes]
 
-    def settle(self) -> None:
+    def kill(self, node: Node) -> None:
+        self.nodes = [other for other in self.nodes if other is not node]
+        node.is_leaving = True
+        node.process.kill()
+        node.process.wait()
+
+    def settle(self, seconds: float = 60) -> None:
         """Waits until the nodes own all copies of all slots, have received them, and stay that way."""
-        wait_for("a settled cluster", self._is_settled)
+        wait_for("a settled cluster", self.is_settled, seconds)
         time.sleep(1)
-        wait_for("a settled cluster", self._is_settled)
+        wait_for("a settled cluster", self.is_settled, seconds)
 
     def total(self, metric: str) -> int:
         return round(sum(node.metrics()[metric] for node in self.nodes))
 
-    def _is_settled(self) -> bool:
+    def is_settled(self) -> bool:
         samples = [node.metrics() for node in self.nodes]
         copies = min(self._copies, len(samples))
         return sum(sample["owned_slots"] for sample in samples) == SLOT_COUNT * copies and all(

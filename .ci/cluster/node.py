@@ -1,16 +1,29 @@
-"""One gridcached process on loopback, on ports that the system picks."""
+"""One gridcached process, on ports that the system picks."""
 
 import http.client
 import re
 import subprocess
 import time
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 from memcached import MemcachedClient
-from resp import CheckError, RESPClient
+from resp import CheckError, Endpoint, RESPClient
 
 ANY_PORT = "127.0.0.1:0"
+
+
+@dataclass(frozen=True)
+class Host:
+    """Where a node runs."""
+
+    client_ip: str
+    # Put before a command, these words run it there, in the same process.
+    launcher: tuple[str, ...] = ()
+
+
+LOOPBACK = Host("127.0.0.1")
 
 
 def wait_for(what: str, condition: Callable[[], bool], seconds: float = 60) -> None:
@@ -22,14 +35,14 @@ def wait_for(what: str, condition: Callable[[], bool], seconds: float = 60) -> N
 
 
 class Node:
-    def __init__(self, name: str, binaries: Path, flags: Sequence[str], log: Path) -> None:
+    def __init__(self, name: str, binaries: Path, flags: Sequence[str], log: Path, host: Host) -> None:
         self.name = name
         self.is_leaving = False
         self._log = log
-        self._ports: dict[str, int] = {}
-        command = [str(binaries / "gridcached"), "--local-node-id", name, *flags]
+        self._endpoints: dict[str, Endpoint] = {}
+        command = [*host.launcher, str(binaries / "gridcached"), "--local-node-id", name, *flags]
         for port in ("--resp-bind-addr", "--resp-memcached-addr", "--http-bind-addr"):
-            command += [port, ANY_PORT]
+            command += [port, f"{host.client_ip}:0"]
         with log.open("wb") as output:
             # The environment is empty so that the caller's GRIDCACHE_ variables change nothing.
             self.process = subprocess.Popen(command, stdout=output, stderr=output, env={})
@@ -41,16 +54,16 @@ class Node:
     @property
     def address(self) -> str:
         """Where peers reach the node."""
-        return f"127.0.0.1:{self._port('node.started')}"
+        return "{}:{}".format(*self._endpoint("node.started"))
 
     def resp(self, database: int = 0) -> RESPClient:
-        return RESPClient(self._port("resp.listening"), database)
+        return RESPClient(self._endpoint("resp.listening"), database)
 
     def memcached(self) -> MemcachedClient:
-        return MemcachedClient(self._port("memcached.listening"))
+        return MemcachedClient(self._endpoint("memcached.listening"))
 
     def get(self, path: str) -> tuple[int, str]:
-        connection = http.client.HTTPConnection("127.0.0.1", self._port("http.listening"), timeout=30)
+        connection = http.client.HTTPConnection(*self._endpoint("http.listening"), timeout=30)
         try:
             connection.request("GET", path)
             response = connection.getresponse()
@@ -73,20 +86,26 @@ class Node:
 
     def leave(self) -> None:
         """Stops the node with SIGTERM, and requires an orderly end."""
+        self.begin_leave()
+        self.finish_leave()
+
+    def begin_leave(self) -> None:
         self.is_leaving = True
         self.process.terminate()
+
+    def finish_leave(self) -> None:
         wait_for(f"the end of {self.name}", lambda: self.process.poll() is not None)
         if self.process.returncode != 0:
             raise CheckError(f"{self.name} left with status {self.process.returncode}")
 
-    def _port(self, event: str) -> int:
+    def _endpoint(self, event: str) -> Endpoint:
         def is_logged() -> bool:
-            if found := re.search(rf" {re.escape(event)} .*\baddress=127\.0\.0\.1:(\d+)\s", self.log):
-                self._ports[event] = int(found[1])
+            if found := re.search(rf" {re.escape(event)} .*\baddress=([\d.]+):(\d+)\s", self.log):
+                self._endpoints[event] = found[1], int(found[2])
             else:
                 self.require_alive()
             return found is not None
 
-        if event not in self._ports:
+        if event not in self._endpoints:
             wait_for(f"{event} of {self.name}", is_logged)
-        return self._ports[event]
+        return self._endpoints[event]

@@ -16,6 +16,7 @@ class ErrorReply:
     message: str
 
 
+Endpoint: TypeAlias = tuple[str, int]
 Argument: TypeAlias = bytes | str | int
 Command: TypeAlias = Sequence[Argument]
 Reply: TypeAlias = "bytes | str | int | ErrorReply | list[Reply] | None"
@@ -31,10 +32,10 @@ def encode(command: Command) -> bytes:
 
 
 class Connection:
-    """A TCP connection to a port on loopback, read line by line."""
+    """A TCP connection, read line by line."""
 
-    def __init__(self, port: int) -> None:
-        self.socket = socket.create_connection(("127.0.0.1", port), TIMEOUT_SECONDS)
+    def __init__(self, endpoint: Endpoint) -> None:
+        self.socket = socket.create_connection(endpoint, TIMEOUT_SECONDS)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self._input = self.socket.makefile("rb")
 
@@ -56,8 +57,8 @@ class Connection:
 
 
 class RESPClient(Connection):
-    def __init__(self, port: int, database: int = 0) -> None:
-        super().__init__(port)
+    def __init__(self, endpoint: Endpoint, database: int = 0) -> None:
+        super().__init__(endpoint)
         if database:
             self.expect("OK", "SELECT", database)
 
