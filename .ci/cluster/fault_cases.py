@@ -64,7 +64,8 @@ def clock_behind(trial: Trial) -> None:
     trial.start(len(NAMES) - 1)
     trial.run_load()
     trial.begin_fault()
-    node = trial.join(NAMES[-1], clock.install(trial.network.host(NAMES[-1])))
+    node = trial.launch(trial.cluster, NAMES[-1], NAMES[:-1], clock.install(trial.network.host(NAMES[-1])))
+    trial.cluster.nodes = [*trial.cluster.nodes, node]
     _follow_clock(trial, node, seconds, CLOCK_CORRECTION_SECONDS)
 
 
@@ -84,6 +85,7 @@ def _follow_clock(trial: Trial, slow: Node, seconds: float, grace: float) -> Non
     began = trial.history.fault_began
     trial.history.slow_clock = (began, began + grace, seconds)
     time.sleep(grace + trial.vary(6))
+    trial.require(slow.is_ready(), f"{slow.name} is not ready")
     trial.finish()
     trial.limit_failures(grace)
     for node in trial.cluster.nodes:
@@ -101,11 +103,16 @@ def _follow_clock(trial: Trial, slow: Node, seconds: float, grace: float) -> Non
 
 def pause_and_forget(trial: Trial) -> None:
     """A node is paused while the others overwrite keys, delete many, and fill their memory."""
+    # Memory is small in both variants; with room, it is empty until the pause.
+    trial.history.evicts = True
     trial.start()
     trial.run_load()
     (paused,), others = trial.pick(1)
     deleted, overwritten = trial.keys("deleted", 1000), trial.keys("overwritten", 1000)
     trial.client.write(paused, deleted + overwritten)
+    # What has been read outlasts the entries that the node receives when it returns.
+    for _ in range(2):
+        trial.client.read(paused, deleted + overwritten)
     time.sleep(1)
     trial.begin_fault()
     paused.process.send_signal(signal.SIGSTOP)

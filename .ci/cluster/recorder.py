@@ -8,15 +8,17 @@ from collections.abc import Sequence
 
 from history import Change, Failure, History, Read
 from node import Node
-from resp import Command, ErrorReply, Reply, RESPClient
+from resp import Argument, Command, ErrorReply, Reply, RESPClient
 
-BATCH_SIZE = 200
+BATCH_SIZE = 100
 # Keys with this prefix only take up memory. They are never read, so their changes are not recorded.
 BALLAST = "ballast:"
 
 
-def label(value: bytes) -> str:
-    """Stands for a value in the history."""
+def label(value: Reply) -> str | None:
+    """Stands for a value in the history. A reply that is no value gets a label that no write has."""
+    if not isinstance(value, bytes):
+        return None if value is None else repr(value)
     return f"{value[:6].hex()}/{len(value)}/{zlib.crc32(value):08x}"
 
 
@@ -29,23 +31,31 @@ class Recorder:
 
     def write(self, node: Node, keys: Sequence[str], size: int = 100) -> list[str]:
         """Gives each key a new value; returns the keys for which that was not acknowledged."""
-        return self._change(node, [(key, self._dice.randbytes(size)) for key in keys])
+        failed: list[str] = []
+        for batch in _batches(keys):
+            values = {key: self._dice.randbytes(size) for key in batch}
+            command: list[Argument] = ["MSET" if len(batch) > 1 else "SET"]
+            for entry in values.items():
+                command += entry
+            failed += self._change(node, command, {key: label(value) for key, value in values.items()})
+        return failed
 
     def delete(self, node: Node, keys: Sequence[str]) -> list[str]:
         """Returns the keys for which the delete was not acknowledged."""
-        return self._change(node, [(key, None) for key in keys])
+        return [
+            key
+            for batch in _batches(keys)
+            for key in self._change(node, ("DEL", *batch), dict.fromkeys(batch))
+        ]
 
     def read(self, node: Node, keys: Sequence[str]) -> list[Read]:
         """Returns the reads that were answered."""
         reads = []
-        for first in range(0, len(keys), BATCH_SIZE):
-            batch = keys[first : first + BATCH_SIZE]
-            replies, start, end = self._send(node, [("GET", key) for key in batch])
-            for key, reply in zip(batch, replies, strict=True):
-                if reply is None or isinstance(reply, bytes):
-                    reads.append(Read(key, None if reply is None else label(reply), node.name, start, end))
-                else:
-                    self._fail(node, f"GET: {reply!r}", start)
+        for batch in _batches(keys):
+            reply, start, end = self._send(node, ("MGET" if len(batch) > 1 else "GET", *batch))
+            if not isinstance(reply, ErrorReply):
+                values = zip(batch, reply if isinstance(reply, list) else [reply], strict=True)
+                reads += [Read(key, label(value), node.name, start, end) for key, value in values]
         self._history.reads.extend(reads)
         return reads
 
@@ -54,33 +64,28 @@ class Recorder:
             client.close()
         self._clients.clear()
 
-    def _change(self, node: Node, entries: Sequence[tuple[str, bytes | None]]) -> list[str]:
-        failed = []
-        for first in range(0, len(entries), BATCH_SIZE):
-            batch = entries[first : first + BATCH_SIZE]
-            commands: list[Command] = [("DEL", k) if v is None else ("SET", k, v) for k, v in batch]
-            replies, start, end = self._send(node, commands)
-            for (key, value), reply in zip(batch, replies, strict=True):
-                is_acknowledged = reply in (0, 1) if value is None else reply == "OK"
-                if not is_acknowledged:
-                    failed.append(key)
-                    self._fail(node, f"{'DEL' if value is None else 'SET'}: {reply!r}", start)
-                if not key.startswith(BALLAST):
-                    written = None if value is None else label(value)
-                    self._history.changes.append(Change(key, written, node.name, start, end, is_acknowledged))
-        return failed
+    def _change(self, node: Node, command: Command, values: dict[str, str | None]) -> list[str]:
+        reply, start, end = self._send(node, command)
+        is_acknowledged = not isinstance(reply, ErrorReply)
+        for key, value in values.items():
+            if not key.startswith(BALLAST):
+                self._history.changes.append(Change(key, value, node.name, start, end, is_acknowledged))
+        return [] if is_acknowledged else list(values)
 
-    def _send(self, node: Node, commands: Sequence[Command]) -> tuple[Sequence[Reply], float, float]:
+    def _send(self, node: Node, command: Command) -> tuple[Reply, float, float]:
         start = time.monotonic()
         try:
             if node not in self._clients:
                 self._clients[node] = node.resp()
-            return self._clients[node].pipeline(commands), start, time.monotonic()
+            reply, end = self._clients[node].call(*command), time.monotonic()
         except OSError as failure:
             self.close()
+            reply = ErrorReply(repr(failure))
             end = math.inf if isinstance(failure, TimeoutError) else time.monotonic()
-            return [ErrorReply(repr(failure))] * len(commands), start, end
+        if isinstance(reply, ErrorReply) and not node.is_leaving:
+            self._history.failures.append(Failure(f"{command[0]!s}: {reply.message}", node.name, start))
+        return reply, start, end
 
-    def _fail(self, node: Node, message: str, start: float) -> None:
-        if not node.is_leaving:
-            self._history.failures.append(Failure(message, node.name, start))
+
+def _batches(keys: Sequence[str]) -> list[Sequence[str]]:
+    return [keys[first : first + BATCH_SIZE] for first in range(0, len(keys), BATCH_SIZE)]

@@ -101,15 +101,15 @@ class Trial:
         self.cluster.nodes = [founder, *others]
         self.cluster.settle()
         wait_for("all nodes to be ready", lambda: all(node.is_ready() for node in others))
-        if self.history.evicts:
+        if self.variant.memory == "full":
             self.fill(self.cluster.nodes, 1.2)
             self.require(self.cluster.total("evictions_total") > 0, "the memory did not become full")
 
-    def launch(self, cluster: Cluster, name: str, seeds: Sequence[str]) -> Node:
+    def launch(self, cluster: Cluster, name: str, seeds: Sequence[str], host: Host | None = None) -> Node:
         """Starts a node without waiting for it."""
         address = self.network.address
         flags = ["--local-address", address(name), "--seed-addrs", ",".join(map(address, seeds))]
-        return cluster.launch(name, self.binaries, flags, self.network.host(name))
+        return cluster.launch(name, self.binaries, flags, host or self.network.host(name))
 
     def join(self, name: str, host: Host | None = None) -> Node:
         host = host or self.network.host(name)
