@@ -8,6 +8,7 @@ from contextlib import closing
 from dataclasses import dataclass
 from http import HTTPStatus
 
+from fault_load import Mixture
 from node import Node, wait_for
 from recorder import BALLAST
 from trial import NAMES, Trial
@@ -34,22 +35,23 @@ class Case:
 
 def leave_one_copy(trial: Trial) -> None:
     """Three nodes get SIGTERM together, with one copy."""
-    _leave_together(trial, 3, copies=1, key_count=20_000, flags=["--leave-timeout", "30s"])
+    _leave_together(trial, 3, copies=1, load=Mixture(key_count=20_000), flags=["--leave-timeout", "30s"])
 
 
 def leave_all_but_one(trial: Trial) -> None:
     """Four nodes get SIGTERM together, with two copies."""
-    _leave_together(trial, 4, copies=2, key_count=20_000, flags=["--leave-timeout", "30s"])
+    _leave_together(trial, 4, copies=2, load=Mixture(key_count=20_000), flags=["--leave-timeout", "30s"])
 
 
 def leave_two_copies(trial: Trial) -> None:
     """Three nodes get SIGTERM together, with two copies; no request fails at the others."""
-    _leave_together(trial, 3, copies=2, key_count=3000)
+    # Requests would fail only for a moment, which the usual load can miss.
+    _leave_together(trial, 3, copies=2, load=Mixture(pause_seconds=0.001))
 
 
-def _leave_together(trial: Trial, count: int, copies: int, key_count: int, flags: Sequence[str] = ()) -> None:
+def _leave_together(trial: Trial, count: int, copies: int, load: Mixture, flags: Sequence[str] = ()) -> None:
     trial.start(copies=copies, flags=flags)
-    trial.run_load(key_count)
+    trial.run_load(load)
     seconds_apart = 0 if trial.variant.seed % 2 else trial.dice.uniform(0, 0.3)
     began = time.monotonic()
     trial.cluster.leave(*trial.pick(count)[0], seconds_apart=seconds_apart)
@@ -199,7 +201,7 @@ def link_mtu_falls(trial: Trial) -> None:
 
 def _lower_mtu(trial: Trial, lower: Callable[[int], None]) -> None:
     trial.start()
-    trial.run_load(key_count=200, size=30_000, read_share=0.9)
+    trial.run_load(Mixture(key_count=200, value_size=30_000, read_share=0.9))
     trial.begin_fault()
     lower(SMALL_MTU)
     time.sleep(trial.vary(12))

@@ -6,17 +6,26 @@ import time
 from collections.abc import Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing
+from dataclasses import dataclass
 
 from cluster import Cluster
 from history import History
 from node import Node
 from recorder import BALLAST, Recorder
 
-PAUSE_SECONDS = 0.01
 MAXIMUM_SECONDS = 600
 # A quarter of the requests go to so few keys. The others change rarely, so that damage to them stays visible.
 HOT_KEY_COUNT = 50
 BALLAST_SIZE = 4000
+
+
+@dataclass(frozen=True)
+class Mixture:
+    key_count: int = 3000
+    value_size: int = 100
+    read_share: float = 0.5
+    # Of each client, between two requests.
+    pause_seconds: float = 0.01
 
 
 class FaultLoad:
@@ -26,10 +35,10 @@ class FaultLoad:
         self._threads = ThreadPoolExecutor(max_workers=16)
         self._clients: list[Future[None]] = []
 
-    def start(self, names: Sequence[str], keys: Sequence[str], size: int, read_share: float) -> None:
+    def start(self, names: Sequence[str], keys: Sequence[str], mixture: Mixture) -> None:
         for name in names:
             dice = random.Random(self._dice.random())
-            self._clients.append(self._threads.submit(self._run, name, dice, keys, size, read_share))
+            self._clients.append(self._threads.submit(self._run, name, dice, keys, mixture))
 
     def close(self) -> None:
         """Waits for the open requests, and raises what a client has raised."""
@@ -38,19 +47,19 @@ class FaultLoad:
         for client in self._clients:
             client.result()
 
-    def _run(self, name: str, dice: random.Random, keys: Sequence[str], size: int, read_share: float) -> None:
+    def _run(self, name: str, dice: random.Random, keys: Sequence[str], mixture: Mixture) -> None:
         deadline = time.monotonic() + MAXIMUM_SECONDS
         with closing(Recorder(self._history, dice)) as recorder:
-            while not self._stop.wait(PAUSE_SECONDS) and time.monotonic() < deadline:
+            while not self._stop.wait(mixture.pause_seconds) and time.monotonic() < deadline:
                 if (node := self._node(name)) is None:
                     continue
                 key = dice.choice(keys[:HOT_KEY_COUNT] if dice.random() < 0.25 else keys)
-                if dice.random() < read_share:
+                if dice.random() < mixture.read_share:
                     recorder.read(node, [key])
                 elif dice.random() < 0.25:
                     recorder.delete(node, [key])
                 else:
-                    recorder.write(node, [key], size)
+                    recorder.write(node, [key], mixture.value_size)
                 if self._history.evicts and dice.random() < 0.1:
                     recorder.write(node, [f"{BALLAST}{dice.random()}"], BALLAST_SIZE)
 

@@ -7,12 +7,12 @@ import tempfile
 import time
 from collections.abc import Sequence
 from contextlib import ExitStack, closing
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Self
 
 from cluster import SMALL_MEMORY, Cluster
-from fault_load import BALLAST_SIZE, FaultLoad
+from fault_load import BALLAST_SIZE, FaultLoad, Mixture
 from history import LAG_SECONDS, Anomaly, History, Read, Violation
 from network import Sandbox
 from node import Host, Node, wait_for
@@ -26,6 +26,9 @@ SETTLE_SECONDS = 100
 CONVERGENCE_SECONDS = 25
 # With fewer acknowledged changes under load, or values found at the end, a run proves nothing.
 MINIMUM_EVIDENCE = 50
+# A request that began so long before a fault may still be struck by it.
+WRITE_TIMEOUT_SECONDS = 1
+LIGHT_LOAD = Mixture()
 
 
 @dataclass(frozen=True)
@@ -123,12 +126,12 @@ class Trial:
             for _ in range(passes):
                 self.client.write(self.dice.choice(nodes), keys, BALLAST_SIZE)
 
-    def run_load(self, key_count: int = 3000, size: int = 100, read_share: float = 0.5) -> None:
+    def run_load(self, mixture: Mixture = LIGHT_LOAD) -> None:
         """Writes keys, starts the clients at all hosts, and lets them work for a moment."""
-        keys, size = self.keys("load", key_count), round(self.vary(size))
+        keys, size = self.keys("load", mixture.key_count), round(self.vary(mixture.value_size))
         self.client.write(self.cluster.nodes[0], keys, size)
         self._load_began = time.monotonic()
-        self._load.start(NAMES, keys, size, read_share)
+        self._load.start(NAMES, keys, replace(mixture, value_size=size))
         time.sleep(self.vary(2))
 
     def begin_fault(self) -> float:
@@ -166,7 +169,8 @@ class Trial:
         last = self._read_everywhere(keys)
         self._report([*history.check(history.reads), *history.check_agreement(last)], len(keys))
 
-        unexcused = [f for f in history.failures if not history.fault_began - 1 < f.start < history.converged]
+        excused_since = history.fault_began - WRITE_TIMEOUT_SECONDS
+        unexcused = [f for f in history.failures if not excused_since < f.start < history.converged]
         self.figures.append(f"{len(history.failures)} errors in {request_count} requests")
         if unexcused:
             self.findings.append(f"{len(unexcused)} requests failed without a fault, such as {unexcused[0]}")
