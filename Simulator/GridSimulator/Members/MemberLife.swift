@@ -146,6 +146,12 @@ final class MemberLife {
         if evictionCount > formerCount { latestEvictionStamp = replica.clock.latest }
     }
 
+    /// Traps when a component of the control plane or of a data plane contradicts itself.
+    func checkInvariants() {
+        node.checkInvariants()
+        for box in planes { box.plane.checkInvariants() }
+    }
+
     /// Traps when the store contradicts itself, if anybody has used it since it was checked.
     func checkStore() {
         guard isStoreUnchecked else { return }
@@ -200,7 +206,7 @@ final class MemberLife {
 
     /// Whether for so long the node has published no ownership and has not been handed any slots.
     func hasRested(for time: Duration, at now: Instant) -> Bool {
-        max(latestOwnershipAt, replica.latestHandOverAt) + time <= now
+        max(latestOwnershipAt, replica.slots.latestHandOverAt) + time <= now
     }
 
     /// The node has done something after which its view has this revision.

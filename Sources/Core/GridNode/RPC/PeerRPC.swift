@@ -9,14 +9,25 @@ import GridWire
 /// The connections of one data plane, and the requests that wait for an answer on them.
 ///
 /// It stamps every message with the hybrid clock, knows what each peer understands, and tells a silent peer from a busy one.
+/// It is the only way out of a component: what the driver has to do is gathered here, too.
 struct PeerRPC: ~Copyable {
+    enum Alarm: Hashable, Sendable {
+        /// To give up a request.
+        case request(PeerRequest.Key)
+        /// To close the connections to where a member was.
+        case disconnect(NodeAddress)
+    }
+
     var links: LinkTable
     /// What the plane has done; its components count here.
     var statistics = DataPlaneStatistics()
+    /// The driver's buffer, which the plane lends for the time of one event.
+    var effects = DataPlaneEffects()
 
     private let clock: HybridLogicalClock
     private let silenceLimit: Duration
     private var requests = GenerationalTable<PeerRequest>()
+    private var alarms = Timetable<Alarm>()
 
     init(local: LinkIdentity, clock: HybridLogicalClock, configuration: DataPlaneConfiguration) {
         links = LinkTable(local: local, lane: .data, configuration: configuration.link)
@@ -29,16 +40,15 @@ struct PeerRPC: ~Copyable {
     /// Sends a request; returns `nil` when the member cannot be reached now, or too much waits for it.
     mutating func ask(
         _ address: NodeAddress, kind: UInt8, purpose: PeerRequest.Purpose,
-        tracedBy trace: TraceContext? = nil, at now: Moment,
-        into effects: inout DataPlaneEffects, _ payload: (inout WireWriter) -> Void
+        tracedBy trace: TraceContext? = nil, at now: Moment, _ payload: (inout WireWriter) -> Void
     ) -> PeerRequest.Key? {
         let request = reserve(purpose, at: now)
         if let trace {
-            _ = send(kind: DataKind.trace, as: request.rawValue, to: address, at: now, into: &effects) {
+            _ = send(kind: DataKind.trace, as: request.rawValue, to: address, at: now) {
                 $0.write(trace)
             }
         }
-        return ask(address, kind: kind, as: request, at: now, into: &effects, payload) ? request : nil
+        return ask(address, kind: kind, as: request, at: now, payload) ? request : nil
     }
 
     /// Names a request before its content is known; it has to be asked or cancelled.
@@ -49,9 +59,9 @@ struct PeerRPC: ~Copyable {
     /// Sends a request that was reserved; returns `false`, and forgets it, when it cannot be sent.
     mutating func ask(
         _ address: NodeAddress, kind: UInt8, as request: PeerRequest.Key, at now: Moment,
-        into effects: inout DataPlaneEffects, _ payload: (inout WireWriter) -> Void
+        _ payload: (inout WireWriter) -> Void
     ) -> Bool {
-        guard let link = send(kind: kind, as: request.rawValue, to: address, at: now, into: &effects, payload)
+        guard let link = send(kind: kind, as: request.rawValue, to: address, at: now, payload)
         else {
             requests.remove(request)
             return false
@@ -63,10 +73,9 @@ struct PeerRPC: ~Copyable {
 
     /// Sends a message whose answer nobody waits for; it is lost when the member cannot be reached now.
     mutating func tell(
-        _ address: NodeAddress, kind: UInt8, at now: Moment, into effects: inout DataPlaneEffects,
-        _ payload: (inout WireWriter) -> Void
+        _ address: NodeAddress, kind: UInt8, at now: Moment, _ payload: (inout WireWriter) -> Void
     ) {
-        guard send(kind: kind, as: 0, to: address, at: now, into: &effects, payload) != nil else { return }
+        guard send(kind: kind, as: 0, to: address, at: now, payload) != nil else { return }
         statistics.sentMessageCount += 1
     }
 
@@ -83,6 +92,15 @@ struct PeerRPC: ~Copyable {
         if isSent { statistics.sentMessageCount += 1 }
     }
 
+    /// Answers a user.
+    mutating func complete(_ operation: OperationID, with answer: CacheAnswer) {
+        if case .failed = answer { statistics.failedOperationCount += 1 }
+        effects.completed.append(CompletedOperation(operation: operation, answer: answer))
+    }
+
+    /// Hands what was written to the connections.
+    mutating func flush() { links.flush(into: &effects.links) }
+
     /// Skips a message that only a newer version understands, and tells its sender if that waits for an answer.
     mutating func decline(kind: UInt8, _ header: DataHeader, on link: LinkID, at now: Moment) {
         statistics.skippedMessageCount += 1
@@ -94,7 +112,6 @@ struct PeerRPC: ~Copyable {
 
     private mutating func send(
         kind: UInt8, as request: UInt64, to address: NodeAddress, at now: Moment,
-        into effects: inout DataPlaneEffects,
         _ payload: (inout WireWriter) -> Void
     ) -> LinkID? {
         let header = DataHeader(request: request, clock: clock.stamp(at: now.wall))
@@ -116,9 +133,9 @@ struct PeerRPC: ~Copyable {
     @discardableResult
     mutating func take(_ key: PeerRequest.Key) -> PeerRequest? { requests.remove(key) }
 
-    /// The requests that were sent on a connection and are not answered.
-    func requests(on link: LinkID) -> [PeerRequest.Key] {
-        requests.keys.filter { requests.read($0) { $0.link == link } ?? false }
+    /// The requests that are not answered and meet a condition.
+    func requests(where isIncluded: (PeerRequest) -> Bool) -> [PeerRequest.Key] {
+        requests.keys.filter { requests[$0].map(isIncluded) ?? false }
     }
 
     /// Whether an order was sent to `address` and is not answered.
@@ -129,7 +146,23 @@ struct PeerRPC: ~Copyable {
         }
     }
 
+    mutating func set(_ alarm: Alarm, at instant: Instant) { alarms.add(alarm, at: instant) }
+
+    var nextAlarm: Instant { alarms.next }
+
+    mutating func takeAlarm(at now: Instant) -> Alarm? { alarms.takeDue(at: now) }
+
+    /// Forgets the next alarms as long as they are for requests that were answered.
+    mutating func skipObsoleteAlarms() {
+        while case .request(let request) = alarms.first, !isPending(request) { alarms.removeFirst() }
+    }
+
     // MARK: Peers
+
+    /// The outbox of the member at the other end of a connection.
+    func outbox(behind link: LinkID, in ownership: Ownership) -> Outbox? {
+        links.peer(of: link).flatMap(ownership.outbox)
+    }
 
     /// Whether a member may be sent what needs `capability`: its handshake says so, or gossip while there has been none.
     func member(_ node: UInt16, of ownership: Ownership, supports capability: Capabilities) -> Bool {
@@ -140,7 +173,7 @@ struct PeerRPC: ~Copyable {
     }
 
     /// Asks a member for a sign of life, because an answer takes long.
-    mutating func probe(_ address: NodeAddress, at now: Moment, into effects: inout DataPlaneEffects) {
+    mutating func probe(_ address: NodeAddress, at now: Moment) {
         links.probe(address, at: now.instant, into: &effects.links)
     }
 

@@ -13,7 +13,7 @@ import GridWire
 ///     user or peer ──► OrderForwarder ──► another member
 ///                           │ this node decides
 ///                           ▼
-///                      Replica.judge ◄──► WitnessPoll       unless it is sure of its copy
+///                      OrderJudge  ◄──► WitnessPoll       unless it is sure of its copy
 ///                           │
 ///                           ├──► WriteConfirmer             for `quorum` and `all`
 ///                           ▼
@@ -31,6 +31,7 @@ struct WriteCoordinator: ~Copyable {
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
     private var forwarder: OrderForwarder
+    private let judge: OrderJudge
     private var poll: WitnessPoll
     private var confirmer: WriteConfirmer
     private var paced = Timetable<Paced>()
@@ -41,6 +42,7 @@ struct WriteCoordinator: ~Copyable {
         self.replica = replica
         self.configuration = configuration
         forwarder = OrderForwarder(replica: replica, configuration: configuration)
+        judge = OrderJudge(replica: replica)
         poll = WitnessPoll(replica: replica, configuration: configuration)
         confirmer = WriteConfirmer(replica: replica, configuration: configuration)
     }
@@ -58,30 +60,60 @@ struct WriteCoordinator: ~Copyable {
     // MARK: Events
 
     /// Begins an order of a user; its answer is a ``CompletedOperation``.
-    mutating func begin(
-        _ order: Order, over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) throws(OperationFailure) {
+    mutating func begin(_ order: consuming Order, over rpc: inout PeerRPC, at now: Moment)
+        throws(OperationFailure)
+    {
+        var order = order
+        if !order.decision.isPlainRead {
+            order.terms.wantsNews =
+                replica.changeWatch.isWatching && !order.decision.isBlind && !replica.owns(order.slot)
+        }
         let ownership = replica.ownership
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
         try check(order.decision, under: ownership)
         guard case .update(let update) = order.decision, update.isBlind,
             isImmediate(order, ownership, over: rpc, at: now)
         else {
-            return proceed(.route(order), over: &rpc, at: now, into: &effects)
+            return proceed(.route(order), over: &rpc, at: now)
         }
         let write = try replica.accept(update, at: now.wall)
         replica.recentWrites.noteUnordered(at: now.wall)
-        effects.wokenOutboxes += try replica.replicate(write, key: update.key, to: write.owners)
-        proceed(
-            .pace(order, .decided(.updated(UpdateResult(version: write.version)))), over: &rpc, at: now,
-            into: &effects)
+        rpc.effects.wokenOutboxes += try replica.replicate(write, key: update.key, to: write.owners)
+        proceed(.pace(order, .decided(.updated(UpdateResult(version: write.version)))), over: &rpc, at: now)
     }
 
-    /// Begins an order of a peer, unless there is a `refusal`.
-    mutating func serve(
-        _ order: Order, refusal: OperationFailure?, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    /// Begins an order of a peer, unless there is an `overload`.
+    mutating func serveOrder(
+        _ message: PeerMessage, _ reader: inout WireReader, tracedBy trace: TraceContext?,
+        unless overload: OperationFailure?, over rpc: inout PeerRPC, at now: Moment
+    ) throws(WireError) {
+        let (kind, header, link) = (message.kind, message.header, message.link)
+        let sent: OrderMessage
+        do throws(WireError) {
+            sent =
+                kind == DataKind.order
+                ? try reader.readOrderMessage()
+                : try reader.readLegacyOrderMessage(kind: kind, timeout: configuration.writeTimeout)
+        } catch {
+            // A newer version may have further decisions, conditions and edits.
+            guard kind == DataKind.order, case .invalidValue = error else { throw error }
+            return rpc.decline(kind: kind, header, on: link, at: now)
+        }
+        if let trace, kind == DataKind.order {
+            rpc.effects.report(trace, TracedRequest.Kind(sent.decision), from: rpc.links.peer(of: link))
+        }
+        if sent.terms.wantsNews, let holder = rpc.outbox(behind: link, in: replica.ownership) {
+            for key in sent.decision.keys { replica.willBeCopied(key.span, by: holder, at: now.wall) }
+        }
+        // A little less than the sender waits, so that it hears which owners were silent.
+        let order = Order(
+            sent.decision, sent.concern,
+            for: kind == DataKind.order
+                ? .peer(link, request: header.request) : .legacyPeer(link, request: header.request),
+            terms: sent.terms, tracedBy: trace,
+            timeout: min(sent.timeout, configuration.writeTimeout) * 9 / 10, at: now.instant)
+        let refusal =
+            overload ?? (message.isClockAcceptable || !sent.decision.isUpdate ? nil : .clockTooFarAhead)
         let step: OrderStep
         if let refusal = refusal ?? order.decision.keys.lazy.compactMap(Replica.problem).first {
             step = .answer(order, .decided(.failed(refusal)))
@@ -90,120 +122,115 @@ struct WriteCoordinator: ~Copyable {
         } else {
             step = .route(order)
         }
-        proceed(step, over: &rpc, at: now, into: &effects)
+        proceed(step, over: &rpc, at: now)
+    }
+
+    /// Tells a member that is about to decide what this node knows of a key.
+    func serveInquiry(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
+    ) throws(WireError) {
+        let testimony = Testimony.answering(
+            try reader.readInquiry(), of: rpc.links.peer(of: message.link), by: replica, at: now.wall)
+        guard message.header.request != 0 else { return }
+        rpc.reply(kind: DataKind.testimony, to: message.header.request, on: message.link, at: now) {
+            $0.write(testimony)
+        }
     }
 
     /// Reads the answer to a question; returns `false` when it is of a kind that does not answer it.
     mutating func receive(
         kind: UInt8, _ reader: inout WireReader, _ header: DataHeader, to question: Question,
-        over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) -> Bool {
         let step: OrderStep?
         switch (question, kind) {
         case (.order(let key), DataKind.orderAnswer):
             step = forwarder.receive(
-                try reader.readOrderAnswer(), clock: header.clock, for: key, over: &rpc, at: now,
-                into: &effects)
+                try reader.readOrderAnswer(), clock: header.clock, for: key, over: &rpc, at: now)
         case (.order(let key), DataKind.updateAnswer):
             let answer: OrderAnswer =
                 if case .decided(let answer) = try reader.readUpdateAnswer() { .decided(answer) } else {
                     .notPrimary
                 }
-            step = forwarder.receive(
-                answer, clock: header.clock, for: key, over: &rpc, at: now, into: &effects)
+            step = forwarder.receive(answer, clock: header.clock, for: key, over: &rpc, at: now)
         case (.inquiry(let key, let node, let index), DataKind.testimony):
             step = poll.receive(
-                try reader.readTestimony(), from: node, about: index, for: key, over: &rpc, at: now,
-                into: &effects)
+                try reader.readTestimony(), from: node, about: index, for: key, over: &rpc, at: now)
         case (.inquiry(let key, let node, let index), DataKind.readAnswer):
             let (answer, _, marks) = (
                 try reader.readReplicaAnswer(), try reader.readOwnerMark(), try reader.readMarks()
             )
             step = poll.receive(
-                Testimony(answer, marks: marks), from: node, about: index, for: key, over: &rpc, at: now,
-                into: &effects)
+                Testimony(answer, marks: marks), from: node, about: index, for: key, over: &rpc, at: now)
         case (.confirmation(let key, let node, let index), DataKind.replicated):
             let receipt = ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries
             let isOwner = try reader.readOwnerMark() || replica.isLeaving
             step = confirmer.receive(
-                receipt, isOwner: isOwner, from: node, about: index, for: key, over: &rpc, at: now,
-                into: &effects)
+                receipt, isOwner: isOwner, from: node, about: index, for: key, over: &rpc, at: now)
         case (.order, _), (.inquiry, _), (.confirmation, _):
             return false
         }
-        proceed(step, over: &rpc, at: now, into: &effects)
+        proceed(step, over: &rpc, at: now)
         return true
     }
 
     /// A question will not be answered; `wasSent` tells whether it may have been acted on all the same.
-    mutating func fail(
-        _ question: Question, wasSent: Bool, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    mutating func fail(_ question: Question, wasSent: Bool, over rpc: inout PeerRPC, at now: Moment) {
         let step =
             switch question {
             case .order(let key):
                 forwarder.fail(key, wasSent: wasSent, at: now)
             case .inquiry(let key, let node, let index):
-                poll.receive(nil, from: node, about: index, for: key, over: &rpc, at: now, into: &effects)
+                poll.receive(nil, from: node, about: index, for: key, over: &rpc, at: now)
             case .confirmation(let key, let node, let index):
-                confirmer.receive(
-                    nil, from: node, about: index, for: key, over: &rpc, at: now, into: &effects)
+                confirmer.receive(nil, from: node, about: index, for: key, over: &rpc, at: now)
             }
-        proceed(step, over: &rpc, at: now, into: &effects)
+        proceed(step, over: &rpc, at: now)
     }
 
-    mutating func reachedDeadline(
-        over rpc: inout PeerRPC, at now: Moment, into effects: inout DataPlaneEffects
-    ) {
+    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
         while let (order, answer) = paced.takeDue(at: now.instant) {
-            finish(order, answer, isDecidedHere: true, over: &rpc, at: now, into: &effects)
+            finish(order, answer, isDecidedHere: true, over: &rpc, at: now)
         }
         var step: OrderStep?
-        while forwarder.takeDue(into: &step, over: &rpc, at: now, into: &effects)
-            || poll.takeDue(into: &step, over: &rpc, at: now, into: &effects)
-            || confirmer.takeDue(into: &step, over: &rpc, at: now, into: &effects)
+        while forwarder.takeDue(into: &step, over: &rpc, at: now)
+            || poll.takeDue(into: &step, over: &rpc, at: now)
+            || confirmer.takeDue(into: &step, over: &rpc, at: now)
         {
-            proceed(step.take(), over: &rpc, at: now, into: &effects)
+            proceed(step.take(), over: &rpc, at: now)
         }
     }
 
     // MARK: Steps
 
     /// Takes an order from step to step until it has to wait; whatever is tried again waits first, so this ends.
-    private mutating func proceed(
-        _ first: consuming OrderStep?, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    private mutating func proceed(_ first: consuming OrderStep?, over rpc: inout PeerRPC, at now: Moment) {
         var next = first
         while let step = next.take() {
             switch consume step {
             case .route(let order, let rival):
-                next = forwarder.route(order, rival: rival, over: &rpc, at: now, into: &effects)
+                next = forwarder.route(order, rival: rival, over: &rpc, at: now)
             case .decide(let order, let findings):
-                next = decide(order, after: findings, over: &rpc, at: now, into: &effects)
+                next = decide(order, after: findings, over: &rpc, at: now)
             case .fetchCopies(let order, let answer, let source):
-                next = poll.begin(
-                    order, because: .copying(answer), source: source, over: &rpc, at: now, into: &effects)
+                next = poll.begin(order, because: .copying(answer), source: source, over: &rpc, at: now)
             case .retry(let order, let answer):
                 next = forwarder.retry(order, after: answer, at: now)
             case .pace(let order, let answer):
-                pace(order, answer, over: &rpc, at: now, into: &effects)
+                pace(order, answer, over: &rpc, at: now)
             case .answer(let order, let answer):
-                finish(order, answer, isDecidedHere: false, over: &rpc, at: now, into: &effects)
+                finish(order, answer, isDecidedHere: false, over: &rpc, at: now)
             }
         }
     }
 
     private mutating func decide(
-        _ order: Order, after findings: WitnessPoll.Findings?, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ order: Order, after findings: WitnessPoll.Findings?, over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
         do throws(OperationFailure) {
-            switch try replica.judge(order, after: findings, at: now) {
+            switch try judge.judge(order, after: findings, at: now) {
             case .made(let ruling):
-                return try spread(ruling, of: order, after: findings, over: &rpc, at: now, into: &effects)
+                return try spread(ruling, of: order, after: findings, over: &rpc, at: now)
             case .read(let answer):
                 return .pace(order, answer)
             case .needs(let reason):
@@ -212,8 +239,7 @@ struct WriteCoordinator: ~Copyable {
                 guard isPrimary || replica.ownership.owns(order.slot) else {
                     return .retry(order, after: .notPrimary)
                 }
-                return poll.begin(
-                    order, because: isPrimary ? reason : .standIn, over: &rpc, at: now, into: &effects)
+                return poll.begin(order, because: isPrimary ? reason : .standIn, over: &rpc, at: now)
             case .refused(let answer):
                 return .retry(order, after: answer)
             }
@@ -224,41 +250,38 @@ struct WriteCoordinator: ~Copyable {
 
     /// Replicates what was decided here.
     private mutating func spread(
-        _ ruling: Replica.Ruling, of order: Order, after findings: WitnessPoll.Findings?,
-        over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ ruling: OrderJudge.Ruling, of order: Order, after findings: WitnessPoll.Findings?,
+        over rpc: inout PeerRPC, at now: Moment
     ) throws(OperationFailure) -> OrderStep? {
-        var unconfirmed: [Replica.DecidedWrite] = []
+        var unconfirmed: [OrderJudge.DecidedWrite] = []
         for made in ruling.writes {
             for holder in findings?.holders ?? [] where holder.key == made.key {
                 guard let outbox = findings?.ownership.outboxes[Int(holder.node)] else { continue }
-                let admission = outbox.enqueue(made.key, in: made.write.slot, version: made.write.version)
-                if admission == .wakesFlusher { effects.wokenOutboxes.append(outbox) }
+                rpc.effects.wake(
+                    outbox, after: outbox.enqueue(made.key, in: made.write.slot, version: made.write.version))
             }
             if made.write.needsConfirmation(for: order.concern) {
                 unconfirmed.append(made)
             } else {
-                effects.wokenOutboxes += try replica.replicate(
+                rpc.effects.wokenOutboxes += try replica.replicate(
                     made.write, key: made.key, to: made.write.owners)
             }
         }
         let copies =
-            order.terms.wantsCopies && !order.isForUser ? replica.copies(of: ruling, order.decision) : []
+            order.terms.wantsCopies && !order.isForUser ? judge.copies(of: ruling, order.decision) : []
         let answer = OrderAnswer.decided(ruling.answer, copies: copies)
         guard !unconfirmed.isEmpty else { return .pace(order, answer) }
-        return confirmer.begin(order, unconfirmed, answer: answer, over: &rpc, at: now, into: &effects)
+        return confirmer.begin(order, unconfirmed, answer: answer, over: &rpc, at: now)
     }
 
     /// Answers at once, or after a while if it was a write and one of its owners is far behind.
-    private mutating func pace(
-        _ order: Order, _ answer: OrderAnswer, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
-    ) {
+    private mutating func pace(_ order: Order, _ answer: OrderAnswer, over rpc: inout PeerRPC, at now: Moment)
+    {
         let pressure =
             order.decision.isUpdate
             ? replica.backPressure.percentage(in: order.slot, replica.ownership, at: now.wall) : 0
         guard pressure > 0 else {
-            return finish(order, answer, isDecidedHere: true, over: &rpc, at: now, into: &effects)
+            return finish(order, answer, isDecidedHere: true, over: &rpc, at: now)
         }
         replica.counters.count(.writeSlowed)
         let pause = min(configuration.maximumWritePause, configuration.writeTimeout) * pressure / 100
@@ -266,8 +289,7 @@ struct WriteCoordinator: ~Copyable {
     }
 
     private mutating func finish(
-        _ order: Order, _ answer: OrderAnswer, isDecidedHere: Bool, over rpc: inout PeerRPC, at now: Moment,
-        into effects: inout DataPlaneEffects
+        _ order: Order, _ answer: OrderAnswer, isDecidedHere: Bool, over rpc: inout PeerRPC, at now: Moment
     ) {
         forwarder.forget(order.history, over: &rpc)
         switch order.client {
@@ -278,8 +300,7 @@ struct WriteCoordinator: ~Copyable {
                 if case .read = order.decision { return degradedReads.append(order) }
                 preconditionFailure("the change of a user ended with \(answer)")
             }
-            if case .failed = told { rpc.statistics.failedOperationCount += 1 }
-            effects.completed.append(CompletedOperation(operation: id, answer: told))
+            rpc.complete(id, with: told)
         case .peer(let link, let request):
             rpc.reply(kind: DataKind.orderAnswer, to: request, on: link, at: now) { $0.write(answer) }
         case .legacyPeer(let link, let request):

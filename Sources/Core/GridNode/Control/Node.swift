@@ -1,0 +1,365 @@
+package import GridDeterminism
+package import GridIdentity
+package import GridLink
+package import GridMembership
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+package import GridWire
+
+/// The control plane of one cluster member as a pure state machine: who takes part, and who owns what.
+///
+/// `Node` performs no input or output, reads no clock and owns its only randomness. The runtime and the simulator
+/// drive the same code:
+///
+///     node.receive(bytes, on: link, at: now, into: &effects)
+///     perform(effects)
+///     wakeUp(at: node.nextDeadline)
+///
+/// It publishes what it decides through the ``Replica``, which the data planes share.
+package struct Node: ~Copyable, LinkOwner {
+    package typealias Effects = NodeEffects
+
+    /// Kinds of frames between control planes.
+    enum MessageKind {
+        /// The sender's clock and the summary of its lineage, then a message of the membership.
+        static let membership: UInt8 = 16
+        /// A ``Lineage``, and some ``MissingMembers``.
+        static let lineage: UInt8 = 17
+        /// To the first member: the ``HorizonAgreement/Progress`` of the sender.
+        static let progress: UInt8 = 18
+        /// From the first member: a placement and the stamp up to which all writes have arrived by it.
+        static let horizon: UInt8 = 19
+        /// The ``GridStore/FlushFences`` of the sender.
+        static let fences: UInt8 = 20
+    }
+
+    package let configuration: NodeConfiguration
+    package let replica: Replica
+    package var links: LinkTable
+    package private(set) var membership: Membership
+
+    private var membershipEffects = MembershipEffects()
+    private var schedule = PlacementSchedule()
+    private var placer: Placer
+    private var handoff: Handoff
+    private var departure: Departure?
+    private var checks: CheckSchedule
+    private var tombstones: TombstoneGC
+    private var fenceGossip = FenceGossip()
+    /// The incarnation with which this node last contradicted a rumour about itself.
+    private var spokenUpAs: UInt64 = 0
+
+    /// Messages that were refused, because the sender's clock is too far ahead.
+    package private(set) var refusedMessageCount: UInt64 = 0
+
+    /// Makes a node that has not started.
+    ///
+    /// `placements` may be shared with other nodes of the process.
+    ///
+    /// - Precondition: the identity tells peers the settings that the node has.
+    package init(
+        configuration: NodeConfiguration, replica: Replica, random: SeededRandom,
+        placements: PlacementMemory = PlacementMemory()
+    ) {
+        let settings = SharedSettings(configuration.placement, replica.store.configuration)
+        precondition(
+            configuration.identity.settings == settings,
+            "the node would tell its peers \(configuration.identity.settings), and has \(settings)")
+        self.configuration = configuration
+        self.replica = replica
+        placer = Placer(replica: replica, configuration: configuration, placements: placements)
+        handoff = Handoff(replica: replica, configuration: configuration)
+        tombstones = TombstoneGC(replica: replica, configuration: configuration)
+        checks = CheckSchedule(interval: configuration.checkInterval)
+        let identity = configuration.identity
+        links = LinkTable(local: identity, lane: .control, configuration: configuration.controlLink)
+        membership = Membership(
+            local: Member(
+                id: identity.node, address: identity.address, zone: configuration.zone,
+                weight: configuration.weight, capabilities: identity.capabilities),
+            configuration: configuration.membership, random: random)
+    }
+
+    // MARK: What is known
+
+    /// When ``reachedDeadline(at:into:)`` is due, or `nil` when the node waits for nothing.
+    ///
+    /// Reading changes nothing; it is mutating because a value of this size is copied as a whole to be borrowed, and
+    /// drivers ask after every event. `gridbench simulator` shows it.
+    package var nextDeadline: Instant? {
+        mutating get {
+            var next = min(membership.nextDeadline ?? .distantFuture, links.nextDeadline ?? .distantFuture)
+            next = min(next, schedule.dueAt ?? .distantFuture)
+            next = min(next, departure?.nextLookAt ?? .distantFuture)
+            next = min(next, checks.nextRoundAt ?? .distantFuture)
+            next = min(next, min(handoff.nextDeadline, tombstones.nextDeadline))
+            return next == .distantFuture ? nil : next
+        }
+    }
+
+    /// Everybody who is known, in the order of their identities.
+    package var members: [Member] { membership.members }
+
+    /// The node's name and its present epoch, which is above the configured one if a former process had a higher one.
+    package var id: NodeID { membership.local.id }
+
+    /// How often the node has contradicted what others said of it.
+    package var incarnation: UInt64 { membership.incarnation }
+
+    /// Whether the node takes part in a cluster and knows what it owns.
+    package var isReady: Bool { replica.ownership.localIndex != nil }
+
+    /// Whether the slots are about to be placed anew: a few milliseconds of work, more with many members.
+    package func isPlacementDue(at now: Instant) -> Bool { schedule.dueAt.map { $0 <= now } ?? false }
+
+    /// Whether the node leaves and everybody who could be told has been told.
+    package var hasLeft: Bool { membership.hasLeft }
+
+    /// A fingerprint of the live members: equal at nodes that agree.
+    package var viewHash: UInt64 { membership.viewHash }
+
+    /// Grows whenever ``viewHash`` changes, and costs nothing to ask for.
+    package var viewRevision: UInt64 { membership.viewRevision }
+
+    package var membershipStatistics: MembershipStatistics { membership.statistics }
+
+    /// How the membership is at the moment.
+    package var membershipCondition: MembershipCondition { membership.condition }
+
+    /// How often the node gave up old entries; see ``TombstoneGC``.
+    package var separationCount: UInt64 { tombstones.separationCount }
+
+    /// Traps when a component contradicts itself.
+    package func checkInvariants() {
+        membership.checkInvariants()
+        placer.checkInvariants()
+        replica.slots.checkInvariants()
+        handoff.checkInvariants()
+        tombstones.checkInvariants()
+    }
+
+    // MARK: Life
+
+    /// Begins to look for the cluster.
+    package mutating func start(seeds: [NodeAddress], at now: Moment, into effects: inout NodeEffects) {
+        membership.start(seeds: seeds, at: now.instant, into: &membershipEffects)
+        perform(at: now, into: &effects)
+        // The first node of a cluster has nobody to wait for.
+        if membership.isJoined { place(at: now, into: &effects) }
+    }
+
+    /// Goes away on purpose: hands what this node owns over to those who own it next, then tells the others.
+    ///
+    /// It places the slots as if this node had no weight, and waits until the owners have confirmed everything that
+    /// waits in the outboxes, for `patience` at most. Meanwhile it stays the primary of its slots, and passes on what peers
+    /// send; users are refused once the node is about to say good-bye.
+    package mutating func leave(
+        handingOverFor patience: Duration, at now: Moment, into effects: inout NodeEffects
+    ) {
+        guard departure == nil else { return }
+        replica.slots.advance(by: .beginLeaving)
+        departure = Departure(at: now.instant, patience: patience)
+        place(at: now, into: &effects)
+        continueDeparture(at: now, into: &effects)
+    }
+
+    /// Takes the next step of leaving, if it is time for one.
+    private mutating func continueDeparture(at now: Moment, into effects: inout NodeEffects) {
+        while let step = departure?.nextStep(sendingThrough: placer.outboxes, at: now.instant) {
+            switch step {
+            case .refuseRequests: replica.refuseRequests()
+            case .resign: replica.resign()
+            case .announce(let unfinished):
+                replica.slots.advance(by: .announceLeaving)
+                effects.unfinishedHandOvers += unfinished
+                membership.leave(at: now.instant, into: &membershipEffects)
+                perform(at: now, into: &effects)
+            }
+        }
+    }
+
+    /// Does what is due; early, late and repeated calls are harmless.
+    package mutating func reachedDeadline(at now: Moment, into effects: inout NodeEffects) {
+        membership.reachedDeadline(at: now.instant, into: &membershipEffects)
+        for lost in links.superviseLinks(at: now.instant, into: &effects.links) {
+            linkWasLost(lost, at: now, into: &effects)
+        }
+        perform(at: now, into: &effects)
+        // Who is to take part first waits for nobody.
+        if schedule.isDue(at: now.instant, in: membership, mayWait: isReady) {
+            place(at: now, into: &effects)
+        }
+        if let owners = handoff.ownersToHear(in: membership, at: now.instant) {
+            let silent = membership.silentMembers(
+                among: owners, since: handoff.beganAt, at: now.instant, into: &membershipEffects)
+            perform(at: now, into: &effects)
+            handoff.settle(despite: silent, keepsStrays: membership.isHeldDown || departure != nil, at: now)
+        }
+        handoff.dispose(through: placer.outboxes, at: now, into: &effects)
+        if let due = departure?.nextLookAt, due <= now.instant { continueDeparture(at: now, into: &effects) }
+        tombstones.reachedDeadline(
+            during: handoff, outboxes: placer.outboxes, through: &links, at: now, into: &effects)
+        for outbox in checks.takeDue(at: now.instant, from: placer.outboxes, local: id)
+        where outbox.requestCheck() == .wakesFlusher {
+            effects.wokenOutboxes.append(outbox)
+        }
+    }
+
+    // MARK: Messages of peers
+
+    package mutating func receiveMessage(
+        kind: UInt8, _ payload: Span<UInt8>, on link: LinkID, at now: Moment, into effects: inout NodeEffects
+    ) throws(WireError) {
+        var reader = WireReader(payload)
+        switch kind {
+        case MessageKind.membership:
+            guard let address = links.address(of: link) else { return }
+            links.prefer(link)
+            let clock = HybridTimestamp(packed: try reader.readUInt64())
+            if !replica.observe(clock, at: now.wall) { refusedMessageCount += 1 }
+            if try reader.readUInt32() != tombstones.summary {
+                tombstones.tellLineage(isAnswer: false, on: link, through: &links, at: now)
+            }
+            fenceGossip.exchange(of: replica, on: link, through: &links, at: now)
+            let message = try reader.readBytes(reader.remainingByteCount)
+            try membership.receive(
+                message, from: address, speakingAs: links.peer(of: link)?.name, at: now.instant,
+                into: &membershipEffects)
+            perform(at: now, into: &effects)
+        case MessageKind.lineage:
+            try tombstones.receiveLineage(
+                &reader, on: link, through: &links, in: membership, during: &handoff, at: now, into: &effects)
+        case MessageKind.fences:
+            fenceGossip.receive(try reader.readFlushFences(), at: replica, now: now)
+        case MessageKind.progress:
+            tombstones.receiveProgress(try reader.readProgress(), on: link, through: &links)
+        case MessageKind.horizon:
+            try tombstones.receiveHorizon(&reader, from: links.peer(of: link))
+        default:
+            // A newer minor version may send kinds that are not known here.
+            return
+        }
+    }
+
+    package mutating func linkWasLost(_ lost: LostLink, at now: Moment, into effects: inout NodeEffects) {
+        // Whoever turns this node down lives; silence, and a way that is not found, may be the network's.
+        membership.hintUnreachable(
+            // Where a connection came from, only its maker says.
+            lost.address, wasRefused: lost.reason == .reset && lost.isDialled, at: now.instant,
+            into: &membershipEffects)
+        perform(at: now, into: &effects)
+    }
+
+    /// Reports where the host name of a seed was found; nowhere if the search failed.
+    package mutating func found(
+        _ seed: NodeAddress, at targets: [NodeAddress], now: Moment, into effects: inout NodeEffects
+    ) {
+        membership.found(seed, at: targets, now: now.instant, into: &membershipEffects)
+        perform(at: now, into: &effects)
+    }
+
+    /// Compares views with a member that a data plane found to place the slots otherwise.
+    package mutating func compareView(
+        with dissenter: NodeAddress, at now: Moment, into effects: inout NodeEffects
+    ) {
+        membership.compareView(with: dissenter, at: now.instant, into: &membershipEffects)
+        perform(at: now, into: &effects)
+    }
+
+    /// Turns the effects of the membership into messages, and notices when slots have to be placed anew.
+    private mutating func perform(at now: Moment, into effects: inout NodeEffects) {
+        tombstones.followClock(in: membership, at: now)
+        var pending = MembershipEffects()
+        swap(&pending, &membershipEffects)
+        if membership.incarnation != spokenUpAs {
+            // Others took this node for failed, and may have gone on without telling it.
+            spokenUpAs = membership.incarnation
+            handoff.unsettleEverything(at: now)
+        }
+        pending.drain { effect in
+            switch effect {
+            case .send(let message, let address):
+                let (clock, summary) = (replica.announcedTime(at: now), tombstones.summary)
+                // A message that cannot be sent is lost, as any other may be.
+                _ = links.send(
+                    kind: MessageKind.membership, to: address,
+                    expectsAnswer: MembershipMessage.expectsAnswer(message.span), at: now.instant,
+                    into: &effects.links
+                ) { writer in
+                    writer.write(clock.packed)
+                    writer.write(summary)
+                    writer.writeBytes(message.span)
+                }
+            case .distrust(let address):
+                links.distrust(address)
+            case .lookUp(let seed):
+                effects.lookUps.append(seed)
+            case .changed(let change):
+                effects.changes.append(change)
+                draw(consequencesOf: change, at: now, into: &effects)
+            }
+        }
+        swap(&pending, &membershipEffects)
+        effects.viewRevision = viewRevision
+        if !isReady, membership.isJoined { placeSoon(at: now.instant) }
+        links.flush(into: &effects.links)
+    }
+
+    /// Does what a change among the members asks for, apart from reporting it.
+    private mutating func draw(
+        consequencesOf change: MemberChange, at now: Moment, into effects: inout NodeEffects
+    ) {
+        switch change {
+        case .replaced(let member, let previous):
+            // When another process has the name, what this one says is heard by nobody any more.
+            if previous == id {
+                replica.refuseRequests()
+                replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
+            }
+            _ = links.drop(member.address, except: member.id, into: &effects.links)
+        case .renewed(let member, _):
+            _ = links.introduce(as: member.id, into: &effects.links)
+            // The other process, which had taken this one's place, is gone.
+            if membership.successor != nil, departure == nil {
+                replica.slots.advance(by: .acceptRequests)
+                handoff.unsettleEverything(at: now)
+            }
+        case .died(let member, _), .left(let member): placer.noteAbsence(of: member.id, at: now)
+        case .joined, .suspected, .refuted, .returned, .updated, .contested: break
+        }
+        if !change.member.id.hasSameName(as: id) { tombstones.note(change, at: now.wall) }
+        if change.affectsPlacement { placeSoon(onceMemberIs: change.member.state, at: now.instant) }
+    }
+
+    // MARK: Placement
+
+    /// Lets the slots be placed anew when the changes that come together have come.
+    private mutating func placeSoon(onceMemberIs state: MemberState = .alive, at now: Instant) {
+        schedule.membersChanged(to: state, in: membership, at: now)
+        replica.isPlacementDue = true
+    }
+
+    /// Places the slots on the members as they are known now, and publishes the result.
+    private mutating func place(at now: Moment, into effects: inout NodeEffects) {
+        schedule.placed()
+        defer { replica.isPlacementDue = false }
+        guard let new = placer.place(on: &membership, isLeaving: departure != nil, at: now) else { return }
+        tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
+        // A node that leaves has nobody to ask for its users.
+        if let departure, new.table.ownerCount == 0 {
+            replica.refuseRequests()
+            if !departure.isAnnounced {
+                effects.unfinishedHandOvers += replica.ownership.outboxes.compactMap {
+                    $0.flatMap(UnfinishedHandOver.init)
+                }
+            }
+        }
+        handoff.publish(new, at: now, into: &effects)
+        tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
+        tombstones.ownershipChanged(to: new, at: now.instant)
+        checks.ownershipChanged(at: now.instant)
+        links.flush(into: &effects.links)
+    }
+}

@@ -1,0 +1,66 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridStore
+
+/// What this node tells, itself or a peer, about itself and the keys that it holds.
+struct MemberReport {
+    /// After how many buckets a list is interrupted, so that the thread has time for others.
+    private static let bucketLimit = 16_384
+    /// How long the keys of one answer may be together, but for the last bucket.
+    private static let maximumPageByteCount = 1 << 20
+
+    let replica: Replica
+
+    func answer(_ question: MemberQuestion, at wall: WallTime) -> MemberAnswer {
+        switch question {
+        case .list(let list): .listed(page(for: list, at: wall))
+        case .count: .counted(replica.store.usage(of: .zero).entryCount)
+        case .draw(let draw): .drawn(replica.store.anyKey(draw, at: wall))
+        case .clientAddress: .serves(replica.clientAddress)
+        case .custody: .owns(custody)
+        }
+    }
+
+    private var custody: Custody {
+        Custody(
+            placement: replica.ownership.table.fingerprint, ownedSlotCount: replica.slots.ownedCount,
+            settledSlotCount: replica.slots.settledCount, wasSettled: replica.slots.wasSettled,
+            isLeaving: replica.isLeaving || !replica.acceptsRequests,
+            expectsChange: replica.isPlacementDue)
+    }
+
+    private func page(for question: KeyListQuestion, at wall: WallTime) -> KeyPage {
+        let (ownership, store) = (replica.ownership, replica.store)
+        let isInPlace = ownership.table.fingerprint == question.placement
+        // Owners evict independently, so the others may serve keys that the first one lacks.
+        let isEvicting = store.hasEvicted
+        let hasEverything =
+            replica.slots.settledCount == replica.slots.ownedCount
+            && (ownership.table.ownerCount == 1 || !isEvicting)
+        var page = KeyPage(isComplete: isInPlace && ownership.localIndex != nil && hasEverything)
+        let listsEverything = question.isThorough || !page.isComplete
+        // What a former owner holds may be outdated, so it counts only where the owners may have been listed before they had it.
+        let listsLeftovers = !isInPlace || ownership.outboxes.contains { $0?.missing.slotCount ?? 0 > 0 }
+        var byteCount = 0
+        page.nextPlace = store.visitKeys(
+            in: question.part, from: question.place, bucketLimit: Self.bucketLimit, at: wall
+        ) { key, slot in
+            guard listsEverything || ownership.table.primary(of: slot) == ownership.localIndex,
+                listsLeftovers || ownership.owns(slot)
+                    || ownership.hasPassedOn(slot, whileEvicting: isEvicting)
+            else {
+                return true
+            }
+            page.examinedCount += 1
+            if question.pattern?.matches(key) ?? true {
+                page.keys.append([UInt8](copying: key))
+                byteCount += key.count
+            }
+            return page.examinedCount < question.limit && byteCount < Self.maximumPageByteCount
+        }
+        return page
+    }
+}

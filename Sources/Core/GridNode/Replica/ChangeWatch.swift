@@ -1,0 +1,60 @@
+private import GridCollections
+private import Synchronization
+
+/// Tells any number of subscribers which keys change, as far as this node hears of it.
+///
+/// It hears of every change of a key that it owns. Of a key that it has read from an owner it hears for some seconds, unless that
+/// news is lost on the way; see ``CopyHolders``.
+package final class ChangeWatch: Sendable {
+    package enum Change: Hashable, Sendable {
+        case key([UInt8])
+        /// A key of other owners, who name it by its hash.
+        case copiedKey(hash: UInt64)
+        /// From now on this node owns other slots, or it has forgotten everything.
+        case everything
+    }
+
+    /// Ends with ``ChangeWatch/cancel(_:)``.
+    package final class Subscription: Sendable {
+        fileprivate let receive: @Sendable (Change) -> Void
+
+        fileprivate init(_ receive: @escaping @Sendable (Change) -> Void) { self.receive = receive }
+    }
+
+    private let subscriptions = Locked<[Subscription]>([])
+    /// Most nodes watch nothing, and a write then pays for one look.
+    private let isActive = Atomic(false)
+
+    var isWatching: Bool { isActive.load(ordering: .acquiring) }
+
+    /// From now on `observer` is called, on the thread that has made a change known, and must not change anything itself.
+    package func subscribe(_ observer: @escaping @Sendable (Change) -> Void) -> Subscription {
+        let subscription = Subscription(observer)
+        update { $0.append(subscription) }
+        return subscription
+    }
+
+    package func cancel(_ subscription: Subscription) { update { $0.removeAll { $0 === subscription } } }
+
+    private func update(_ change: (inout [Subscription]) -> Void) {
+        subscriptions.withLock { subscriptions in
+            change(&subscriptions)
+            isActive.store(!subscriptions.isEmpty, ordering: .releasing)
+        }
+    }
+
+    func noteChange(ofKey key: Span<UInt8>) {
+        if isWatching { pass(.key([UInt8](copying: key))) }
+    }
+
+    func note(_ change: Change) {
+        if isWatching { pass(change) }
+    }
+
+    private func pass(_ change: Change) {
+        for subscription in subscriptions.withLock({ $0 }) { subscription.receive(change) }
+    }
+
+    /// The hash by which changes of `key` are told.
+    package static func hash(of key: Span<UInt8>) -> UInt64 { HotCache.hash(of: key) }
+}

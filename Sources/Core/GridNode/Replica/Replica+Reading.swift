@@ -1,0 +1,119 @@
+import GridCollections
+package import GridDeterminism
+package import GridIdentity
+package import GridReplication
+package import GridStore
+
+/// Reads of this node's own memory, on the thread of whoever asks.
+extension Replica {
+    /// What a read of this node's own memory found.
+    package enum LocalVisit: Sendable {
+        case visited
+        /// This node owns the key and would know of an entry.
+        case missing
+        /// Other nodes have to be asked.
+        case elsewhere
+
+        /// Whether nobody else has to be asked.
+        package var isAnswer: Bool { self != .elsewhere }
+    }
+
+    /// Hashes a key, once for all that is done with it.
+    package func fingerprint(of key: Span<UInt8>) -> KeyFingerprint { store.fingerprint(of: key) }
+
+    /// Has the processor fetch what is about to be read or written.
+    package func prefetch(_ fingerprints: Span<KeyFingerprint>) { store.prefetch(fingerprints) }
+
+    /// Calls `body` with the value of a live entry that this node owns; `hasPassed` says whether an expiry has been reached.
+    ///
+    /// The value is borrowed until `body` returns, which must be brief and must not call back.
+    package func visitLocalValue(
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, hasPassed: (WallTime) -> Bool,
+        _ body: (Span<UInt8>) -> Void
+    ) -> LocalVisit {
+        visit(key, in: fingerprint.slot, hasPassed) {
+            store.visitValue(forKey: key, fingerprint, hasPassed: hasPassed, body)
+        }
+    }
+
+    /// The same, with what else is known of the entry.
+    package func visitLocalEntry(
+        forKey key: Span<UInt8>, at wall: WallTime, _ body: (Span<UInt8>, EntryMetadata) -> Void
+    ) -> LocalVisit {
+        let fingerprint = store.fingerprint(of: key)
+        return visit(key, in: fingerprint.slot, { $0 <= wall }) {
+            store.visitEntry(forKey: key, fingerprint, at: wall, body)
+        }
+    }
+
+    /// A copy of the entry of `key`, or that there is none; `nil` when other nodes have to be asked.
+    package func localAnswer(forKey key: Span<UInt8>, at wall: WallTime) -> CacheAnswer? {
+        var answer = CacheAnswer.missing
+        let visit = visitLocalEntry(forKey: key, at: wall) { value, metadata in
+            answer = .found(
+                FoundEntry(value: [UInt8](copying: value), version: metadata.version, expiry: metadata.expiry)
+            )
+        }
+        return visit.isAnswer ? answer : nil
+    }
+
+    @inline(__always)
+    private func visit(
+        _ key: Span<UInt8>, in slot: KeySlot, _ hasPassed: (WallTime) -> Bool, isFound: () -> Bool
+    ) -> LocalVisit {
+        guard readable.contains(slot) else { return .elsewhere }
+        // Looked up before the store: what a hand-over brings in between must not be reported as missing.
+        let isSettled = isSettled(slot)
+        // The handoff may bring an older value before the one that this node has written meanwhile.
+        guard _fastPath(isSettled) || hasPassed(recentWrites.end(of: slot)) else { return .elsewhere }
+        if isFound() { return .visited }
+        // An invalid key is no miss; whoever is asked next says what is wrong with it.
+        guard Self.isValid(keyByteCount: key.count) else { return .elsewhere }
+        if isSettled { return .missing }
+        // A deletion or an expiry that is known here is an answer; a value that came just now is not a miss.
+        guard let held = store.metadata(forKey: key, in: slot) else { return .elsewhere }
+        return held.isTombstone || held.expiry.map(hasPassed) ?? false ? .missing : .elsewhere
+    }
+
+    /// What a user is told of an entry of `key` that an owner holds.
+    func answer(from form: StoredForm, ofKey key: Span<UInt8>, at wall: WallTime) -> CacheAnswer {
+        guard form.metadata.isLive(at: wall), !store.isFlushed(form.metadata.version, ofKey: key) else {
+            return .missing
+        }
+        let maximum = store.configuration.maximumValueByteCount
+        guard let value = form.value(maximumByteCount: maximum) else {
+            return .failed(.valueTooLarge(byteCount: form.bytes.count, maximum: maximum))
+        }
+        return .found(FoundEntry(value: value, version: form.metadata.version, expiry: form.metadata.expiry))
+    }
+
+    /// The same for people who want to know where copies differ: a deleted or expired entry is told, too.
+    func inspectionAnswer(from form: StoredForm, ofKey key: Span<UInt8>, at wall: WallTime) -> CacheAnswer {
+        let metadata = form.metadata
+        guard !metadata.isLive(at: wall) else { return answer(from: form, ofKey: key, at: wall) }
+        return .found(
+            FoundEntry(value: [], version: metadata.version, expiry: metadata.expiry, isRemoved: true))
+    }
+
+    /// Keeps a near copy of what a read found, unless the slot was written here since it had `revision`.
+    func keepCopy(of answer: CacheAnswer, forKey key: [UInt8], readAsOf revision: UInt64, at wall: WallTime) {
+        guard case .found(let entry) = answer, recentWrites.revision(of: KeySlot(of: key.span)) == revision
+        else { return }
+        hotCache.keep(entry, forKey: key, at: wall, within: store.memoryLimitInBytes / 8)
+    }
+
+    /// What this node answers a peer, or itself, about a key.
+    ///
+    /// With the time `readAt` it counts as a read at that time, so that eviction and statistics know of it.
+    package func answer(
+        forKey key: Span<UInt8>, in slot: KeySlot, readAt wall: WallTime? = nil
+    ) -> ReplicaAnswer {
+        // Looked up before the store, for the same reason as above.
+        let isSettled = isSettled(slot)
+        let form = store.withStoredEntry(forKey: key, in: slot, readAt: wall) { metadata, stored in
+            StoredForm(metadata: metadata, copying: stored)
+        }
+        if let form { return .held(form) }
+        return .nothing(isSettled: isSettled)
+    }
+}

@@ -1,0 +1,210 @@
+private import GridCollections
+package import GridDeterminism
+package import GridIdentity
+import GridPlacement
+package import GridReplication
+package import GridStore
+package import GridVersioning
+private import Synchronization
+
+/// What all threads of a node share: the store, the clock and the published ownership.
+///
+/// A read of a key that this node owns and holds stays on the caller's thread: hash, look up, copy. So does a
+/// write that needs no other copy before it is acknowledged. The rest begins here and is finished by a
+/// ``DataPlane``.
+package final class Replica: Sendable {
+    /// The identity of this node.
+    package let node: NodeID
+    package let store: ShardedStore
+    package let clock: HybridLogicalClock
+
+    /// Copies of what others own.
+    package let hotCache: HotCache
+    let copyHolders = CopyHolders()
+    /// What changes, for those who keep copies outside of the cluster.
+    package let changeWatch = ChangeWatch()
+
+    package let slots = SlotTable()
+    let origin: OriginTag
+    /// The slots in which a read of level `one` takes this node's own copy.
+    let readable: AtomicSlotSet
+    /// Whether a read of level `one` is answered by the primary while that can be reached.
+    let readsFromPrimary: Bool
+    let primacy = Primacy()
+    let recentWrites = RecentWrites()
+    let watchedAbsences = WatchedAbsences()
+    let counters = ReplicaCounters()
+    let completeness = Completeness()
+    let directWrites = DirectWrites()
+    let refusedCopies = RefusedCopies()
+    let backPressure = BackPressure()
+    let kinship: Kinship
+    private let steadyClock = Locked(SteadyWallClock())
+    private let placementDue = Atomic(false)
+    private let offersEnd = Atomic<UInt64>(0)
+    private let servingAddress = Locked<NodeAddress?>(nil)
+    private let entryObservers = Locked<[EntryEvent.Observer]>([])
+
+    package init(
+        node: NodeID, store: ShardedStore, clock: HybridLogicalClock, hotCache: HotCache = HotCache(),
+        readsFromPrimary: Bool = false
+    ) {
+        self.node = node
+        self.store = store
+        self.clock = clock
+        self.hotCache = hotCache
+        self.readsFromPrimary = readsFromPrimary
+        readable = readsFromPrimary ? primacy.confirmed : slots.owned
+        origin = OriginTag(of: node)
+        kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
+    }
+
+    /// The ownership that was published last.
+    package var ownership: Ownership { slots.ownership }
+
+    /// What happened here since the start.
+    package var statistics: ReplicaStatistics { counters.statistics }
+
+    /// Makes every further request of this node's users fail: it has handed over, or another process has its name.
+    ///
+    /// Nothing is read from this node's own memory any more, except by peers.
+    package func refuseRequests() { slots.advance(by: .refuseRequests) }
+
+    /// Decides no more changes, for users or for peers.
+    package func resign() { primacy.resign() }
+
+    /// From now on `observer` hears what happens to entries in the store, beside all that did before.
+    ///
+    /// What the store removes by itself is then a change for the ``changeWatch``, too.
+    package func observeEntries(_ observer: @escaping EntryEvent.Observer) {
+        entryObservers.withLock { observers in
+            observers.append(observer)
+            store.observeEntries { [observers, changeWatch] event, key in
+                for observer in observers { observer(event, key) }
+                if event != .added { changeWatch.noteChange(ofKey: key) }
+            }
+        }
+    }
+
+    /// Where this node serves clients of the Redis protocol, if it does; peers pass it on to their clients.
+    package var clientAddress: NodeAddress? {
+        get { servingAddress.withLock { $0 } }
+        set { servingAddress.withLock { $0 = newValue } }
+    }
+
+    /// Removes what has expired, and deletions that need not be remembered, as ``GridStore/ShardedStore/sweep(budget:at:)`` does.
+    ///
+    /// After each round the store makes room for what waits in the outboxes, and for copies of hot keys.
+    package func sweep(budget: Int, at now: Moment) -> SweepResult {
+        // Before it takes part, a node does not know what time it is for others.
+        let wall = ownership.localIndex == nil ? now.wall : followClock(at: now)
+        let awaitsOffers = !slots.isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed)
+        let result = store.sweep(
+            budget: budget, at: wall, extendingGraceBy: awaitsOffers ? kinship.oldAge : .zero)
+        if result.didCompleteRound {
+            hotCache.removeOldCopies(at: now.wall)
+            watchedAbsences.expire(at: wall)
+            let outboxes = ownership.outboxes.compactMap { $0 }
+            for outbox in outboxes { outbox.expireCarried(at: wall) }
+            store.setAside(byteCount: outboxes.reduce(hotCache.byteCount) { $0 + $1.byteCount }, at: wall)
+        }
+        return result
+    }
+
+    /// Keeps tombstones half as long again until `end`: former owners have yet to offer what they hold, and may not know of them.
+    func awaitOffers(until end: Instant) { offersEnd.store(end.nanoseconds, ordering: .relaxed) }
+
+    /// Lets stamps follow the wall clock as far as it is believed; returns what time it is.
+    @discardableResult
+    func followClock(at now: Moment) -> WallTime {
+        let isAlone = ownership.table.members.count < 2
+        return steadyClock.withLock { steady in
+            let wall = steady.reading(at: now, stamped: clock.latest.wall, isAlone: isAlone)
+            clock.limit(to: steady.stampLimit)
+            return wall
+        }
+    }
+
+    /// What other members are told of this node's clock.
+    func announcedTime(at now: Moment) -> HybridTimestamp {
+        let wall = steadyClock.withLock { $0.announcement(at: now) }
+        return max(clock.latest, HybridTimestamp(wall: wall, counter: 0))
+    }
+
+    // MARK: Ownership
+
+    /// Publishes a new ownership; called by the control plane alone.
+    func publish(_ ownership: Ownership) {
+        let old = self.ownership
+        // What this node has written there, the new owners may not have yet.
+        for slot in old.localSlots.subtracting(ownership.localSlots).sorted {
+            recentWrites.note(slot, at: clock.latest.wall)
+        }
+        primacy.replace(old, by: ownership)
+        watchedAbsences.keep(where: ownership.isPrimary)
+        slots.publish(ownership)
+        completeness.keep(ownership.localSlots)
+        changeWatch.note(.everything)
+    }
+
+    /// Whether there are `members`, and the slots were placed without them because all have left gracefully.
+    func haveLeft(_ members: [NodeID]) -> Bool {
+        let (table, dead) = (ownership.table, completeness.absentees)
+        return !members.isEmpty && members.allSatisfy { table.index(of: $0) == nil && !dead.contains($0) }
+    }
+
+    /// Whether somebody takes part or is gone whom the published ownership does not reflect.
+    var isPlacementDue: Bool {
+        get { placementDue.load(ordering: .acquiring) }
+        set { placementDue.store(newValue, ordering: .releasing) }
+    }
+
+    @inline(__always)
+    package func owns(_ slot: KeySlot) -> Bool { slots.owned.contains(slot) }
+
+    /// Whether this node decides every change of keys in these slots, and so can make changes of all of them together.
+    package func decidesTogether(_ slots: [KeySlot], under ownership: Ownership) -> Bool {
+        store.canLock(slotCount: slots.count) && slots.allSatisfy(ownership.isPrimary)
+    }
+
+    /// Whether peers may take this node for an owner of the slot.
+    ///
+    /// One that hands over, to leave, places the slots without itself before the others do. It keeps what they send and passes
+    /// it on. One that has not joined has no view of its own, and keeps everything until it has one.
+    func countsAsOwner(of slot: KeySlot) -> Bool {
+        guard !owns(slot), !isLeaving else { return true }
+        let ownership = ownership
+        return ownership.localIndex == nil || ownership.owns(slot)
+    }
+
+    /// Whether a key of the slot that is not held here is held nowhere.
+    @inline(__always)
+    package func isSettled(_ slot: KeySlot) -> Bool { slots.isSettled(slot) }
+
+    // MARK: Requests
+
+    /// Whether the node takes requests of its users.
+    package var acceptsRequests: Bool { slots.lifecycle.acceptsRequests }
+
+    var isLeaving: Bool { slots.lifecycle.isLeaving }
+
+    /// Requires that the node takes requests of its users.
+    package func checkIsServing() throws(OperationFailure) {
+        guard acceptsRequests else { throw .shuttingDown }
+    }
+
+    /// Requires that the key is neither empty nor too long.
+    func check(key: [UInt8]) throws(OperationFailure) {
+        if let problem = Self.problem(withKey: key) { throw problem }
+    }
+
+    /// What is wrong with a key, if anything.
+    static func problem(withKey key: [UInt8]) -> OperationFailure? {
+        isValid(keyByteCount: key.count)
+            ? nil : .invalidKey(byteCount: key.count, maximum: StoreConfiguration.maximumKeyByteCount)
+    }
+
+    package static func isValid(keyByteCount: Int) -> Bool {
+        keyByteCount > 0 && keyByteCount <= StoreConfiguration.maximumKeyByteCount
+    }
+}

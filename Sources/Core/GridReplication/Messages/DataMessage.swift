@@ -1,0 +1,178 @@
+private import GridDeterminism
+package import GridVersioning
+package import GridWire
+
+/// The kinds of frames on the data lane.
+package enum DataKind {
+    /// A batch of entries: ``ReplicationBatch`` in the direction of an owner.
+    package static let replicate: UInt8 = 32
+    /// The answer to a batch: ``ReplicationReceipt``.
+    package static let replicated: UInt8 = 33
+    /// A read of one key.
+    package static let read: UInt8 = 34
+    /// The answer to a read: ``ReplicaAnswer``.
+    package static let readAnswer: UInt8 = 35
+    /// An update that the receiver shall decide: ``EntryUpdate``.
+    package static let update: UInt8 = 36
+    /// The answer to an update: ``UpdateAnswer``.
+    package static let updateAnswer: UInt8 = 37
+    /// Whether the copies of two owners are the same: the root of a ``SharedDigest``.
+    package static let check: UInt8 = 38
+    /// The answer to a check: ``DigestAnswer``.
+    package static let checkAnswer: UInt8 = 39
+    /// What differs in some slots: a ``SlotQuestion`` for each.
+    package static let compare: UInt8 = 40
+    /// The answer to these questions: a ``SlotAnswer`` for each.
+    package static let compareAnswer: UInt8 = 41
+    /// Entries that the sender lacks, each slot as an ``EntryRequest``.
+    ///
+    /// They come as batches, not as an answer.
+    package static let request: UInt8 = 42
+    /// Keys that have changed, of which the receiver keeps copies: a list of ``ChangeNews``.
+    package static let news: UInt8 = 43
+    /// Up to when the sender has everything that the receiver accepted for it.
+    package static let watermark: UInt8 = 44
+    /// The answer to that: a ``Watermark``.
+    package static let watermarkAnswer: UInt8 = 45
+    /// A read that wants proof that no write up to a stamp is missing.
+    package static let boundedRead: UInt8 = 46
+    /// The answer to such a read: ``BoundedAnswer``.
+    package static let boundedAnswer: UInt8 = 47
+    /// What the receiver holds of all keys: ``MemberQuestion``.
+    package static let survey: UInt8 = 48
+    /// The answer to that: ``MemberAnswer``.
+    package static let surveyAnswer: UInt8 = 49
+    /// A ``ChannelMessage`` for those who listen at the receiver; nobody answers.
+    package static let publish: UInt8 = 50
+    /// A batch that is to be passed on to an owner whom its sender does not reach.
+    ///
+    /// It begins with source and target, and goes on as ``replicate``. The owner's answer comes back as ``replicated``.
+    package static let replicateIndirectly: UInt8 = 51
+    /// Steps that the receiver shall decide together: ``SlotTransaction``; answered like an update.
+    package static let transaction: UInt8 = 52
+    /// The ``TraceContext`` of the request that comes next and has the same number; nobody answers.
+    package static let trace: UInt8 = 53
+    /// The answer to a request that its receiver does not understand: the kind of that request.
+    package static let unsupported: UInt8 = 55
+    /// What the receiver holds of a key, and whom it takes for the primary.
+    package static let inquiry: UInt8 = 56
+    /// The answer to an inquiry.
+    package static let testimony: UInt8 = 57
+    /// A change or a read that the primary of its slot shall put into order.
+    package static let order: UInt8 = 58
+    /// The answer to an order.
+    package static let orderAnswer: UInt8 = 59
+    /// One of the two steps of a flush.
+    package static let flush: UInt8 = 60
+    /// The answer to that.
+    package static let flushAnswer: UInt8 = 61
+    /// Asks for an answer once the other owners have the changes that the receiver has made so far; it has no content.
+    package static let barrier: UInt8 = 62
+    /// The answer to that, without content.
+    package static let barrierAnswer: UInt8 = 63
+
+    /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
+    package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
+
+    /// Whether a kind is an answer that this version knows.
+    package static func isAnswer(_ kind: UInt8) -> Bool {
+        !isRequest(kind) && (replicated...barrierAnswer).contains(kind)
+            && kind != news && kind != replicateIndirectly && kind != trace
+    }
+}
+
+/// What every message of the data lane begins with.
+package struct DataHeader: Hashable, Sendable {
+    /// Chosen by the side that asks, repeated in the answer.
+    package let request: UInt64
+    /// The sender's hybrid clock when it sent the message.
+    package let clock: HybridTimestamp
+
+    package init(request: UInt64, clock: HybridTimestamp) {
+        self.request = request
+        self.clock = clock
+    }
+}
+
+extension WireWriter {
+    package mutating func write(_ header: DataHeader) {
+        write(header.request, header.clock.packed)
+    }
+}
+
+extension WireReader {
+    @_lifetime(self: copy self)
+    package mutating func readDataHeader() throws(WireError) -> DataHeader {
+        DataHeader(request: try readUInt64(), clock: HybridTimestamp(packed: try readUInt64()))
+    }
+}
+
+extension WireWriter {
+    /// Ends the answer to a batch or a read: whether its sender takes itself for an owner of what was sent or asked.
+    package mutating func write(ownerMark isOwner: Bool) { write(UInt8(isOwner ? 1 : 0)) }
+
+    /// Follows that in the answer to a batch: after how long its sender wants further slots, unless that is at once.
+    package mutating func write(pause: Duration) {
+        if pause > .zero { writeCount(min(Int(pause.wholeMilliseconds) + 1, maximumPauseInMilliseconds)) }
+    }
+}
+
+extension WireReader {
+    /// Whether the sender of an answer takes itself for an owner; members that do not say so count as owners.
+    @_lifetime(self: copy self)
+    package mutating func readOwnerMark() throws(WireError) -> Bool {
+        guard remainingByteCount > 0 else { return true }
+        return try readUInt8() != 0
+    }
+
+    /// After how long the owner that answers a batch wants further slots.
+    @_lifetime(self: copy self)
+    package mutating func readPause() throws(WireError) -> Duration {
+        guard remainingByteCount > 0 else { return .zero }
+        return .milliseconds(
+            try readCount(of: "milliseconds of a pause", maximum: maximumPauseInMilliseconds))
+    }
+}
+
+/// Half of the time after which a new owner that gets nothing takes its hand-over for ended.
+private let maximumPauseInMilliseconds = 5_000
+
+/// How an owner answered a batch of entries.
+package enum ReplicationReceipt: UInt8, Hashable, Sendable, CaseIterable {
+    /// Every entry was merged, or was superseded already.
+    case merged = 0
+    /// At least one entry was refused for its size or for lack of memory; sending it again would not help.
+    case refusedEntries = 1
+    /// The sender's clock is too far ahead; no entry was merged.
+    case clockTooFarAhead = 2
+    /// The member that was to pass the batch on cannot do so.
+    case unreachable = 3
+    /// No entries that old are taken from a sender of another lineage; the same batch may be welcome later.
+    case tooOld = 4
+
+    /// Whether the owner may take the same a little later: clocks may agree again, and trust comes back.
+    package var isForNow: Bool { self == .clockTooFarAhead || self == .tooOld }
+}
+
+/// What one replica knows about a key.
+package enum ReplicaAnswer: Hashable, Sendable {
+    /// It holds a version, which may be a tombstone or expired.
+    case held(StoredForm)
+    /// It holds nothing. When it is settled, it would have known of an entry.
+    case nothing(isSettled: Bool)
+
+    /// What it holds, if anything.
+    package var form: StoredForm? {
+        switch self {
+        case .held(let form): form
+        case .nothing: nil
+        }
+    }
+}
+
+/// How an owner answered an update or a transaction that was sent to it for a decision.
+package enum UpdateAnswer: Hashable, Sendable {
+    case decided(CacheAnswer)
+    /// The receiver does not think that it owns the key. Nothing changed.
+    case notOwner
+}

@@ -1,0 +1,352 @@
+private import GridCollections
+package import GridDeterminism
+package import GridIdentity
+package import GridStore
+package import GridVersioning
+package import GridWire
+
+/// What one owner has yet to be told: the keys that changed, and the slots of which it may lack more.
+///
+/// An entry is remembered by its key and fetched when it is sent, so overwrites coalesce and memory stays small.
+/// Only a node that does not own the key itself carries the entry here. While the owner cannot be reached the outbox
+/// is the hint: when more keys wait than ``Limits`` allow, their slots are marked instead, and nothing is forgotten.
+/// A marked slot is compared with the owner's copy, and then what the owner lacks is sent. Batches in flight stay
+/// remembered until the owner confirms them.
+///
+/// Any thread may add; the one data plane that the outbox is assigned to takes out.
+package final class Outbox: Sendable {
+    /// How much an outbox holds.
+    package struct Limits: Hashable, Sendable {
+        /// How many changed keys wait before their slots are marked instead.
+        package var keyCount = 100_000
+        /// How many bytes these keys have together before that happens.
+        package var keyByteCount = 16 << 20
+        /// How many bytes of carried entries, keys included, wait before further ones are refused.
+        package var carriedByteCount = 16 << 20
+        /// How many entries wait before they are sent without waiting for the window to pass.
+        package var batchThreshold = 64
+
+        package init() {}
+    }
+
+    /// What the caller of an `enqueue` has to do.
+    package enum Admission: Hashable, Sendable {
+        /// Nothing: the flusher knows already.
+        case queued
+        /// Tell the data plane that flushes this outbox.
+        case wakesFlusher
+        /// The entry was not taken, because too much waits already.
+        case full
+    }
+
+    /// The member that is written to.
+    package let peer: NodeID
+    /// Where it is reached.
+    package let address: NodeAddress
+    /// Unique within the node: decides which data plane flushes.
+    package let number: UInt32
+    package let limits: Limits
+    /// Up to when the member owned slots before this node placed them without it; zero for a member that is new.
+    package let lostAt: HybridTimestamp
+    private let state: Locked<OutboxState>
+
+    package init(
+        peer: NodeID, address: NodeAddress, number: UInt32, limits: Limits = Limits(),
+        lostAt: HybridTimestamp = .zero
+    ) {
+        self.peer = peer
+        self.address = address
+        self.number = number
+        self.limits = limits
+        self.lostAt = lostAt
+        state = Locked(OutboxState(limits: limits))
+    }
+
+    /// Remembers that the entry of `key`, which this node holds, has changed, or in a repetition that the owner may lack it.
+    ///
+    /// If the entry of `version` is evicted before it is sent, the owner is told to drop what is older.
+    package func enqueue(
+        _ key: [UInt8], in slot: KeySlot, version: Version? = nil, isRepetition: Bool = false
+    ) -> Admission {
+        state.withLock {
+            $0.enqueue(
+                key,
+                OutboxState.Waiting(slot: slot, isHeld: true, version: version, isRepetition: isRepetition))
+        }
+    }
+
+    /// Takes an entry that this node does not hold.
+    package func enqueue(
+        _ key: [UInt8], in slot: KeySlot, carrying form: StoredForm, isRepetition: Bool = false
+    ) -> Admission {
+        state.withLock {
+            $0.enqueue(key, OutboxState.Waiting(slot: slot, carried: form, isRepetition: isRepetition))
+        }
+    }
+
+    /// Whether a carried entry of so many bytes would be taken.
+    package func canCarry(byteCount: Int) -> Bool { state.withLock { $0.canCarry(byteCount: byteCount) } }
+
+    /// Takes an entry that this node has carried for an owner that is none any more, whatever waits here.
+    package func enqueue(_ key: [UInt8], in slot: KeySlot, carryingOn form: StoredForm) -> Admission {
+        state.withLock { $0.carryOn(key, in: slot, form) }
+    }
+
+    /// Has these slots compared with the owner's copies.
+    package func enqueue(_ slots: SlotSet, for reason: RepairReason) -> Admission {
+        state.withLock { $0.enqueue(slots, for: reason) }
+    }
+
+    /// Remembers that the owner asked for entries of a slot.
+    package func enqueue(_ selection: SlotSelection, of slot: KeySlot) -> Admission {
+        state.withLock { $0.enqueue(selection, of: slot) }
+    }
+
+    /// Remembers that a key has changed of which the member keeps a copy, although it is no owner.
+    ///
+    /// When too much waits, the member finds out by itself that its copy is old.
+    package func enqueue(_ news: ChangeNews) -> Admission {
+        state.withLock { $0.enqueue(news) }
+    }
+
+    /// Removes and returns the news that waits.
+    package func takeNews() -> [ChangeNews] {
+        state.withLock { $0.takeNews() }
+    }
+
+    // MARK: Comparing slots
+
+    /// Whether slots wait to be compared, or are being compared, or the owner is to be asked whether any differ.
+    package var needsComparison: Bool {
+        state.withLock { $0.slots.isCheckDue || $0.slots.count > 0 }
+    }
+
+    /// It is time to ask the owner whether its copy differs from this node's.
+    package func requestCheck() -> Admission {
+        state.withLock { state in
+            state.slots.requestCheck()
+            return state.wake()
+        }
+    }
+
+    /// Returns whether the owner is to be asked now; it is then up to the caller.
+    package func takeCheck() -> Bool {
+        state.withLock { $0.slots.takeCheck() }
+    }
+
+    /// The owner has answered a check: the slots that differ are to be repaired, and some of those from which entries were `evicted`.
+    ///
+    /// - Returns: which of the latter.
+    package func finishCheck(differing: SlotSet, evicted: [KeySlot], at wall: WallTime) -> SlotSet {
+        state.withLock { state in
+            state.record.latestCheck = wall
+            let due = state.slots.finishCheck(differing: differing, evicted: evicted)
+            if !differing.isEmpty || !due.isEmpty { _ = state.wake() }
+            return due
+        }
+    }
+
+    /// When the owner last answered a check whose repairs have been delivered; see ``watermark(at:_:)``.
+    package func checkedAt(asOf now: HybridTimestamp, _ writes: DirectWrites) -> WallTime {
+        state.withLock { $0.record(at: now, writes).checked }
+    }
+
+    /// Whether slots wait for a check because they are suspected.
+    package var hasSuspicions: Bool { state.withLock { $0.slots.hasSuspicions } }
+
+    /// Returns the next slots to compare with the owner's copies, or `nil` when there are none.
+    ///
+    /// What changes in them from now on is remembered by its key, so look at them only after this.
+    ///
+    /// - Precondition: the slots that were returned before are finished or abandoned.
+    package func beginComparison() -> (slots: SlotSet, reason: RepairReason)? {
+        state.withLock { $0.beginComparison() }
+    }
+
+    /// It is known what the owner lacks of a slot: it will be sent.
+    package func finishComparison(of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection) {
+        state.withLock { $0.finishComparison(of: slot, isHandOver: isHandOver, lacking: selection) }
+    }
+
+    /// There is nothing in these slots; a new owner will be told that it has all of them.
+    package func finishComparison(ofEmpty slots: SlotSet, isHandOver: Bool) {
+        guard !slots.isEmpty else { return }
+        state.withLock { $0.finishComparison(ofEmpty: slots, isHandOver: isHandOver) }
+    }
+
+    /// The owner did not answer: the slots that are being compared wait again.
+    package func abandonComparison() {
+        state.withLock { $0.slots.abandon() }
+    }
+
+    // MARK: Sending
+
+    /// Writes the next entries into `writer` as one batch and remembers them as in flight under `batch`.
+    ///
+    /// With `includesSlots` what the owner lacks of slots is sent as well, after all changed keys. `settled` returns those slots of a set in which this node is settled: the owner then is too, once it has all of
+    /// them.
+    ///
+    /// - Returns: what is in the batch, or `nil` when there was nothing to send; nothing is written then.
+    package func writeBatch(
+        _ batch: UInt64, from store: ShardedStore, byteLimit: Int, includesSlots: Bool = true,
+        into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
+    ) -> BatchContent? {
+        var composer = BatchComposer(byteLimit: byteLimit)
+        while !composer.isFull,
+            let item = state.withLock({ $0.takeNext(into: batch, includingSlots: includesSlots) })
+        {
+            composer.add(item, from: store)
+        }
+        guard !composer.isEmpty else { return nil }
+        composer.write(settledSlots: settled(composer.finishedSlots), into: &writer)
+        state.withLock { $0.composed(batch, oldestChange: composer.oldestChange, rest: composer.scan) }
+        return composer.content
+    }
+
+    /// The owner confirmed a batch.
+    package func confirm(_ batch: UInt64, at wall: WallTime) {
+        state.withLock { $0.confirm(batch, at: wall) }
+    }
+
+    /// The owner confirmed a change that was sent to it directly.
+    package func noteArrival(of version: Version, at wall: WallTime) {
+        state.withLock { $0.lag.add(wall.elapsed(since: version.timestamp.wall)) }
+    }
+
+    /// A mark behind everything that was put in so far, for ``hasDelivered(before:)``.
+    package var mark: UInt64 { state.withLock { $0.mark } }
+
+    /// Whether the owner has confirmed everything that was put in before `mark`.
+    ///
+    /// What is put in later does not matter, so this comes true under steady load, too.
+    package func hasDelivered(before mark: UInt64) -> Bool {
+        state.withLock { $0.frontier.map { mark <= $0 } ?? false }
+    }
+
+    /// The same for changed keys alone, whatever is compared or handed over meanwhile.
+    package func hasDeliveredKeys(before mark: UInt64) -> Bool {
+        state.withLock { $0.keyFrontier.map { mark <= $0 } ?? false }
+    }
+
+    /// The stamps up to which the owner has every write that this node accepted for it, and everything that this node held.
+    ///
+    /// They advance only when they are asked for. `now` is the latest stamp: a write with an earlier one is in the outbox, among
+    /// the direct `writes`, or delivered.
+    package func watermark(
+        at now: HybridTimestamp, _ writes: DirectWrites
+    ) -> (delivered: HybridTimestamp, compared: HybridTimestamp) {
+        let record = state.withLock { $0.record(at: now, writes) }
+        return (record.delivered, record.compared)
+    }
+
+    /// Has these slots compared with the owner's copy, all that both own, unless it was begun after `stamp` already.
+    ///
+    /// `now` is the latest stamp.
+    package func enqueue(
+        comparing slots: @autoclosure () -> SlotSet, since stamp: HybridTimestamp, at now: HybridTimestamp
+    ) -> Admission {
+        state.withLock { state in
+            guard state.record.latestComparison < stamp else { return .queued }
+            state.record.latestComparison = now
+            state.slots.insert(slots(), for: .doubt)
+            return state.wake()
+        }
+    }
+
+    /// Whether a change of this key waits, or was sent and is not confirmed.
+    package func isSending(_ key: [UInt8]) -> Bool {
+        state.withLock { $0.isSending(key) }
+    }
+
+    /// A batch may not have arrived: its entries wait again.
+    package func retry(_ batch: UInt64) {
+        state.withLock { $0.retry(batch) }
+    }
+
+    /// How many keys, and how many whole slots, the owner needs and has not confirmed.
+    package var missing: (keyCount: Int, slotCount: Int) { state.withLock { $0.missing } }
+
+    /// The flusher looked at the outbox and waits for news; returns whether something waits all the same.
+    ///
+    /// While it `isComparing` slots, further ones do not count.
+    package func rest(isComparing: Bool) -> Bool {
+        state.withLock { $0.rest(isComparing: isComparing) }
+    }
+
+    /// The entries that this node carries for the owner, because it does not own them itself.
+    package var carried: [(key: [UInt8], slot: KeySlot, form: StoredForm)] {
+        state.withLock { $0.carried }
+    }
+
+    /// Removes the entries that this node carries for the owner, because it is no owner any more.
+    package func takeCarried() -> [(key: [UInt8], slot: KeySlot, form: StoredForm)] {
+        state.withLock { $0.takeCarried() }
+    }
+
+    /// Forgets the entries that are carried and were written before `bound`.
+    package func dropCarried(stampedBefore bound: WallTime) -> Admission {
+        state.withLock { state in
+            let admission = state.wake()
+            for (key, slot, form) in state.takeCarried() where form.metadata.version.timestamp.wall >= bound {
+                state.carryOn(key, in: slot, form)
+            }
+            return admission
+        }
+    }
+
+    /// Keeps only the versions of carried entries that have expired: the owner may hold older values, which have to go.
+    ///
+    /// - Complexity: O(keys that wait) if there are such entries.
+    package func expireCarried(at wall: WallTime) { state.withLock { $0.expireCarried(at: wall) } }
+
+    /// About how much memory the keys and entries take that wait.
+    package var byteCount: Int { state.withLock { $0.byteCount } }
+
+    /// How much the owner is behind although it takes batches: 0 until half of a limit is reached, and 100 at the limit.
+    ///
+    /// It is 0 for an owner that has confirmed nothing since `bound`: to wait for that one would help nobody.
+    package func pressure(confirmingSince bound: WallTime) -> Int {
+        state.withLock { $0.confirmedAt < bound ? 0 : max(0, min(100, $0.filledPercentage) * 2 - 100) }
+    }
+
+    /// Whether nothing waits but what the owner lacks of slots.
+    package var holdsOnlySlots: Bool {
+        state.withLock { $0.holdsOnlySlots }
+    }
+
+    /// Whether enough entries wait that they should be sent at once.
+    package var isOverThreshold: Bool {
+        state.withLock { $0.waitingCount >= limits.batchThreshold }
+    }
+
+    /// Whether nothing waits, apart from what is in flight.
+    package var isEmpty: Bool {
+        state.withLock { $0.waitingCount == 0 }
+    }
+
+    /// Whether nothing waits or is in flight, and whatever is added next wakes the flusher.
+    package var isAtRest: Bool {
+        state.withLock { $0.isAtRest }
+    }
+
+    /// What waits here.
+    package var statistics: OutboxStatistics {
+        state.withLock { $0.statistics }
+    }
+}
+
+/// What waits in an ``Outbox``.
+package struct OutboxStatistics: Hashable, Sendable {
+    package var waitingKeyCount = 0
+    package var carriedByteCount = 0
+    package var waitingSlotCount = 0
+    package var batchesInFlight = 0
+    /// How often keys were turned into slots for lack of room.
+    package var overflowCount: UInt64 = 0
+    /// How long it took from accepting a change to the confirmation by this owner.
+    package var lag = LagDistribution()
+
+    package init() {}
+
+    package var isEmpty: Bool { waitingKeyCount == 0 && waitingSlotCount == 0 && batchesInFlight == 0 }
+}
