@@ -342,8 +342,10 @@ let testing: [Target] = [
     tests(
         "Programs", "gridcached",
         [
-            "GridCacheConfiguration", "GridCommands", "GridConfiguration", "GridDeterminism", "GridDriver",
-            "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridSidecar", "GridStore", "GridTLS",
+            "GridCacheConfiguration", "GridCollections", "GridCommands", "GridConfiguration",
+            "GridDeterminism", "GridDriver",
+            "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridRuntime", "GridSidecar",
+            "GridStore", "GridTLS",
             "GridTransport", "GridYAML", "gridcached",
         ]),
     tests(

@@ -10,14 +10,18 @@ package struct AdministeredNode: Sendable {
     let clients: RESPServer?
     let version: String
     let controls: ProgramControls
+    let programStatistics: @Sendable () -> ProgramStatistics
 
     package init(
-        cache: GridCache, driver: NodeDriver, clients: RESPServer?, version: String, controls: ProgramControls
+        cache: GridCache, driver: NodeDriver, clients: RESPServer?, version: String,
+        controls: ProgramControls,
+        programStatistics: @escaping @Sendable () -> ProgramStatistics = { ProgramStatistics() }
     ) {
         self.cache = cache
         self.driver = driver
         self.clients = clients
         self.version = version
         self.controls = controls
+        self.programStatistics = programStatistics
     }
 }

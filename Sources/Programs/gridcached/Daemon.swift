@@ -39,7 +39,23 @@ struct Daemon {
         _ configuration: SidecarConfiguration, from loader: ConfigurationLoader,
         for supervisor: ServiceSupervisor
     ) async -> ExitStatus {
-        let log = EventLog(configuration.log)
+        let log: EventLog
+        do throws(SocketError) {
+            log = try EventLog(configuration.log)
+        } catch {
+            let event = LogEvent(.error, "node.failed").with("reason", error)
+            StandardStream.error.write(event.line(in: configuration.log.format))
+            return .failure
+        }
+        let status = await serve(configuration, loader, supervisor, log)
+        await log.flush()
+        return status
+    }
+
+    private static func serve(
+        _ configuration: SidecarConfiguration, _ loader: ConfigurationLoader, _ supervisor: ServiceSupervisor,
+        _ log: EventLog
+    ) async -> ExitStatus {
         do {
             let daemon = try Daemon(configuration, loader, supervisor, log)
             await daemon.start()
@@ -207,7 +223,8 @@ struct Daemon {
             },
             end: { ordered.yield(.end(.operator)) })
         return AdministeredNode(
-            cache: cache, driver: node, clients: server, version: programVersion, controls: controls)
+            cache: cache, driver: node, clients: server, version: programVersion, controls: controls
+        ) { ProgramStatistics(droppedLogLineCount: log.droppedLineCount) }
     }
 
     /// Does what it is told until that is to end.

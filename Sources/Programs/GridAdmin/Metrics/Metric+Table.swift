@@ -170,6 +170,10 @@ extension Metric {
             [($0.version, .count(1))]
         },
         Metric(
+            .counter, "gridcache_dropped_log_lines_total",
+            "Log lines dropped because standard error was not read fast enough."
+        ) { .count($0.program.droppedLogLineCount) },
+        Metric(
             .gauge, "process_start_time_seconds", "Start time of the process in seconds since the Unix epoch."
         ) {
             .seconds(.milliseconds($0.startedAt.milliseconds))

@@ -14,4 +14,5 @@ struct MetricSnapshot: Sendable {
     var http: HTTPStatistics
     var cutConnectionCount: UInt64
     var process: ProcessUsage
+    var program = ProgramStatistics()
 }

@@ -17,6 +17,6 @@ struct MetricSource: Sendable {
             cache: node.cache.statistics, clients: node.clients?.statistics,
             http: counters?.statistics ?? HTTPStatistics(),
             cutConnectionCount: server?.cutConnectionCount ?? 0,
-            process: .current)
+            process: .current, program: node.programStatistics())
     }
 }

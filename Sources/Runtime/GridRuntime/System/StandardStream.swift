@@ -11,7 +11,7 @@ package enum StandardStream: Int32, Sendable {
 
     /// Writes `text` at once, with nothing of other threads in between as long as it is short.
     ///
-    /// What cannot be written is lost: nobody is there to read it.
+    /// It blocks while the reader is stalled. What cannot be written is lost: nobody is there to read it.
     package func write(_ text: String) {
         let bytes = Array(text.utf8)
         var writtenCount = 0
@@ -22,11 +22,18 @@ package enum StandardStream: Int32, Sendable {
                 return unsafe systemWrite(rawValue, rest)
             }
             guard result > 0 else {
-                if result < 0, errno == EINTR { continue }
+                if result < 0, errno == EINTR || (errno == EAGAIN && waitForRoom()) { continue }
                 return
             }
             writtenCount += result
         }
+    }
+
+    /// Waits until a stream that the parent process made non-blocking takes more; returns whether to try again.
+    private func waitForRoom() -> Bool {
+        var wish = pollfd(fd: rawValue, events: Int16(POLLOUT), revents: 0)
+        // The one entry is lent for the call.
+        return unsafe poll(&wish, 1, -1) > 0 || errno == EINTR
     }
 }
 
