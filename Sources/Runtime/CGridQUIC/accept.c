@@ -64,7 +64,7 @@ static size_t ask_again(
 static cgrid_quic_session *accept_stranger(
     const cgrid_quic_context *context, const ngtcp2_pkt_hd *header, const ngtcp2_cid *first_name, const void *remote,
     size_t remote_byte_count, size_t packet_limit, uint64_t now) {
-    cgrid_quic_session *session = cgrid_quic_session_create(context, packet_limit, 1);
+    cgrid_quic_session *session = cgrid_quic_session_create(context, packet_limit, 1, now);
     if (!session) return NULL;
     ngtcp2_settings settings;
     ngtcp2_transport_params parameters;

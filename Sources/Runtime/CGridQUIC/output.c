@@ -198,6 +198,7 @@ size_t cgrid_quic_send(
     *segment_byte_count = 0;
     if (session->state == CGRID_QUIC_FAILED || session->state == CGRID_QUIC_ENDED) return 0;
     if (capacity < session->held_count) return 0;
+    now = cgrid_quic_steady_time(session, now);
     open_stream(session);
     size_t written = session->held_count;
     memcpy(output, session->held, written);
@@ -242,6 +243,7 @@ size_t cgrid_quic_send(
 
 size_t cgrid_quic_end(cgrid_quic_session *session, uint64_t now, uint8_t *output, size_t capacity) {
     if (session->state == CGRID_QUIC_ENDED || session->is_verdict_of_peer) return 0;
+    now = cgrid_quic_steady_time(session, now);
     ngtcp2_pkt_info metadata = {0};
     if (capacity > session->packet_byte_count) capacity = session->packet_byte_count;
     ngtcp2_ssize count = ngtcp2_conn_write_connection_close(

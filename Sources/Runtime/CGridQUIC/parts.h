@@ -97,6 +97,8 @@ struct cgrid_quic_session {
     int state;
     // Whether both sides have proved themselves, whatever has become of the session since.
     int was_established;
+    // The latest time that the library was told.
+    uint64_t latest_time;
     // Of the tokens that tell the peer that this side has forgotten the connection.
     uint8_t reset_key[RESET_KEY_BYTE_COUNT];
 
@@ -143,7 +145,15 @@ struct cgrid_quic_session {
 };
 
 // Makes a session around a connection that is about to be made.
-cgrid_quic_session *cgrid_quic_session_create(const cgrid_quic_context *context, size_t packet_limit, int has_accepted);
+cgrid_quic_session *cgrid_quic_session_create(
+    const cgrid_quic_context *context, size_t packet_limit, int has_accepted, uint64_t now);
+
+// The time to tell the library, which aborts the process when it goes backwards. A session moves between threads, and each has read
+// the clock at another moment.
+static inline uint64_t cgrid_quic_steady_time(cgrid_quic_session *session, uint64_t now) {
+    if (now > session->latest_time) session->latest_time = now;
+    return session->latest_time;
+}
 
 // The settings of both sides.
 void cgrid_quic_configure(

@@ -191,11 +191,13 @@ static size_t usual_limit(size_t packet_limit) {
     return packet_limit < MAXIMUM_PACKET_BYTE_COUNT ? ETHERNET_PACKET_BYTE_COUNT : MAXIMUM_PACKET_BYTE_COUNT;
 }
 
-cgrid_quic_session *cgrid_quic_session_create(const cgrid_quic_context *context, size_t packet_limit, int has_accepted) {
+cgrid_quic_session *cgrid_quic_session_create(
+    const cgrid_quic_context *context, size_t packet_limit, int has_accepted, uint64_t now) {
     cgrid_quic_session *session = calloc(1, sizeof *session);
     if (!session) return NULL;
     session->context = context;
     session->has_accepted = has_accepted;
+    session->latest_time = now;
     session->stream = -1;
     session->packet_limit = usual_limit(packet_limit);
     // The library looks after the ways of other protocols than the members' own.
@@ -207,7 +209,7 @@ cgrid_quic_session *cgrid_quic_session_create(const cgrid_quic_context *context,
 }
 
 cgrid_quic_session *cgrid_quic_connect(const cgrid_quic_context *context, size_t packet_limit, uint64_t now) {
-    cgrid_quic_session *session = cgrid_quic_session_create(context, packet_limit, 0);
+    cgrid_quic_session *session = cgrid_quic_session_create(context, packet_limit, 0, now);
     if (!session) return NULL;
     ngtcp2_settings settings;
     ngtcp2_transport_params parameters;
@@ -307,6 +309,7 @@ void cgrid_quic_receive(cgrid_quic_session *session, const void *datagram, size_
     if (session->state == CGRID_QUIC_FAILED || session->state == CGRID_QUIC_ENDED) return;
     // Anybody can send an empty one, which the library takes for a mistake of its caller.
     if (!byte_count) return;
+    now = cgrid_quic_steady_time(session, now);
     ngtcp2_pkt_info metadata = {0};
     size_t waiting_count = session->waiting_count;
     judge_result(
@@ -345,5 +348,6 @@ uint64_t cgrid_quic_deadline(const cgrid_quic_session *session) {
 
 void cgrid_quic_wake(cgrid_quic_session *session, uint64_t now) {
     if (session->state == CGRID_QUIC_FAILED || session->state == CGRID_QUIC_ENDED) return;
+    now = cgrid_quic_steady_time(session, now);
     judge_result(session, ngtcp2_conn_handle_expiry(session->connection, now));
 }

@@ -6,7 +6,8 @@ package import GridTLS
 /// One end of a QUIC connection, without the connection: datagrams in, datagrams out, and the time as an argument.
 ///
 /// It carries one stream of bytes in each direction, and datagrams beside it. After each call that gets a time, look at
-/// ``state``, take what has arrived, and send as long as there is something to send.
+/// ``state``, take what has arrived, and send as long as there is something to send. A time before an earlier
+/// call's counts as that call's.
 ///
 /// Belongs to one thread at a time.
 @safe package final class QUICSession: @unchecked Sendable {

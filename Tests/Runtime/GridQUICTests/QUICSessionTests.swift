@@ -32,6 +32,19 @@ struct QUICSessionTests {
         #expect(world.received == bytes)
     }
 
+    @Test("A session survives being told an earlier time than before, as by another loop")
+    func earlierTime() throws {
+        let carrier = try carrier()
+        var world = QUICWorld(from: carrier, to: carrier)
+        world.receiverLag = .milliseconds(50)
+        world.lossPerMille = 50
+        try #require(world.run { $0.client.state == .established })
+
+        world.client.write([UInt8](repeating: 7, count: 300_000).span)
+
+        #expect(world.run { $0.received.count == 300_000 })
+    }
+
     @Test("A way that takes short packets only does not end a connection")
     func shortPackets() throws {
         let carrier = try carrier()

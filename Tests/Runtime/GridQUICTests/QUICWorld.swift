@@ -28,6 +28,8 @@ struct QUICWorld {
     var maximumPacketByteCount = Int.max
     var mustProveAddress = false
     var takesDatagrams = true
+    /// How far the time at which packets are received is behind the time at which they are sent.
+    var receiverLag = Duration.zero
     var delay = Duration.milliseconds(10)
     /// How long the way is busy with each packet.
     var packetDuration = Duration.zero
@@ -77,6 +79,10 @@ struct QUICWorld {
         return isDone(self)
     }
 
+    private var laggingNow: Instant {
+        Instant(nanoseconds: now.nanoseconds - receiverLag.wholeMilliseconds * 1_000_000)
+    }
+
     /// What happens next: a packet arrives, or a session is due.
     private mutating func step() {
         let deadlines = [client, server].compactMap(\.self).filter { !silent.contains(ObjectIdentifier($0)) }
@@ -90,7 +96,7 @@ struct QUICWorld {
             if packet.isForServer {
                 serverReceives(packet.bytes)
             } else {
-                client.receive(packet.bytes.span, at: now)
+                client.receive(packet.bytes.span, at: laggingNow)
             }
         } else {
             now = max(now, deadline)
@@ -112,7 +118,7 @@ struct QUICWorld {
                 return post(reply, toServer: false)
             }
         }
-        server?.receive(bytes.span, at: now)
+        server?.receive(bytes.span, at: laggingNow)
         var (input, letters) = ([UInt8](), [[UInt8]]())
         server?.takeInput { bytes in for index in bytes.indices { input.append(bytes[index]) } }
         if takesDatagrams {
