@@ -143,7 +143,7 @@ extension GridCache {
         ///
         /// Several members may share an address, and each has one connection more than it has threads.
         public var maximumConnectionCountPerAddress = 1_024
-        /// How many threads serve data; 0 stands for one per core.
+        /// How many threads serve data; 0 stands for one per core, limited by the cgroup's CPU quota and to 64.
         ///
         /// One more thread, mostly idle, runs the membership protocol.
         public var ioThreadCount = 0

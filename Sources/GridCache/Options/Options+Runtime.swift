@@ -70,7 +70,7 @@ extension GridCache.Options {
         problems.require(PlacementConfiguration.replicaCounts, contains: replicaCount, "replicaCount")
         problems.require(
             PlacementConfiguration.virtualNodeCounts, contains: virtualNodeCount, "virtualNodeCount")
-        problems.require(0...64, contains: ioThreadCount, "ioThreadCount")
+        problems.require(0...EventLoopGroup.maximumCount, contains: ioThreadCount, "ioThreadCount")
         problems.require(
             1...1_000_000, contains: maximumConnectionCountPerAddress, "maximumConnectionCountPerAddress")
         problems.require(1...100_000, contains: batchThreshold, "batchThreshold")

@@ -7,8 +7,13 @@ package final class EventLoopGroup: Sendable {
     package let loops: [EventLoop]
     private let turn = Atomic<UInt>(0)
 
-    /// How many threads this process can run at once.
-    package static var coreCount: Int { Int(uv_available_parallelism()) }
+    /// The most I/O loops that a node has.
+    package static let maximumCount = 64
+
+    /// How many threads this process can keep busy, given its CPU affinity and quota; at most ``maximumCount``.
+    package static var coreCount: Int {
+        ContainerLimits.ofProcess.threadCount(onCores: Int(uv_available_parallelism()))
+    }
 
     /// Makes loops that are named after the group, with a number behind.
     ///
