@@ -30,6 +30,11 @@ extension GridCache.Options {
             try configuration.requireHiddenSecrets()
             for warning in configuration.warnings { onWarning(warning.description) }
             self.init(configuration)
+            // The app shares the container, so the library's default applies and not the sidecar's.
+            if configuration.origin(of: "storage.max_memory_mb") == .standard {
+                chosenMemoryLimitInBytes = nil
+                if configuration.origin(of: "storage.shard_count") == .standard { shardCount = nil }
+            }
         } catch {
             throw .invalidOptions(error.problems.map(\.description))
         }

@@ -14,6 +14,8 @@ extension GridCache.Options {
             options.listenAddress = "127.0.0.1:0"
             options.bindAddress = ""
             options.seeds = []
+            // A seed must replay alike in every container.
+            options.memoryLimitInBytes = chosenMemoryLimitInBytes ?? Self.memoryLimit(inContainerOf: nil)
             _ = try options.runtimeConfiguration()
             return options.memberSettings
         }

@@ -76,4 +76,12 @@ struct OptionsFileTests {
 
         #expect("\(error.map(String.init(describing:)) ?? "")".contains("/nowhere/gridcache.yaml"))
     }
+
+    @Test("A file without a memory limit leaves the library's default in force")
+    func standardMemoryLimit() throws {
+        let options = try options(from: "replica_count: 2\n")
+
+        #expect(options.chosenMemoryLimitInBytes == nil)
+        #expect(options.shardCount == nil)
+    }
 }

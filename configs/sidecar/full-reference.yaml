@@ -256,7 +256,8 @@ storage:
   # Memory limit for entries, their index and replication queues; entries are evicted to stay within
   # it.
   # Allowed: a size from 1 to 134217728 MiB.
-  max_memory_mb: 1024
+  # Default: <1024, or half of the cgroup's memory limit if that is less>.
+  max_memory_mb: null
 
   # Number of store shards, each with its own lock.
   # Allowed: a power of two from 1 to 16384.

@@ -80,7 +80,14 @@ extension GridCache {
         // MARK: Storage
 
         /// How much memory entries and their indexes may take; at least 256 KiB.
-        public var memoryLimitInBytes = 1 << 30
+        ///
+        /// The default is 1 GiB, or a quarter of the cgroup's memory limit if that is less, but at least 32 MiB.
+        public var memoryLimitInBytes: Int {
+            get { chosenMemoryLimitInBytes ?? Self.standardMemoryLimitInBytes }
+            set { chosenMemoryLimitInBytes = newValue }
+        }
+        /// `nil` stands for the default, which depends on where the member runs.
+        package var chosenMemoryLimitInBytes: Int?
         /// The number of shards in the store, each with its own lock: a power of two.
         ///
         /// `nil` means 64, or fewer if needed for the largest value to fit into one shard.

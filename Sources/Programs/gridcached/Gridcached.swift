@@ -22,7 +22,8 @@ import GridYAML
         let task = ProgramTask(takingFrom: &arguments)
         let environment = environmentVariables()
         let loader = ConfigurationLoader(
-            arguments: arguments, environment: environment, hostName: hostName(), readFile: readWholeFile,
+            arguments: arguments, environment: environment, hostName: hostName(),
+            containerByteCount: ContainerLimits.ofProcess.memoryByteCount, readFile: readWholeFile,
             parse: DocumentReader.read)
         do throws(ConfigurationProblems) {
             switch try loader.load() {

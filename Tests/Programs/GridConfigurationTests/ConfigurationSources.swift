@@ -9,6 +9,7 @@ struct ConfigurationSources {
     var environment: [(String, String)] = []
     var files: [String: String] = [:]
     var hostName = "host"
+    var containerByteCount: Int?
 
     init(_ flags: String...) {
         self.flags = flags
@@ -26,7 +27,8 @@ struct ConfigurationSources {
 
     func load() throws(ConfigurationProblems) -> ConfigurationOutcome {
         try ConfigurationLoader(
-            arguments: flags, environment: environment, hostName: hostName, readFile: read,
+            arguments: flags, environment: environment, hostName: hostName,
+            containerByteCount: containerByteCount, readFile: read,
             parse: DocumentReader.read
         ).load()
     }

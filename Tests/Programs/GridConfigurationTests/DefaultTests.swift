@@ -51,7 +51,7 @@ struct DefaultTests {
                 "network.secret_file ", "network.tls.ca_file ",
                 "network.tls.certificate_file ",
                 "network.tls.key_file ",
-                "storage.max_memory_mb 1024",
+                "storage.max_memory_mb <1024, or half of the cgroup's memory limit if that is less>",
                 "storage.shard_count <64, or fewer if the largest value would not fit in a shard>",
                 "storage.max_value_mb 16",
                 "storage.compression true", "storage.compression_dictionary false",
@@ -89,5 +89,25 @@ struct DefaultTests {
         #expect(try same.configuration().network.bindAddress == NodeAddress("127.0.0.1:8000"))
         #expect(try other.configuration().network.bindAddress == NodeAddress("0.0.0.0:8001"))
         #expect(try other.configuration().node.address == NodeAddress("10.0.0.1:8000"))
+    }
+
+    @Test(
+        "The default memory limit is half of a small container, and holds the largest value",
+        arguments: [
+            (512, [], 256, false), (8_192, [], 1_024, false), (1, [], 22, true),
+            (512, ["--storage-max-value-mb=256"], 342, false),
+            (512, ["--storage-shard-count=32"], 686, true),
+            (512, ["--storage-max-memory-mb=384"], 384, false),
+            (512, ["--storage-max-memory-mb=385"], 385, true),
+        ] as [(Int, [String], Int, Bool)])
+    func container(mebibytes: Int, flags: [String], expected: Int, isDoubtful: Bool) throws {
+        var sources = ConfigurationSources()
+        sources.flags = flags
+        sources.containerByteCount = mebibytes << 20
+
+        let configuration = try sources.configuration()
+
+        #expect(configuration.storage.memoryLimitInMebibytes == expected)
+        #expect(configuration.warnings.count == (isDoubtful ? 1 : 0))
     }
 }

@@ -15,17 +15,22 @@ package struct ConfigurationLoader: Sendable {
     private let arguments: [String]
     private let environment: [(String, String)]
     private let hostName: String
+    private let containerByteCount: Int?
     private let readFile: @Sendable (String) throws(FileProblem) -> [UInt8]
     private let parse: DocumentParser
 
     /// Names the sources; `arguments` do not include the name of the program.
+    ///
+    /// `containerByteCount` is the memory limit of the process, if it has one and the node may use all of it.
     package init(
         arguments: [String], environment: [(String, String)], hostName: String,
+        containerByteCount: Int? = nil,
         readFile: @escaping @Sendable (String) throws(FileProblem) -> [UInt8], parse: @escaping DocumentParser
     ) {
         self.arguments = arguments
         self.environment = environment
         self.hostName = hostName
+        self.containerByteCount = containerByteCount
         self.readFile = readFile
         self.parse = parse
     }
@@ -56,6 +61,7 @@ package struct ConfigurationLoader: Sendable {
         }
         guard problems.isEmpty else { throw ConfigurationProblems(problems: problems) }
 
+        if let containerByteCount { configuration.fitMemory(toContainerOf: containerByteCount) }
         configuration.derive(hostName: hostName)
         let fitted = file.mayBeGridKV ? configuration.fitGridKVValues() : []
         var checks = CombinationChecks(configuration)
@@ -64,6 +70,9 @@ package struct ConfigurationLoader: Sendable {
         configuration.warnings =
             (layers[0].warnings + fitted).inOrderOfPosition + variables.layer.warnings
             + configuration.nameWarnings + checks.warnings
+        if let containerByteCount {
+            configuration.warnings += configuration.warnings(inContainerOf: containerByteCount)
+        }
         return .run(configuration)
     }
 
