@@ -12,6 +12,8 @@ extension GridCache {
         public var liveMemberCount = 0
         /// Whether this member serves requests.
         public var isReady = false
+        /// How many more members this one has to see before it is first ready; see ``Options/minimumInitialMemberCount``.
+        public var awaitedMemberCount = 0
         /// A fingerprint of the live members: equal at members that agree.
         public var viewFingerprint: UInt64 = 0
         /// The local health score, from 0 (healthy) to 8; it rises when this member misses replies.
@@ -124,6 +126,7 @@ extension GridCache {
         var statistics = Statistics()
         statistics.liveMemberCount = overview.liveMemberCount
         statistics.isReady = overview.isReady
+        statistics.awaitedMemberCount = overview.awaitedMemberCount
         statistics.viewFingerprint = overview.viewHash
         statistics.healthScore = overview.condition.healthScore
         statistics.isHeldDown =

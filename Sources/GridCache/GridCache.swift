@@ -72,7 +72,8 @@ public final class GridCache: Sendable {
     /// Waits until the member has found its cluster, or is the first of it, and serves requests.
     ///
     /// If none of its ``Options/seeds`` answers within three seconds, a member bootstraps its own
-    /// cluster and keeps retrying them; the two clusters merge when they meet.
+    /// cluster and keeps retrying them; the two clusters merge when they meet. To wait for others even
+    /// then, set ``Options/minimumInitialMemberCount``.
     ///
     /// - Throws: ``GridCacheError/notReady`` when `timeout` is over or the task is cancelled,
     ///   ``GridCacheError/shutDown`` when the member was shut down, ``GridCacheError/cannotListen(_:)`` when its port

@@ -14,6 +14,7 @@ extension GridCache.Options {
         bindAddress = "\(network.bindAddress)"
         seeds = node.seedAddresses.map { "\($0)" }
         zone = node.zone
+        minimumInitialMemberCount = node.minimumInitialMemberCount
         transport = network.transport == .quic ? .quic : .tcp
         initialRoundTrip = network.initialRoundTrip
         authentication = Self.authentication(of: configuration)

@@ -18,13 +18,20 @@ final class SimulatedHost: NodeHost {
     private let member: Int
     private let life: Int
     private let world: SharedWorld
+    private let initialMembers: Locked<InitialMembers>
 
-    init(of process: World.Process, member: Int, in world: SharedWorld) {
+    /// In which steps of virtual time a member looks for its initial members.
+    private static let waitingStep = Duration.milliseconds(10)
+
+    init(of process: World.Process, member: Int, in world: SharedWorld, awaiting initial: InitialMembers) {
         identity = process.identity
         replica = process.replica
         life = process.life
         self.member = member
         self.world = world
+        initialMembers = Locked(initial)
+        // Those that the member sees already count.
+        _ = overview
     }
 
     var clock: MemberClock {
@@ -40,7 +47,13 @@ final class SimulatedHost: NodeHost {
     }
 
     var overview: NodeOverview {
-        world.use { $0.overview(ofLife: life, of: member) }
+        var overview = world.use { $0.overview(ofLife: life, of: member) }
+        let liveCount = overview.liveMemberCount
+        overview.awaitedMemberCount = initialMembers.withLock { initial in
+            initial.note(liveCount: liveCount)
+            return initial.awaitedCount
+        }
+        return overview
     }
 
     func observeMembers(_ observer: @escaping @Sendable (MemberChange) -> Void) {
@@ -52,7 +65,14 @@ final class SimulatedHost: NodeHost {
     var listeningProblem: String? { nil }
 
     func waitUntilReady(within timeout: Duration) async -> Bool {
-        world.use { $0.waitUntilReady(life: life, of: member, within: max(timeout, .zero)) }
+        var rest = max(timeout, .zero)
+        while overview.awaitedMemberCount > 0 {
+            guard rest > .zero, !isStopped else { return false }
+            let step = min(rest, Self.waitingStep)
+            world.use { $0.advance(by: step) }
+            rest -= step
+        }
+        return world.use { [rest] in $0.waitUntilReady(life: life, of: member, within: rest) }
     }
 
     func performLocally(

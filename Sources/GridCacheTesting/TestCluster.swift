@@ -1,6 +1,7 @@
 public import GridCache
 private import GridCollections
 internal import GridDeterminism
+internal import GridDriver
 internal import GridSimulator
 
 /// A whole cluster in virtual time, inside a test: real members, a network that breaks on demand, one seed.
@@ -114,7 +115,8 @@ public final class TestCluster: Sendable {
     }
 
     private func host(_ member: Int, _ process: World.Process) -> HostedCache {
-        let host = SimulatedHost(of: process, member: member, in: world)
+        let initial = InitialMembers(minimumCount: options[member].minimumInitialMemberCount)
+        let host = SimulatedHost(of: process, member: member, in: world, awaiting: initial)
         return HostedCache(life: process.life, cache: GridCache(host: host, options: options[member]))
     }
 

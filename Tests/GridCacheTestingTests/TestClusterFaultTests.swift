@@ -253,4 +253,26 @@ struct TestClusterFaultTests {
         for number in 0..<30 { #expect(try await cluster[1].cache.get("key-\(number)") != nil) }
         try cluster.checkInvariants()
     }
+
+    @Test(
+        "A member that restarts behind a partition serves, but is ready only once it has seen its initial members"
+    )
+    func initialMembers() async throws {
+        var options = GridCache.Options()
+        options.minimumInitialMemberCount = 3
+        let cluster = try TestCluster(memberCount: 3, seed: 1, options: options)
+        cluster[2].crash()
+        cluster.partition([0, 1], [2])
+        cluster[2].restart()
+        cluster.advance(by: .seconds(10))
+        let cache = cluster[2].cache
+
+        #expect(await failure { try await cache.waitUntilReady(timeout: .seconds(1)) } == .notReady)
+        #expect(cache.statistics.awaitedMemberCount == 2)
+        try await cache.set("key", to: "value")
+        try await cluster[0].cache.waitUntilReady(timeout: .zero)
+
+        cluster.heal()
+        try await cache.waitUntilReady(timeout: .seconds(60))
+    }
 }

@@ -23,6 +23,11 @@ cluster_name: gridcache
 # Allowed: a list of up to 256 items, each an address such as '10.0.0.1:7946' or '[::1]:7946'.
 seed_addrs: []
 
+# Live members, including this node, that it must see before it first reports ready; it joins and
+# serves meanwhile.
+# Allowed: an integer from 1 to 16384.
+min_initial_members: 1
+
 # Failure domain of this node; replicas are spread across zones.
 # Allowed: a name of at most 255 bytes without control characters.
 zone: ""

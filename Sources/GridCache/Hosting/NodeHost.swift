@@ -25,7 +25,7 @@ package protocol NodeHost: AnyObject, Sendable {
     /// Has `observer` called with everything that changes among the members from now on.
     func observeMembers(_ observer: @escaping @Sendable (MemberChange) -> Void)
 
-    /// Waits until the node knows what it owns.
+    /// Waits until the node knows what it owns, and has seen its initial members.
     ///
     /// - Returns: `false` when the node was stopped, the task cancelled, or `timeout` over before that.
     func waitUntilReady(within timeout: Duration) async -> Bool

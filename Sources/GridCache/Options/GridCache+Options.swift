@@ -21,6 +21,11 @@ extension GridCache {
         public var bindAddress = ""
         /// Members to contact first, as `host:port`; this member's own address may be among them.
         public var seeds: [String] = []
+        /// How many live members this one must see, itself included, before it is first ready: 1 to 16,384.
+        ///
+        /// It delays only ``GridCache/waitUntilReady(timeout:)``. The member joins, owns keys and serves requests
+        /// meanwhile, and stays ready when members are lost later.
+        public var minimumInitialMemberCount = 1
         /// The failure domain, at most 255 bytes; empty for none.
         ///
         /// The replicas of a key are spread over the zones.

@@ -59,6 +59,7 @@ extension GridCache.Options {
             node: member, store: store, bindAddress: bind,
             loopCount: ioThreadCount == 0 ? EventLoopGroup.coreCount : ioThreadCount)
         configuration.seeds = seedAddresses
+        configuration.minimumInitialMemberCount = minimumInitialMemberCount
         configuration.maximumClockOffset = maximumClockOffset
         configuration.maximumConnectionCountPerAddress = maximumConnectionCountPerAddress
         configuration.isNameDerived = memberName.isEmpty
@@ -67,6 +68,7 @@ extension GridCache.Options {
 
     private func checkCounts(_ problems: inout Problems) {
         problems.require(1...100, contains: weight, "weight")
+        problems.require(1...16_384, contains: minimumInitialMemberCount, "minimumInitialMemberCount")
         problems.require(PlacementConfiguration.replicaCounts, contains: replicaCount, "replicaCount")
         problems.require(
             PlacementConfiguration.virtualNodeCounts, contains: virtualNodeCount, "virtualNodeCount")

@@ -108,7 +108,7 @@ extension Setting {
     fileprivate var concernsMachine: Bool {
         let paths = [
             "local_node_id", "local_address", "cluster_name", "seed_addrs", "zone", "insecure", "io_threads",
-            "network.bind_addr", "network.secret_file",
+            "min_initial_members", "network.bind_addr", "network.secret_file",
         ]
         return paths.contains(path)
             || ["network.tls.", "log.", "resp.", "http.", "otlp."].contains(where: path.hasPrefix)

@@ -37,6 +37,8 @@ extension SidecarConfiguration {
         package var clusterName = ClusterName.unnamed
         /// May contain the node's own address.
         package var seedAddresses: [NodeAddress] = []
+        /// The setting `min_initial_members`.
+        package var minimumInitialMemberCount = 1
         package var zone = ""
         package var weight = 1
         /// The setting `leave_timeout`.

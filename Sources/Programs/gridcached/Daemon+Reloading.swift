@@ -17,7 +17,10 @@ extension Daemon {
     func reload() {
         supervisor.tell(.reloading(since: SystemClock().monotonic))
         // A node that does not serve yet says so when it does.
-        defer { if node.overview.isReady { supervisor.tell(.ready) } }
+        defer {
+            let overview = node.overview
+            if overview.isReady, overview.awaitedMemberCount == 0 { supervisor.tell(.ready) }
+        }
         let latest: SidecarConfiguration
         do throws(ConfigurationProblems) {
             guard case .run(let configuration) = try loader.load() else { return }

@@ -141,6 +141,11 @@ struct Daemon {
                 .traced, .troubled, .unfinished:
                 occurrences.write(occurrence)
             }
+            if case .ready(let count) = occurrence, count < options.minimumInitialMemberCount {
+                log.write(
+                    LogEvent(.info, "node.awaiting_members").with("members", count)
+                        .with("required", options.minimumInitialMemberCount))
+            }
         }
         cache = GridCache(host: node, options: options)
         adoptKeySpaceLimits(of: configuration)

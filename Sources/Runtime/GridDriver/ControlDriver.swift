@@ -45,6 +45,7 @@ final class ControlDriver: @unchecked Sendable {
     /// When the sweep began that is under way.
     private var sweepBeganAt: Instant?
     private var nextPlane = 0
+    private var initialMembers: InitialMembers
     private var onLeft: (() -> Void)?
     /// The revision of the view that was published last.
     private var publishedRevision: UInt64 = 0
@@ -59,6 +60,7 @@ final class ControlDriver: @unchecked Sendable {
         self.loop = loop
         self.planes = planes
         self.observer = observer
+        initialMembers = InitialMembers(minimumCount: runtime.minimumInitialMemberCount)
     }
 
     /// What is known of the cluster; from any thread.
@@ -259,6 +261,8 @@ final class ControlDriver: @unchecked Sendable {
             overview.membership = node.membershipStatistics
             overview.condition = node.membershipCondition
         }
+        initialMembers.note(liveCount: overview.liveMemberCount)
+        overview.awaitedMemberCount = initialMembers.awaitedCount
         let hasLeft = driver.inspect { $0.hasLeft }
         let wasReady = published.withLock { published in
             defer { published = overview }
@@ -266,8 +270,8 @@ final class ControlDriver: @unchecked Sendable {
         }
         if overview.isReady, !wasReady {
             observer(.ready(memberCount: overview.liveMemberCount))
-            readiness.open()
         }
+        if overview.isReady, overview.awaitedMemberCount == 0 { readiness.open() }
         if hasLeft { reportLeft() }
     }
 

@@ -194,7 +194,7 @@ package final class NodeDriver: Sendable {
         channels.observe(observer)
     }
 
-    /// Waits until the node knows what it owns.
+    /// Waits until the node knows what it owns, and has seen its initial members.
     ///
     /// - Returns: `false` when the node was stopped, or the task cancelled, before that.
     package func waitUntilReady() async -> Bool { await control.readiness.wait() }

@@ -60,6 +60,8 @@ package struct NodeOverview: Hashable, Sendable {
     /// Everybody who is known, in the order of their identities; this node included.
     package var members: [Member] = []
     package var isReady = false
+    /// How many more members the node has to see before it first reports readiness; it serves meanwhile.
+    package var awaitedMemberCount = 0
     /// A fingerprint of the live members: equal at nodes that agree.
     package var viewHash: UInt64 = 0
     package var membership = MembershipStatistics()

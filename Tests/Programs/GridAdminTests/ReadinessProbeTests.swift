@@ -65,4 +65,15 @@ struct ReadinessProbeTests {
         probe.isDrained = false
         #expect(probe.obstacle(statistics(isReady: true, owned: 9, settled: 9)) == nil)
     }
+
+    @Test("A node that awaits members is not ready, and says how many it sees")
+    func initialMembers() {
+        var statistics = statistics(isReady: true, owned: 9, settled: 9)
+        statistics.liveMemberCount = 1
+        statistics.awaitedMemberCount = 2
+
+        #expect(
+            ReadinessProbe().obstacle(statistics)
+                == "the node sees 1 of the 3 members that min_initial_members requires")
+    }
 }

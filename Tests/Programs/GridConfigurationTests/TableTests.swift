@@ -6,7 +6,8 @@ struct TableTests {
     /// A value of each setting that is not its default and goes together with the other ones.
     static let values: KeyValuePairs = [
         "local_node_id": "n", "local_address": "127.0.0.1:7001", "cluster_name": "c",
-        "seed_addrs": "127.0.0.1:7002,[::1]:7003", "zone": "z", "weight": "2", "insecure": "true",
+        "seed_addrs": "127.0.0.1:7002,[::1]:7003", "min_initial_members": "2", "zone": "z", "weight": "2",
+        "insecure": "true",
         "io_threads": "4", "leave_timeout": "1m", "gossip_interval": "100ms", "probe_interval": "2s",
         "failure_timeout": "900ms",
         "suspect_timeout": "5s", "replica_count": "5", "virtual_nodes": "128", "batch_threshold": "32",

@@ -20,6 +20,10 @@ extension Metric {
             }
         },
         Metric(
+            .gauge, "gridcache_awaited_members",
+            "Further members that this node must see before it is first ready; see min_initial_members."
+        ) { .count($0.cache.awaitedMemberCount) },
+        Metric(
             .gauge, "gridcache_health_score",
             "Local health score from 0 (healthy) to 8; rises when this node misses replies."
         ) { .count($0.cache.healthScore) },

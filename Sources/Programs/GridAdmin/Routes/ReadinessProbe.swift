@@ -47,6 +47,10 @@ final class ReadinessProbe: Sendable {
         if isEnding.load(ordering: .relaxed) { return "the node is shutting down" }
         if isDrained { return "the node is drained" }
         guard statistics.isReady else { return "the node has not joined its cluster yet" }
+        guard statistics.awaitedMemberCount == 0 else {
+            let (seen, awaited) = (statistics.liveMemberCount, statistics.awaitedMemberCount)
+            return "the node sees \(seen) of the \(seen + awaited) members that min_initial_members requires"
+        }
         if statistics.settledSlotCount == statistics.ownedSlotCount {
             wasSynchronised.store(true, ordering: .relaxed)
         }

@@ -47,6 +47,10 @@ extension Setting {
             "Seed nodes to contact when joining; the list may include this node, so all nodes can share "
                 + "it."),
         Setting(
+            "min_initial_members", \.node.minimumInitialMemberCount, .count(in: 1...16_384),
+            "Live members, including this node, that it must see before it first reports ready; it joins "
+                + "and serves meanwhile."),
+        Setting(
             "zone", \.node.zone, .optionalName,
             "Failure domain of this node; replicas are spread across zones."),
         Setting(

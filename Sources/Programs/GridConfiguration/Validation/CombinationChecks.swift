@@ -14,6 +14,7 @@ struct CombinationChecks {
 
     mutating func run() {
         checkAddresses()
+        checkInitialMembers()
         checkProof()
         checkClientCertificate()
         checkExposure()
@@ -56,6 +57,14 @@ struct CombinationChecks {
             }
         }
         checkPorts()
+    }
+
+    private mutating func checkInitialMembers() {
+        let maximum = configuration.membership.parameters.maximumMemberCount
+        guard configuration.node.minimumInitialMemberCount > maximum else { return }
+        reject("min_initial_members", "membership.max_members") {
+            "\($0[0]) is more than \($0[1]), so the node would never be ready"
+        }
     }
 
     private mutating func checkPorts() {
