@@ -38,4 +38,21 @@ struct DeploymentFileTests {
         #expect(unit.contains("User=gridcached"))
         #expect(!unit.contains { $0.hasPrefix("LoadCredential") || $0.hasPrefix("DynamicUser") })
     }
+
+    @Test("Pods that wait for each other start together, and advertise their IP addresses")
+    func statefulSet() throws {
+        let manifest = try Self.lines(of: "configs/deploy/kubernetes/gridcached.yaml")
+
+        #expect(manifest.contains("  podManagementPolicy: Parallel"))
+        #expect(manifest.contains("  publishNotReadyAddresses: true"))
+        #expect(manifest.contains { $0.hasSuffix("value: $(POD_IP):7946") })
+    }
+
+    @Test("The image can verify the certificate of a collector")
+    func authorities() throws {
+        #expect(
+            try Self.lines(of: "configs/deploy/container/Containerfile").contains {
+                $0.contains("ca-certificates")
+            })
+    }
 }

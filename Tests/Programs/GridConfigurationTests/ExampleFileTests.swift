@@ -94,16 +94,18 @@ struct ExampleFileTests {
         #expect(nodes.allSatisfy { $0.network.hasCertificate == (folder != "three-nodes") })
     }
 
-    @Test("The manifest for Kubernetes has settings that load with its variables")
-    func kubernetes() throws {
-        let path = "\(Self.root)/configs/deploy/kubernetes/gridcached.yaml"
+    @Test(
+        "The manifests for Kubernetes have settings that load with their variables",
+        arguments: [("gridcached", 5), ("sidecar", 0)])
+    func kubernetes(manifest: String, drainSeconds: Int) throws {
+        let path = "\(Self.root)/configs/deploy/kubernetes/\(manifest).yaml"
         let lines = String(decoding: try readWholeFile(path), as: UTF8.self).split(
             separator: "\n", omittingEmptySubsequences: false)
         let settings = lines.drop { $0 != "  gridcached.yaml: |" }.dropFirst().prefix { $0.hasPrefix("    ") }
         var sources = ConfigurationSources(file: settings.map { $0.dropFirst(4) }.joined(separator: "\n"))
         sources.environment = [
             ("GRIDCACHE_LOCAL_NODE_ID", "gridcached-0"),
-            ("GRIDCACHE_LOCAL_ADDRESS", "gridcached-0.gridcached-members.default.svc:7946"),
+            ("GRIDCACHE_LOCAL_ADDRESS", "192.0.2.1:7946"),
             ("GRIDCACHE_SEED_ADDRS", "gridcached-members.default.svc:7946"),
         ]
         for (name, _) in sources.environment { #expect(lines.contains { $0.contains("name: \(name)") }) }
@@ -111,7 +113,8 @@ struct ExampleFileTests {
         let configuration = try sources.configuration()
 
         #expect(configuration.warnings.isEmpty)
-        #expect(configuration.http.drainDelay == .seconds(5))
+        #expect(configuration.http.drainDelay == .seconds(drainSeconds))
+        #expect(configuration.node.minimumInitialMemberCount == 2)
     }
 
     @Test("The settings for systemd load with the variable of the unit")

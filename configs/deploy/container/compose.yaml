@@ -13,10 +13,20 @@ x-node: &node
   restart: on-failure
   stop_grace_period: 30s
   secrets: [secret]
+  # Asks /readyz, so that an app can depend on a node with "condition: service_healthy". The image has no HTTP client but bash.
+  healthcheck:
+    test:
+      - CMD
+      - bash
+      - -c
+      - exec 3<>/dev/tcp/127.0.0.1/7980 && printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3 && head -1 <&3 | grep -q ' 200 '
+    interval: 5s
+    start_period: 30s
 
 x-settings: &settings
   GRIDCACHE_CLUSTER_NAME: compose
   GRIDCACHE_SEED_ADDRS: a:7946,b:7946
+  GRIDCACHE_MIN_INITIAL_MEMBERS: "2"
   GRIDCACHE_NETWORK_BIND_ADDR: 0.0.0.0:7946
   GRIDCACHE_NETWORK_SECRET_FILE: /run/secrets/secret
   GRIDCACHE_RESP_BIND_ADDR: 0.0.0.0:6379

@@ -11,6 +11,8 @@ data:
   gridcached.yaml: |
     cluster_name: kubernetes
     replica_count: 3
+    # A majority of the replicas: a pod that cannot join stays unready, which stops a rollout. Use 1 for a single pod.
+    min_initial_members: 2
     # The network policy below restricts clients; members authenticate with the shared secret.
     insecure: true
     network:
@@ -60,8 +62,11 @@ metadata:
 spec:
   serviceName: gridcached-members
   replicas: 3
-  # Start all pods in parallel; a rolling update still waits for each node to be ready.
+  # min_initial_members needs Parallel: with OrderedReady the first pod would wait for a second that never starts.
+  # A rolling update still waits for each node to be ready.
   podManagementPolicy: Parallel
+  # Gives the other nodes time to resync before the next pod is replaced.
+  minReadySeconds: 15
   selector:
     matchLabels: {app: gridcached}
   template:
@@ -94,8 +99,11 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: POD_IP
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            # Not the pod's DNS name, whose old address stays cached after a restart. For IPv6, write "[$(POD_IP)]:7946".
             - name: GRIDCACHE_LOCAL_ADDRESS
-              value: $(GRIDCACHE_LOCAL_NODE_ID).gridcached-members.$(NAMESPACE).svc:7946
+              value: $(POD_IP):7946
             - name: GRIDCACHE_SEED_ADDRS
               value: gridcached-members.$(NAMESPACE).svc:7946
           ports:

@@ -39,6 +39,30 @@ tests:
               description: >-
                 The node was declared dead several times; its log and those of its peers say why. It recovers
                 automatically once it has been stable for a while.
+  - name: A cluster without any node fires the alert, and one that lost a node does not
+    interval: 1m
+    input_series:
+      - {series: 'gridcache_ready{job="down", instance="a"}', values: "1 1 stale"}
+      - {series: 'gridcache_ready{job="up", instance="b"}', values: "1 1 stale"}
+      - {series: 'gridcache_ready{job="up", instance="c"}', values: "1x10"}
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="GridCacheClusterDown", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{job="down"}', value: 1}]
+  - name: Nodes that never reported fire the alert
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="GridCacheClusterDown", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: "{}", value: 1}]
+  - name: A node that keeps waiting for members fires the alert
+    interval: 1m
+    input_series:
+      - {series: 'gridcache_awaited_members{instance="a"}', values: "1x10"}
+      - {series: 'gridcache_awaited_members{instance="b"}', values: "1 0x10"}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="GridCacheNodeAwaitsMembers", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{instance="a"}', value: 1}]
   - name: Slow replication fires the alert for the slow pair only
     interval: 1m
     input_series:

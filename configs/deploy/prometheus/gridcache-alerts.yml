@@ -22,6 +22,25 @@ groups:
             The node was declared dead several times; its log and those of its peers say why. It recovers
             automatically once it has been stable for a while.
 
+      - alert: GridCacheNodeAwaitsMembers
+        expr: gridcache_awaited_members > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is waiting for {{ $value }} more members"
+          description: Start the other nodes, check seed_addrs, or lower min_initial_members.
+
+      - alert: GridCacheClusterDown
+        expr: >-
+          (count by (job) (last_over_time(gridcache_ready[1d])) unless count by (job) (gridcache_ready))
+          or on () absent(gridcache_ready)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node of {{ or $labels.job "any cluster" }} reports metrics'
+          description: >-
+            All nodes are down, or cannot be scraped. While another cluster reports, the alert ends after a day.
+
       - alert: GridCacheMemberDead
         expr: gridcache_members{state="dead"} > 0
         for: 5m

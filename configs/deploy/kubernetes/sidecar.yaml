@@ -1,0 +1,126 @@
+# An app whose pods form the cluster; each reaches its own node at 127.0.0.1:6379. It needs Kubernetes 1.29 or later,
+# an image built from ../container/Containerfile, your app's image below, and a secret:
+#
+#     kubectl create secret generic app-cache --from-literal=secret="$(openssl rand -hex 32)" \
+#         --from-literal=token="$(openssl rand -hex 32)"
+#     kubectl apply --filename sidecar.yaml
+
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: app-cache
+data:
+  gridcached.yaml: |
+    cluster_name: app
+    replica_count: 3
+    # A majority of the replicas. Use 1 if the app may run as a single pod.
+    min_initial_members: 2
+    network:
+      bind_addr: 0.0.0.0:7946
+      secret_file: /etc/gridcached-secret/secret
+    storage:
+      max_memory_mb: 256
+    log:
+      format: json
+    http:
+      bind_addr: 0.0.0.0:7980
+      token_file: /etc/gridcached-secret/token
+      # The only client has already exited when the node is told to stop.
+      drain_delay: 0s
+---
+# The seed for all nodes. They must find each other before their pods are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: app-cache
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app: app}
+  ports:
+    - {name: members, port: 7946}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: app
+spec:
+  replicas: 3
+  # Replace one pod at a time, and give the nodes time to resync in between.
+  minReadySeconds: 15
+  strategy:
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+  selector:
+    matchLabels: {app: app}
+  template:
+    metadata:
+      labels: {app: app}
+    spec:
+      # The app's own shutdown, then ten seconds for handoff and leaving.
+      terminationGracePeriodSeconds: 45
+      securityContext:
+        fsGroup: 10001
+      initContainers:
+        - name: gridcached
+          image: gridcached:latest
+          imagePullPolicy: IfNotPresent
+          # Makes it a sidecar container, which starts before the app and stops after it.
+          restartPolicy: Always
+          args: ["--config", "/etc/gridcached/gridcached.yaml"]
+          env:
+            - name: GRIDCACHE_LOCAL_NODE_ID
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: POD_IP
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            # For IPv6, write "[$(POD_IP)]:7946".
+            - name: GRIDCACHE_LOCAL_ADDRESS
+              value: $(POD_IP):7946
+            - name: GRIDCACHE_SEED_ADDRS
+              value: app-cache.$(NAMESPACE).svc:7946
+          ports:
+            - {name: members, containerPort: 7946}
+            - {name: cache-http, containerPort: 7980}
+          # The app starts once the node is ready; after five minutes the node is restarted.
+          startupProbe:
+            httpGet: {path: /readyz, port: 7980}
+            periodSeconds: 2
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: {path: /livez, port: 7980}
+            periodSeconds: 10
+            timeoutSeconds: 6
+            failureThreshold: 3
+          resources:
+            requests: {cpu: 250m, memory: 512Mi}
+            limits: {cpu: "1", memory: 512Mi}
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 10001
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+          volumeMounts:
+            - {name: cache-configuration, mountPath: /etc/gridcached}
+            - {name: cache-secret, mountPath: /etc/gridcached-secret}
+      containers:
+        - name: app
+          image: app:latest
+          env:
+            - {name: REDIS_URL, value: "redis://127.0.0.1:6379"}
+      volumes:
+        - name: cache-configuration
+          configMap: {name: app-cache}
+        - name: cache-secret
+          secret: {secretName: app-cache, defaultMode: 0440}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: app
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: app}
