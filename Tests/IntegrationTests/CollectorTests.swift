@@ -47,5 +47,33 @@ extension GridcachedTests {
             node.send(SIGHUP)
             _ = try await collector.word(after: "taken /v1/metrics other")
         }
+
+        @Test(
+            "Data points that a collector rejects in a successful response are logged, and a mere remark is not"
+        )
+        func partialSuccess() async throws {
+            let script = """
+                import http.server, json
+                answers = [{'rejectedDataPoints': '3', 'errorMessage': 'too old'}]
+                class Collector(http.server.BaseHTTPRequestHandler):
+                    def do_POST(self):
+                        self.rfile.read(int(self.headers['Content-Length']))
+                        self.send_response(200)
+                        self.end_headers()
+                        partial = answers.pop() if answers else {'errorMessage': 'a remark'}
+                        self.wfile.write(json.dumps({'partialSuccess': partial}).encode())
+                server = http.server.HTTPServer(('127.0.0.1', 0), Collector)
+                print('port', server.server_port, flush=True)
+                server.serve_forever()
+                """
+            let collector = try ExternalProgram("python3", ["-c", script])
+            let port = try await collector.word(after: "port")
+            let node = try ServerProcess.node(
+                "solo", "--otlp-endpoint", "http://127.0.0.1:\(port)", "--otlp-interval", "1s")
+
+            #expect(try await node.waitFor("otlp.failing").contains("rejected 3 data points: too old"))
+            try await node.waitFor("otlp.recovered")
+            withExtendedLifetime(collector) {}
+        }
     }
 }

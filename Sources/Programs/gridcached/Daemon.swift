@@ -9,6 +9,7 @@ import GridMembership
 import GridNode
 import GridRuntime
 import GridSidecar
+import GridYAML
 
 /// A node with a port for Redis clients and one for operators, from start to end.
 struct Daemon {
@@ -120,7 +121,7 @@ struct Daemon {
             ? nil
             : MetricExporter(
                 endpoint: configuration.otlp.endpoint, fields: files.collectorFields,
-                interval: configuration.otlp.interval)
+                interval: configuration.otlp.interval, parse: DocumentReader.read)
         let name = configuration.node.name
         let others = configuration.node.seedAddresses.filter { [configuration] seed in
             seed != configuration.node.address

@@ -1,7 +1,7 @@
 private import GridCache
 import GridCollections
 private import GridDeterminism
-private import GridDocument
+package import GridDocument
 private import GridHTTPClient
 private import GridLink
 package import GridRuntime
@@ -14,12 +14,16 @@ package final class MetricExporter: Sendable {
     private let url: String
     private let fields: Locked<[String]>
     private let interval: Duration
+    private let parse: DocumentParser
 
     /// Sends to `endpoint`, such as `http://localhost:4318`, with `fields` in the header, which may hold secrets.
-    package init(endpoint: String, fields: [String], interval: Duration) {
+    ///
+    /// `parse` reads the collector's responses.
+    package init(endpoint: String, fields: [String], interval: Duration, parse: @escaping DocumentParser) {
         url = (endpoint.hasSuffix("/") ? String(endpoint.dropLast()) : endpoint) + "/v1/metrics"
         self.fields = Locked(fields)
         self.interval = interval
+        self.parse = parse
     }
 
     /// Sends these lines in the header from now on.
@@ -27,7 +31,7 @@ package final class MetricExporter: Sendable {
 
     /// Sends until the task is cancelled.
     ///
-    /// `observer` is told why the collector does not take anything, once, and `nil` when it does again.
+    /// `observer` is told why the collector does not take everything, once, and `nil` when it does again.
     ///
     /// - Throws: ``SocketError`` when the system refuses a thread.
     package func run(
@@ -62,15 +66,15 @@ package final class MetricExporter: Sendable {
         call.timeout = Self.timeout
         let request = call
         return await withCheckedContinuation { continuation in
-            let isTaken = loop.submit {
+            let isTaken = loop.submit { [parse] in
                 do throws(HTTPCall.Failure) {
                     let answer = try request.answer()
                     let outcome = ExportPacing.Outcome(status: answer.status, pause: answer.pause)
-                    continuation.resume(
-                        returning: (
-                            outcome,
-                            outcome == .taken ? nil : "the collector replied with HTTP \(answer.status)"
-                        ))
+                    let problem =
+                        outcome == .taken
+                        ? OTLPRejection(in: answer.body, parse: parse)?.description
+                        : "the collector replied with HTTP \(answer.status)"
+                    continuation.resume(returning: (outcome, problem))
                 } catch {
                     continuation.resume(returning: (.postponed(nil), error.details))
                 }
