@@ -36,6 +36,7 @@ extension Daemon {
             admin?.adopt(
                 latest.leavesHTTPGuarded(since: configuration) ? nil : contents.accessPolicy,
                 contents.http3Credentials)
+            if let certificate = contents.http3Certificate { files.http3Certificate?.adopt(certificate) }
             if !waiting.contains("otlp.endpoint") { exporter?.adopt(contents.collectorFields) }
             if let users = contents.users, !waiting.contains("resp.users_file") { files.users?.adopt(users) }
         } catch {
@@ -56,6 +57,7 @@ extension Daemon {
                 LogEvent(.warn, "configuration.waits").with("setting", setting)
                     .with("value", latest.shownText(of: setting)).with("remedy", "restart the node"))
         }
+        logExpiringCertificates()
         log.write(LogEvent(.info, "configuration.reloaded"))
     }
 

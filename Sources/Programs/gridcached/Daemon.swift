@@ -64,6 +64,7 @@ struct Daemon {
                 group.addTask { await daemon.serveOperators() }
                 group.addTask { await daemon.sendMetrics() }
                 group.addTask { await daemon.reportToSupervisor() }
+                group.addTask { await daemon.watchCertificates() }
                 defer { group.cancelAll() }
                 return await daemon.followOrders()
             }
@@ -230,7 +231,10 @@ struct Daemon {
             end: { ordered.yield(.end(.operator)) })
         return AdministeredNode(
             cache: cache, driver: node, clients: server, version: programVersion, controls: controls
-        ) { ProgramStatistics(droppedLogLineCount: log.droppedLineCount) }
+        ) {
+            ProgramStatistics(
+                droppedLogLineCount: log.droppedLineCount, certificateExpiries: certificateExpiries)
+        }
     }
 
     /// Does what it is told until that is to end.

@@ -14,6 +14,8 @@ struct FileContents: Sendable {
     var accessPolicy: AccessPolicy
     /// What clients of HTTP/3 are shown; `nil` when there are none.
     var http3Credentials: HTTP3Credentials?
+    /// The same files as OpenSSL reads them, for their expiry.
+    var http3Certificate: TLSCredentials?
     /// Who may ask what at the port for Redis clients; `nil` when everybody may do everything.
     var users: UserDirectory?
     /// What clients of that port are shown; `nil` when they do not speak TLS.
@@ -30,6 +32,7 @@ extension SidecarConfiguration {
         try requireHiddenSecrets()
         let contents = FileContents(
             accessPolicy: try accessPolicy(), http3Credentials: try http3Credentials(),
+            http3Certificate: http3Certificate,
             users: try userDirectory(), clientCredentials: try clientCredentials(),
             collectorFields: try collectorFields())
         do throws(GridCacheError) {
@@ -63,6 +66,12 @@ extension SidecarConfiguration {
             throw ConfigurationProblems(
                 problems: [ConfigurationProblem(origin(of: path), path: path, "\(error)")])
         }
+    }
+
+    private var http3Certificate: TLSCredentials? {
+        guard http.http3Address != nil else { return nil }
+        // Files that only GnuTLS can use are served without a known expiry.
+        return try? TLSCredentials(.server(http.certificateFile, key: http.keyFile), for: nil)
     }
 
     private func clientCredentials() throws(ConfigurationProblems) -> TLSCredentials? {

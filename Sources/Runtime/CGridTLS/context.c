@@ -4,6 +4,7 @@
 #include <openssl/x509v3.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 // Certificate chains of members are a few kilobytes long; strangers may not send more than this.
 #define MAXIMUM_CHAIN_BYTE_COUNT (32 * 1024)
@@ -108,6 +109,32 @@ int cgrid_tls_context_judge(const cgrid_tls_context *context, const char **text)
     if (found == X509_V_OK) found = verdict(context, X509_PURPOSE_SSL_CLIENT);
     *text = X509_verify_cert_error_string(found);
     return cgrid_tls_problem_of_verdict(found);
+}
+
+static int64_t expiry_of(const X509 *certificate) {
+    struct tm end;
+    return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) ? (int64_t)timegm(&end) : INT64_MAX;
+}
+
+int64_t cgrid_tls_context_expiry(const cgrid_tls_context *context) {
+    X509 *own = SSL_CTX_get0_certificate(context->ssl);
+    if (!own) return -1;
+    STACK_OF(X509) *issuers = NULL;
+    SSL_CTX_get0_chain_certs(context->ssl, &issuers);
+    // The file of the authorities may hold others, whose expiry does not matter.
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    if (check && X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context->ssl), own, issuers)) {
+        X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
+        if (X509_verify_cert(check) == 1) issuers = X509_STORE_CTX_get0_chain(check);
+    }
+    int64_t first = expiry_of(own);
+    for (int index = 0; index < sk_X509_num(issuers); index++) {
+        int64_t expiry = expiry_of(sk_X509_value(issuers, index));
+        if (expiry < first) first = expiry;
+    }
+    X509_STORE_CTX_free(check);
+    ERR_clear_error();
+    return first < 0 ? 0 : first;
 }
 
 size_t cgrid_tls_context_names(const cgrid_tls_context *context, char *text, size_t capacity) {

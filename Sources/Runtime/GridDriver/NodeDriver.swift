@@ -106,6 +106,9 @@ package final class NodeDriver: Sendable {
     /// Whether the node proves to its peers that it is a member, and demands the same of them.
     package var provesMembership: Bool { configuration.carrier.provesMembership }
 
+    /// When the certificate that the node shows its peers expires; `nil` when it shows none.
+    package var certificateExpiry: WallTime? { configuration.carrier.certificateExpiry }
+
     /// Reads the files again that the node proves its membership with; connections that stand go on.
     ///
     /// - Throws: ``CredentialProblem`` when they cannot be used; the node keeps what it has.

@@ -30,6 +30,8 @@ package final class QUICCarrier: Carrier {
 
     package var provesMembership: Bool { true }
 
+    package var certificateExpiry: WallTime? { credentials.certificateExpiry }
+
     package func reloadCredentials() throws(CredentialProblem) {
         try credentials.reload()
         let latest = try QUICContext(credentials, initialRoundTrip: initialRoundTrip)

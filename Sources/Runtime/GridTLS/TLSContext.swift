@@ -1,4 +1,5 @@
 private import CGridTLS
+internal import GridDeterminism
 internal import GridIdentity
 
 /// What sessions are made with: credentials as they were when their files were read.
@@ -52,6 +53,14 @@ internal import GridIdentity
     deinit {
         // Sessions hold the context, so none is left.
         unsafe cgrid_tls_context_free(pointer)
+    }
+
+    /// When the own certificate or one of its issuers expires first; `nil` with secrets.
+    var certificateExpiry: WallTime? {
+        // The context is complete, and is only read.
+        let seconds = unsafe cgrid_tls_context_expiry(pointer)
+        guard seconds >= 0 else { return nil }
+        return WallTime(milliseconds: min(UInt64(seconds), .max / 1_000) * 1_000)
     }
 
     private static func require(_ details: UnsafePointer<CChar>?, _ path: String) throws(CredentialProblem) {

@@ -1,4 +1,5 @@
 private import GridCollections
+package import GridDeterminism
 package import GridIdentity
 
 /// What a node proves its membership with, and what it demands of its peers.
@@ -33,6 +34,9 @@ package final class TLSCredentials: Sendable {
         let context = latest.current.withLock { $0 }
         current.withLock { $0 = context }
     }
+
+    /// When the certificate in use or one of its issuers expires first; `nil` with secrets.
+    package var certificateExpiry: WallTime? { current.withLock { $0 }.certificateExpiry }
 
     /// Begins a connection with the latest credentials.
     package func makeSession(_ side: TLSSession.Side) -> TLSSession {

@@ -1,3 +1,4 @@
+package import GridDeterminism
 package import GridIdentity
 package import GridRuntime
 package import GridTLS
@@ -56,6 +57,8 @@ package protocol Carrier: Sendable {
     var transportProtocol: TransportProtocol { get }
     /// Whether both ends of a connection prove that they may talk to each other.
     var provesMembership: Bool { get }
+    /// When the certificate that this node shows expires; `nil` when it shows none.
+    var certificateExpiry: WallTime? { get }
     /// Reads the files with the proofs again, for connections that are made from now on.
     ///
     /// - Throws: ``CredentialProblem``, and connections are made as before.

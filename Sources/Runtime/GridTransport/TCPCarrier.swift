@@ -1,3 +1,4 @@
+package import GridDeterminism
 package import GridIdentity
 package import GridRuntime
 package import GridTLS
@@ -14,6 +15,8 @@ package struct TCPCarrier: Carrier {
     }
 
     package var provesMembership: Bool { credentials != nil }
+
+    package var certificateExpiry: WallTime? { credentials?.certificateExpiry }
 
     package func reloadCredentials() throws(CredentialProblem) { try credentials?.reload() }
 

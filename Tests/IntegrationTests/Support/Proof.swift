@@ -34,6 +34,11 @@ final class Proof: Sendable {
     /// Issues a certificate, in place of the one that the node has.
     func issue(_ name: String) async throws { try await pki("issue", "--node", name) }
 
+    /// The same with a validity of so many days.
+    func issue(_ name: String, days: Int) async throws {
+        try await pki("issue", "--node", name, "--days", "\(days)")
+    }
+
     private func pki(_ arguments: String...) async throws {
         let program = Built.program("gridctl").path
         _ = try await ExternalProgram(

@@ -215,4 +215,16 @@ struct LogEventTests {
                 == "2024-02-28T23:59:59.007Z info member.replaced member=beta epoch=18446744073709551615 "
                 + "address=10.0.0.1:7946 previous_epoch=4")
     }
+
+    @Test(
+        "A certificate is logged from 14 days before its expiry, and as an error afterwards",
+        arguments: [(86, nil), (87, "certificate.expiring"), (100, "certificate.expired")]
+            as [(UInt64, String?)])
+    func certificate(day: UInt64, expected: String?) {
+        let event = LogEvent(
+            certificateOf: "peer", expiringAt: WallTime(milliseconds: 100 * 86_400_000),
+            now: WallTime(milliseconds: day * 86_400_000))
+
+        #expect(event?.name == expected)
+    }
 }

@@ -155,4 +155,20 @@ struct TLSSessionTests {
             #expect(pair.accepting.failure?.problem == .damaged, "forgery \(number)")
         }
     }
+
+    @Test(
+        "Credentials expire with their certificate or its authority, whichever is first",
+        arguments: [3_600, 90_000])
+    func expiry(secondsLeft: Int) throws {
+        let certificates = try TestCertificates()
+        let valid = TestCertificates.times(from: -60, to: Double(secondsLeft))
+        let credentials = try TLSCredentials(
+            certificates.issue(to: "alpha", valid: valid), for: member("alpha"))
+
+        let expiry = try #require(credentials.certificateExpiry).milliseconds / 1_000
+
+        // The authority expires two hours after it was made.
+        let end = valid.upperBound.milliseconds / 1_000
+        #expect(secondsLeft < 7_200 ? expiry == end : expiry <= end - 82_800)
+    }
 }

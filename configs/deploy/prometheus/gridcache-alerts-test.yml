@@ -63,6 +63,15 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="GridCacheNodeAwaitsMembers", alertstate="firing"})
         eval_time: 5m
         exp_samples: [{labels: '{instance="a"}', value: 1}]
+  - name: A certificate with 13 days left fires the alert, and one with 15 does not
+    interval: 1m
+    input_series:
+      - {series: 'gridcache_certificate_expiry_timestamp_seconds{instance="a", port="peer"}', values: "1123200x5"}
+      - {series: 'gridcache_certificate_expiry_timestamp_seconds{instance="a", port="resp"}', values: "1296000x5"}
+    promql_expr_test:
+      - expr: count by (port) (ALERTS{alertname="GridCacheCertificateExpiring", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{port="peer"}', value: 1}]
   - name: Slow replication fires the alert for the slow pair only
     interval: 1m
     input_series:

@@ -110,6 +110,15 @@ groups:
           description: >-
             More than 10% of writes are of recently evicted keys. Raise storage.max_memory_mb, or add a node.
 
+      - alert: GridCacheCertificateExpiring
+        expr: gridcache_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} has less than 14 days left"
+          description: >-
+            New connections fail once it or its CA has expired. Renew the files and send SIGHUP. Lower the
+            threshold for short-lived certificates.
+
       - alert: GridCacheClientsTurnedAway
         expr: increase(gridcache_rejected_clients_total[5m]) > 0
         labels: {severity: warning}

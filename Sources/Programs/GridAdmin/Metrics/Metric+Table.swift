@@ -178,6 +178,10 @@ extension Metric {
             "Log lines dropped because standard error was not read fast enough."
         ) { .count($0.program.droppedLogLineCount) },
         Metric(
+            .gauge, "gridcache_certificate_expiry_timestamp_seconds", by: "port",
+            "Unix time at which the certificate in use on a port (peer, resp or http3), or an issuer, expires."
+        ) { $0.program.certificateExpiries.map { ($0.port, .count($0.time.milliseconds / 1_000)) } },
+        Metric(
             .gauge, "process_start_time_seconds", "Start time of the process in seconds since the Unix epoch."
         ) {
             .seconds(.milliseconds($0.startedAt.milliseconds))

@@ -52,6 +52,9 @@ void cgrid_tls_context_admit_anybody(cgrid_tls_context *context);
 // Judges the context's own certificate as a peer with the same authorities will; returns one of the codes above.
 int cgrid_tls_context_judge(const cgrid_tls_context *context, const char **text);
 
+// When the context's own certificate or one of its issuers expires first, in seconds since 1970; -1 when there is none.
+int64_t cgrid_tls_context_expiry(const cgrid_tls_context *context);
+
 // Writes the URIs in the context's own certificate as `cgrid_tls_session_names` does.
 size_t cgrid_tls_context_names(const cgrid_tls_context *context, char *text, size_t capacity);
 
