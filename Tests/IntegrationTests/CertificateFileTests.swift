@@ -33,5 +33,36 @@ extension GridcachedTests {
             try await node.waitFor("configuration.reloaded")
             #expect(try await daysLeft() == [100, 100, 100])
         }
+
+        @Test(
+            "An intermediate CA alone admits its members, and not those of its root",
+            arguments: [Proof.Kind.certificate, .certificateOverQUIC])
+        func intermediate(kind: Proof.Kind) async throws {
+            let proof = try await Proof(kind)
+            let script = """
+                set -e; cd "$0"; umask 077; mv ca.pem root.pem; mv ca.key root.key
+                openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=intermediate \\
+                    -CA root.pem -CAkey root.key -addext basicConstraints=critical,CA:true -out ca.pem -keyout ca.key
+                cat root.pem ca.pem > both.pem
+                """
+            _ = try await ExternalProgram.run("sh", "-c", script, proof.folder)
+            for name in ["alpha", "beta"] { try await proof.issue(name) }
+
+            let alpha = try ServerProcess.node("alpha", proving: proof)
+            let seeds = [try await alpha.peerAddress()]
+            let beta = try ServerProcess.node("beta", seeds: seeds, proving: proof)
+            try await beta.waitFor("node.ready", "members=2")
+
+            var flags = proof.flags(of: "gamma")
+            flags[1] = "\(proof.folder)/both.pem"
+            let gamma = try ServerProcess(
+                flags + [
+                    "--local-node-id", "gamma", "--local-address", "127.0.0.1:0", "--seed-addrs", seeds[0],
+                    "--resp-bind-addr", "off", "--http-bind-addr", "off", "--virtual-nodes", "16",
+                ])
+            try await alpha.waitFor("link.distrusted")
+            #expect(alpha.line("member.joined", ["member=gamma"]) == nil)
+            withExtendedLifetime(gamma) {}
+        }
     }
 }

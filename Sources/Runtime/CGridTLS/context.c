@@ -40,6 +40,8 @@ cgrid_tls_context *cgrid_tls_context_create(uint64_t record_count_per_key) {
     SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     SSL_CTX_set_max_cert_list(ssl, MAXIMUM_CHAIN_BYTE_COUNT);
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    // Every listed authority is trusted, also an intermediate one without its root, as GnuTLS has it for QUIC.
+    X509_STORE_set_flags(SSL_CTX_get_cert_store(ssl), X509_V_FLAG_PARTIAL_CHAIN);
     SSL_CTX_set_default_passwd_cb(ssl, give_no_passphrase);
     SSL_CTX_set_ciphersuites(ssl, "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256");
     return context;
