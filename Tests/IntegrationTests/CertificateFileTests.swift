@@ -64,5 +64,54 @@ extension GridcachedTests {
             #expect(alpha.line("member.joined", ["member=gamma"]) == nil)
             withExtendedLifetime(gamma) {}
         }
+
+        @Test("Clients may speak TLS 1.2 or expect middlebox compatibility, and peers may not speak TLS 1.2")
+        func versions() async throws {
+            let proof = try await Proof(.certificate)
+            let node = try ServerProcess.node(
+                "alpha", proving: proof, "--resp-tls-certificate-file", "\(proof.folder)/alpha.pem",
+                "--resp-tls-key-file",
+                "\(proof.folder)/alpha.key")
+            try await node.waitFor("node.ready")
+            let script = #"""
+                import socket, ssl, sys
+                client, peer, folder = int(sys.argv[1]), int(sys.argv[2].split(':')[1]), sys.argv[3]
+                def context(ciphers=None):
+                    made = ssl.create_default_context(cafile=folder + '/ca.pem')
+                    made.check_hostname = False
+                    made.verify_flags = ssl.VERIFY_DEFAULT
+                    made.load_cert_chain(folder + '/beta.pem', folder + '/beta.key')
+                    if ciphers:
+                        made.maximum_version = ssl.TLSVersion.TLSv1_2
+                        made.set_ciphers(ciphers)
+                    return made
+                def connect(port): return socket.create_connection(('127.0.0.1', port), 20)
+                def fails(port, ciphers):
+                    try: context(ciphers).wrap_socket(connect(port))
+                    except OSError: return True
+
+                value = b'v' * 1000000
+                old = context('AESGCM').wrap_socket(connect(client))
+                old.sendall(b'*2\r\n$4\r\nECHO\r\n$1000000\r\n' + value + b'\r\n')
+                assert old.makefile('rb').read(1000012) == b'$1000000\r\n' + value + b'\r\n'
+                assert fails(client, 'ALL:!AESGCM:!CHACHA20') and fails(peer, 'AESGCM')
+
+                hello = ssl.MemoryBIO()
+                try: context().wrap_bio(ssl.MemoryBIO(), hello).do_handshake()
+                except ssl.SSLWantReadError: pass
+                raw = connect(client)
+                raw.sendall(hello.read())
+                records = raw.makefile('rb')
+                records.read(int.from_bytes(records.read(5)[3:], 'big'))
+                assert records.read(1) == bytes([20]), 'no change_cipher_spec follows the hello'
+                print('done')
+                """#
+
+            let output = try await ExternalProgram.run(
+                "python3", "-c", script, "\(try await node.clientPort())", try await node.peerAddress(),
+                proof.folder)
+
+            #expect(output == "done\n")
+        }
     }
 }

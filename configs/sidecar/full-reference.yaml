@@ -352,7 +352,7 @@ resp:
 
   tls:
     # Server certificate (PEM) for the name that clients connect to; when set, clients must use TLS
-    # 1.3.
+    # 1.2 or 1.3.
     # Allowed: a path, absolute or relative to the working directory.
     certificate_file: ""
 

@@ -81,7 +81,7 @@ extension SidecarConfiguration {
             ? .server(resp.certificateFile, key: resp.keyFile)
             : .certificate(resp.certificateFile, key: resp.keyFile, authorities: resp.authoritiesFile)
         do throws(CredentialProblem) {
-            return try TLSCredentials(source, for: nil)
+            return try TLSCredentials(source, for: nil, servesClients: true)
         } catch {
             let path = "resp.tls.certificate_file"
             throw ConfigurationProblems(

@@ -89,6 +89,14 @@ void cgrid_tls_context_admit_anybody(cgrid_tls_context *context) {
     SSL_CTX_set_verify(context->ssl, SSL_VERIFY_NONE, NULL);
 }
 
+void cgrid_tls_context_serve_clients(cgrid_tls_context *context) {
+    SSL_CTX *ssl = context->ssl;
+    SSL_CTX_set_min_proto_version(ssl, TLS1_2_VERSION);
+    SSL_CTX_set_options(ssl, SSL_OP_ENABLE_MIDDLEBOX_COMPAT | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
+    // Forward secrecy and authenticated encryption only, as in TLS 1.3.
+    SSL_CTX_set_cipher_list(ssl, "ECDHE+AESGCM:ECDHE+CHACHA20");
+}
+
 // What a peer finds out about the certificate that checks it for `purpose`.
 static long verdict(const cgrid_tls_context *context, int purpose) {
     STACK_OF(X509) *chain = NULL;

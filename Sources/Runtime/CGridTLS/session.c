@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-// What a record may carry, and how much longer its encrypted form is: header, kind and authentication tag.
+// What a record may carry, and how much longer its encrypted form is at most: header, nonce of TLS 1.2 and authentication tag.
 #define RECORD_BYTE_COUNT 16384
-#define RECORD_OVERHEAD 22
+#define RECORD_OVERHEAD 29
 // Room for the announcement of a new key.
 #define KEY_UPDATE_BYTE_COUNT 64
 
@@ -161,7 +161,9 @@ size_t cgrid_tls_sealed_size(size_t plaintext_count) {
 int cgrid_tls_session_seal(
     cgrid_tls_session *session, cgrid_tls_wire *wire, const void *plaintext, size_t plaintext_count) {
     borrow(session, wire);
-    if (session->sealed_record_count >= session->context->record_count_per_key) {
+    // TLS 1.2 cannot change its keys.
+    if (session->sealed_record_count >= session->context->record_count_per_key &&
+        SSL_version(session->ssl) >= TLS1_3_VERSION) {
         session->sealed_record_count = 0;
         SSL_key_update(session->ssl, SSL_KEY_UPDATE_NOT_REQUESTED);
     }

@@ -19,13 +19,14 @@ internal import GridIdentity
     ///
     /// - Throws: ``CredentialProblem`` when they cannot be used, or when peers would not take them for `member`.
     init(
-        _ source: CredentialSource, for member: MemberURI?,
+        _ source: CredentialSource, for member: MemberURI?, servesClients: Bool = false,
         recordCountPerKey: UInt64 = standardRecordCountPerKey
     ) throws(CredentialProblem) {
         guard let pointer = unsafe cgrid_tls_context_create(recordCountPerKey) else {
             preconditionFailure("there is no memory for a TLS context")
         }
         unsafe self.pointer = pointer
+        if servesClients { unsafe cgrid_tls_context_serve_clients(pointer) }
         switch source {
         case .certificate(let certificate, let key, let authorities):
             hasCertificates = true

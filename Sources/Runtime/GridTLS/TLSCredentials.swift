@@ -9,23 +9,29 @@ package import GridIdentity
 package final class TLSCredentials: Sendable {
     package let source: CredentialSource
     private let member: MemberURI?
+    private let servesClients: Bool
     /// What the files held when they were read last.
     private let current: Locked<TLSContext>
 
     /// Reads the credentials of `member`; without one nobody looks at the certificate before peers do.
     ///
+    /// With `servesClients`, sessions also speak TLS 1.2 and the compatibility mode of TLS 1.3, which members never need.
+    ///
     /// - Throws: ``CredentialProblem`` when peers would not accept them.
-    package init(_ source: CredentialSource, for member: MemberURI?) throws(CredentialProblem) {
+    package init(_ source: CredentialSource, for member: MemberURI?, servesClients: Bool = false)
+        throws(CredentialProblem)
+    {
         self.source = source
         self.member = member
-        current = Locked(try TLSContext(source, for: member))
+        self.servesClients = servesClients
+        current = Locked(try TLSContext(source, for: member, servesClients: servesClients))
     }
 
     /// Reads the files again, for connections that are made from now on.
     ///
     /// - Throws: ``CredentialProblem``, and everything stays as it is.
     package func reload() throws(CredentialProblem) {
-        let latest = try TLSContext(source, for: member)
+        let latest = try TLSContext(source, for: member, servesClients: servesClients)
         current.withLock { $0 = latest }
     }
 

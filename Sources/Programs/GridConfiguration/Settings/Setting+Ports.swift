@@ -38,7 +38,7 @@ extension Setting {
         Setting(
             "resp.tls.certificate_file", \.resp.certificateFile, .optionalPath,
             "Server certificate (PEM) for the name that clients connect to; when set, clients must use "
-                + "TLS 1.3."),
+                + "TLS 1.2 or 1.3."),
         Setting(
             "resp.tls.key_file", \.resp.keyFile, .optionalPath,
             "Unencrypted private key (PEM) of the server certificate."),

@@ -49,6 +49,9 @@ const char *cgrid_tls_context_read_key(cgrid_tls_context *context, const char *p
 // Has sessions speak with peers that prove nothing: those of a server, which only shows its certificate.
 void cgrid_tls_context_admit_anybody(cgrid_tls_context *context);
 
+// Has sessions speak what client libraries do: also TLS 1.2, and TLS 1.3 in middlebox compatibility mode (RFC 8446, D.4).
+void cgrid_tls_context_serve_clients(cgrid_tls_context *context);
+
 // Judges the context's own certificate as a peer with the same authorities will; returns one of the codes above.
 int cgrid_tls_context_judge(const cgrid_tls_context *context, const char **text);
 
