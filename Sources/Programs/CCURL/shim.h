@@ -1,4 +1,7 @@
+#include <arpa/inet.h>
 #include <curl/curl.h>
+#include <string.h>
+#include <strings.h>
 
 // Swift cannot call functions with a variable number of arguments; this does.
 
@@ -10,6 +13,25 @@ struct cgrid_curl_answer {
     // Why there is none.
     char problem[CURL_ERROR_SIZE];
 };
+
+// Whether a URL leads to this machine, which a proxy would take for its own.
+static inline int cgrid_curl_is_local(const char *url) {
+    CURLU *parts = curl_url();
+    char *host = NULL;
+    int is_local = 0;
+    if (parts && !curl_url_set(parts, CURLUPART_URL, url, CURLU_GUESS_SCHEME) &&
+        !curl_url_get(parts, CURLUPART_HOST, &host, 0)) {
+        unsigned char bytes[4];
+        if (inet_pton(AF_INET, host, bytes) == 1) {
+            is_local = bytes[0] == 127 || !strcmp(host, "0.0.0.0");
+        } else {
+            is_local = !strcasecmp(host, "localhost") || !strcmp(host, "[::1]") || !strcmp(host, "[::]");
+        }
+    }
+    curl_free(host);
+    curl_url_cleanup(parts);
+    return is_local;
+}
 
 // Sends a request and waits for the answer, at most `timeout` milliseconds; follows no redirection.
 //
@@ -26,6 +48,8 @@ static inline CURLcode cgrid_curl_exchange(
     }
     curl_easy_setopt(transfer, CURLOPT_CUSTOMREQUEST, method);
     curl_easy_setopt(transfer, CURLOPT_URL, url);
+    // The header may hold a token, which a proxy from the environment must not see.
+    if (cgrid_curl_is_local(url)) curl_easy_setopt(transfer, CURLOPT_PROXY, "");
     // A file or a mail is not what an address may stand for.
     curl_easy_setopt(transfer, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(transfer, CURLOPT_HTTPHEADER, fields);

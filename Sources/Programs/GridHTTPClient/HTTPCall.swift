@@ -2,6 +2,8 @@ private import CCURL
 
 /// A request to a server somewhere else, for which the caller waits.
 ///
+/// It goes through the proxy that the environment names, unless the server is on this machine.
+///
 /// This is the one file that touches libcurl.
 ///
 /// Memory safety: every pointer is valid for the one call to which it is handed; the library passes back the pointer to the
