@@ -106,6 +106,35 @@ struct HTTPServerTests {
         }
     }
 
+    @Test("Idle connections at the limit do not keep a new client out")
+    func idleAtLimit() async throws {
+        var limits = HTTPLimits()
+        limits.maximumConnectionCount = 4
+        limits.headerTimeout = .seconds(3_600)
+        try await serve(limits) { server in
+            let clients = try (0..<5).map { _ in try SocketClient(connectedTo: server.boundAddress) }
+
+            try clients[4].send("GET /livez HTTP/1.1\r\nHost: x\r\n\r\n")
+
+            #expect(try await clients[4].response().contains("GET /livez 0"))
+            #expect(await clients[0].isClosedSilently())
+        }
+    }
+
+    @Test("At the limit a response ends its connection, so that busy clients keep nobody out")
+    func busyAtLimit() async throws {
+        var limits = HTTPLimits()
+        limits.maximumConnectionCount = 1
+        try await serve(limits) { server in
+            let client = try SocketClient(connectedTo: server.boundAddress)
+
+            try client.send("GET /a HTTP/1.1\r\nHost: x\r\n\r\n")
+
+            #expect(try await client.response().contains("Connection: close"))
+            #expect(await client.isClosedSilently())
+        }
+    }
+
     @Test("At the end, requests that are under way are answered and the port is free")
     func end() async throws {
         let address = Locked<NodeAddress?>(nil)

@@ -11,22 +11,47 @@ import GridRuntime
 /// Until when each connection has to have done its next step.
 ///
 /// The time without any byte is no measure: a client that sends one byte each second would hold its connection for ever.
+///
+/// At the connection limit the library stops accepting, and a probe would wait behind idle connections. So the one that has
+/// been idle longest is then closed early.
 final class ConnectionDeadlines: Sendable {
+    /// A connection that has been idle for less may have a request under way.
+    private static let minimumIdleTime = Duration.seconds(1)
+
     private struct State {
         var deadlines: [Int32: Instant] = [:]
+        /// Since when each connection that waits for a request has done so.
+        var idleSince: [Int32: Instant] = [:]
         var cutCount: UInt64 = 0
+
+        mutating func forget(_ descriptor: Int32) {
+            deadlines[descriptor] = nil
+            idleSince[descriptor] = nil
+        }
     }
 
+    private let maximumCount: Int
     private let state = Locked(State())
 
-    /// Gives the connection with this descriptor time until `deadline`.
-    func set(_ descriptor: Int32, to deadline: Instant) {
-        state.withLock { $0.deadlines[descriptor] = deadline }
+    init(maximumCount: Int) {
+        self.maximumCount = maximumCount
+    }
+
+    /// Whether no further connection is accepted.
+    var isFull: Bool { state.withLock { $0.deadlines.count >= maximumCount } }
+
+    /// Gives the connection with this descriptor so much time; `isIdle` says that it is to send a request in it.
+    func grant(_ time: Duration, to descriptor: Int32, isIdle: Bool, at now: Instant) {
+        state.withLock { state in
+            state.deadlines[descriptor] = now + time
+            state.idleSince[descriptor] = isIdle ? now : nil
+        }
+        makeRoom(at: now)
     }
 
     /// Forgets a connection; call it before its descriptor is closed.
     func remove(_ descriptor: Int32) {
-        state.withLock { _ = $0.deadlines.removeValue(forKey: descriptor) }
+        state.withLock { $0.forget(descriptor) }
     }
 
     /// How many connections were cut.
@@ -37,6 +62,7 @@ final class ConnectionDeadlines: Sendable {
         let timer = LoopTimer(on: loop)
         timer.onFire = { [unowned timer] in
             self.enforce(at: loop.now)
+            self.makeRoom(at: loop.now)
             timer.arm(at: loop.now + interval)
         }
         timer.arm(at: loop.now + interval)
@@ -48,9 +74,21 @@ final class ConnectionDeadlines: Sendable {
             // Within the lock, so that no descriptor is closed and given to another connection meanwhile.
             for (descriptor, deadline) in state.deadlines where deadline <= now {
                 shutdown(descriptor, Int32(SHUT_RDWR))
-                state.deadlines.removeValue(forKey: descriptor)
+                state.forget(descriptor)
                 state.cutCount += 1
             }
+        }
+    }
+
+    /// Closes the connection that has been idle longest, if the limit is reached.
+    private func makeRoom(at now: Instant) {
+        state.withLock { state in
+            guard state.deadlines.count >= maximumCount,
+                let oldest = state.idleSince.min(by: { $0.value < $1.value }),
+                oldest.value + Self.minimumIdleTime <= now
+            else { return }
+            shutdown(oldest.key, Int32(SHUT_RDWR))
+            state.forget(oldest.key)
         }
     }
 }

@@ -1,10 +1,10 @@
 /// What clients of the HTTP port may cost, whoever they are.
 package struct HTTPLimits: Hashable, Sendable {
-    /// Further ones are closed at once.
+    /// At this many, idle ones are closed and responses end their connections, to make room for those that wait.
     ///
     /// Their descriptors are among those that the process keeps free beside its Redis clients.
     package var maximumConnectionCount = 64
-    /// The same for the connections of one address.
+    /// Further connections of one address are closed at once.
     package var maximumConnectionCountPerAddress = 32
     /// For the first line of a request and its header, of each connection.
     package var headerByteCount = 64 << 10

@@ -23,7 +23,7 @@ private import Synchronization
 
     private let listener: TCPListener
     private let limits: HTTPLimits
-    private let deadlines = ConnectionDeadlines()
+    private let deadlines: ConnectionDeadlines
 
     /// Claims the port; nobody is served yet.
     ///
@@ -32,6 +32,7 @@ private import Synchronization
         listener = try TCPListener(binding: address)
         boundAddress = listener.boundAddress
         self.limits = limits
+        deadlines = ConnectionDeadlines(maximumCount: limits.maximumConnectionCount)
     }
 
     /// How many connections were cut because they were too slow.
@@ -125,7 +126,7 @@ private final class Service: Sendable {
     func notice(_ notification: MHD_ConnectionNotificationCode, of connection: OpaquePointer?) {
         let descriptor = unsafe cgrid_http_descriptor(connection)
         if notification == .CONNECTION_NOTIFY_STARTED {
-            grant(limits.headerTimeout, to: descriptor)
+            grant(limits.headerTimeout, to: descriptor, isIdle: true)
         } else {
             deadlines.remove(descriptor)
         }
@@ -152,7 +153,9 @@ private final class Service: Sendable {
             unsafe hold(part, for: reception)
             return .YES
         }
-        grant(limits.transferTimeout, to: unsafe cgrid_http_descriptor(connection))
+        grant(limits.transferTimeout, to: unsafe cgrid_http_descriptor(connection), isIdle: false)
+        // Busy connections take turns with those that wait to be accepted.
+        reception.endsConnection = deadlines.isFull
         if !reception.hasHeader {
             unsafe reception.readHeader(method: String(cString: method))
             // An answer at this point ends the connection, so that the body need not be read.
@@ -196,11 +199,11 @@ private final class Service: Sendable {
         unsafe reception?.pointee = nil
         let reception = unsafe Unmanaged<Reception>.fromOpaque(pointer).takeRetainedValue()
         heldByteCount.wrappingSubtract(reception.dropBody(), ordering: .relaxed)
-        grant(limits.idleTimeout, to: unsafe cgrid_http_descriptor(connection))
+        grant(limits.idleTimeout, to: unsafe cgrid_http_descriptor(connection), isIdle: true)
     }
 
-    private func grant(_ time: Duration, to descriptor: Int32) {
-        deadlines.set(descriptor, to: SystemClock().monotonic + time)
+    private func grant(_ time: Duration, to descriptor: Int32, isIdle: Bool) {
+        deadlines.grant(time, to: descriptor, isIdle: isIdle, at: SystemClock().monotonic)
     }
 }
 
@@ -217,6 +220,8 @@ private final class Service: Sendable {
     private(set) var isAnswered = false
     /// What the client is told instead of what it asks for.
     var refusal: HTTPResponse?
+    /// Whether the connection is closed after the response.
+    var endsConnection = false
     private let target: String
     private let connection: OpaquePointer
 
@@ -269,6 +274,8 @@ private final class Service: Sendable {
         guard let message = unsafe message else { return .NO }
         defer { unsafe MHD_destroy_response(message) }
         for field in response.fields { unsafe MHD_add_response_header(message, field.name, field.value) }
+        // The texts are copied.
+        if endsConnection { unsafe MHD_add_response_header(message, "Connection", "close") }
         return unsafe MHD_queue_response(connection, UInt32(response.status.rawValue), message)
     }
 }
