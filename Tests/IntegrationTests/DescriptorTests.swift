@@ -8,7 +8,7 @@ extension GridcachedTests {
         @Test("The limit of open files is raised for the clients that are wanted")
         func raised() async throws {
             let node = try ServerProcess.limited("-Sn 200", "--resp-max-clients", "300")
-            try await node.waitFor("process.descriptor_limit_raised", "from=200", "to=428")
+            try await node.waitFor("process.descriptor_limit_raised", "from=200", "to=476")
             let client = try await node.connect()
 
             let setting = try client.call("CONFIG", "GET", "maxclients")
@@ -17,14 +17,25 @@ extension GridcachedTests {
 
         @Test("Fewer clients are served when the limit cannot be raised, and the log says so")
         func reduced() async throws {
-            let node = try ServerProcess.limited("-n 200", "--resp-max-clients", "300")
+            let node = try ServerProcess.limited("-n 248", "--resp-max-clients", "300")
             try await node.waitFor(
-                "resp.max_clients_reduced", "warn", "from=300", "to=72", "descriptor_limit=200", "needed=428")
+                "resp.max_clients_reduced", "warn", "from=300", "to=72", "descriptor_limit=248", "needed=476")
             let clients = try await node.connect(count: 72)
             for client in clients { #expect(try client.call("PING") == .status("PONG")) }
 
             let oneTooMany = try await node.connect()
             #expect(try oneTooMany.receive() == .error("ERR max number of clients reached"))
+        }
+
+        @Test("The limit is raised further when the cluster grows")
+        func growth() async throws {
+            let node = try ServerProcess.limited("-Sn 200", "--resp-max-clients", "300")
+            let seeds = [try await node.peerAddress()]
+
+            let others = try (0..<4).map { try ServerProcess.node("n\($0)", seeds: seeds) }
+
+            try await node.waitFor("process.descriptor_limit_raised", "from=476", "to=524")
+            withExtendedLifetime(others) {}
         }
 
         @Test("Without descriptors for any client the program ends with a clear line")

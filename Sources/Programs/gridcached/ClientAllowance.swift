@@ -5,27 +5,27 @@ import GridRuntime
 ///
 /// Every client takes one. Without this check a node would promise clients that it cannot accept.
 struct ClientAllowance: Hashable {
-    /// What the process needs beside its clients: ports, loops, peers, files.
-    static let reservedDescriptorCount = 128
-
     let requestedClientCount: Int
+    let reserve: DescriptorReserve
     /// The limit of the process before it was raised.
     let limitAtStart: Int
     /// The limit of the process now.
     let limit: Int
 
     /// Raises the limit of the process for so many clients, as far as the system permits.
-    static func claim(clientCount: Int) -> ClientAllowance {
+    static func claim(clientCount: Int, beside reserve: DescriptorReserve) -> ClientAllowance {
         let before = DescriptorLimit.ofProcess()
-        let limit = DescriptorLimit.raise(to: clientCount + reservedDescriptorCount)
+        let limit = DescriptorLimit.raise(to: clientCount + reserve.count)
         return ClientAllowance(
-            requestedClientCount: clientCount, limitAtStart: before.current, limit: limit.current)
+            requestedClientCount: clientCount, reserve: reserve, limitAtStart: before.current,
+            limit: limit.current)
     }
 
     /// How many clients can be served; `nil` when not even one.
     var clientCount: Int? {
-        let fitting = limit - Self.reservedDescriptorCount
-        return fitting > 0 ? min(requestedClientCount, fitting) : nil
+        let free = limit - reserve.ownCount
+        // The reserve for peers is a worst case, so it takes at most half of what is free.
+        return free > 0 ? min(requestedClientCount, free - min(reserve.peerCount, free / 2)) : nil
     }
 
     /// What is to be logged about it.
@@ -40,7 +40,7 @@ struct ClientAllowance: Hashable {
             events.append(
                 LogEvent(.warn, "resp.max_clients_reduced").with("from", requestedClientCount)
                     .with("to", clientCount).with("descriptor_limit", limit)
-                    .with("needed", requestedClientCount + Self.reservedDescriptorCount)
+                    .with("needed", requestedClientCount + reserve.count)
                     .with(
                         "remedy",
                         "raise the hard limit on open files ('ulimit -Hn', or LimitNOFILE= in systemd)"))
@@ -52,9 +52,10 @@ struct ClientAllowance: Hashable {
 /// The process may not even have the descriptors that it needs without clients.
 struct TooFewDescriptors: Error, CustomStringConvertible {
     let limit: Int
+    let neededCount: Int
 
     var description: String {
-        "the open file limit is \(limit), but the node needs \(ClientAllowance.reservedDescriptorCount) "
+        "the open file limit is \(limit), but the node needs \(neededCount) "
             + "descriptors plus one per client; raise the hard limit on open files ('ulimit -Hn', or "
             + "LimitNOFILE= in systemd)"
     }

@@ -68,17 +68,6 @@ extension Daemon {
         }
     }
 
-    /// Permits so many clients from now on, as far as the limit of open files does; those who are connected stay.
-    private func adoptClientCount(_ count: Int) {
-        guard let server else { return }
-        let allowance = ClientAllowance.claim(clientCount: count)
-        guard let clientCount = allowance.clientCount, clientCount != server.maximumClientCount else {
-            return
-        }
-        for event in allowance.events { log.write(event) }
-        server.maximumClientCount = clientCount
-    }
-
     /// Has the node prove its membership, and itself to clients, with what its files hold now.
     ///
     /// Files that are named anew wait for a restart, like the settings that name them.

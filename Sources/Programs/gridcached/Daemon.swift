@@ -65,6 +65,7 @@ struct Daemon {
                 group.addTask { await daemon.sendMetrics() }
                 group.addTask { await daemon.reportToSupervisor() }
                 group.addTask { await daemon.watchCertificates() }
+                group.addTask { await daemon.reserveDescriptorsForPeers() }
                 defer { group.cancelAll() }
                 return await daemon.followOrders()
             }
@@ -96,18 +97,21 @@ struct Daemon {
         self.orders = orders
         self.ordered = ordered
         let occurrences = OccurrenceLog(log)
+        let threadCount = configuration.network.threadCount
+        let allowance = ClientAllowance.claim(
+            clientCount: configuration.respServerConfiguration?.maximumClientCount ?? 0,
+            beside: DescriptorReserve(
+                threadCount: threadCount == 0 ? EventLoopGroup.coreCount : threadCount, memberCount: 1))
+        allowanceEvents = allowance.events
         if var respConfiguration = configuration.respServerConfiguration {
-            let allowance = ClientAllowance.claim(clientCount: respConfiguration.maximumClientCount)
             guard let clientCount = allowance.clientCount else {
-                throw TooFewDescriptors(limit: allowance.limit)
+                throw TooFewDescriptors(limit: allowance.limit, neededCount: allowance.reserve.ownCount)
             }
             respConfiguration.maximumClientCount = clientCount
-            allowanceEvents = allowance.events
             server = try RESPServer(
                 respConfiguration, users: files.users, credentials: files.clientCredentials
             ) { occurrences.write($0) }
         } else {
-            allowanceEvents = []
             server = nil
         }
         let accessPolicy = files.accessPolicy

@@ -37,7 +37,8 @@ final class ServerProcess: Sendable {
         let program = Built.program("gridcached").path
         let command =
             ["ulimit \(limit) && exec", program, "--local-node-id solo --local-address 127.0.0.1:0"]
-            + ["--resp-bind-addr 127.0.0.1:0 --http-bind-addr off"] + quickReactions + arguments
+            + ["--resp-bind-addr 127.0.0.1:0 --http-bind-addr off --io-threads 2"] + quickReactions
+            + arguments
         return try ServerProcess(
             ChildProcess(
                 URL(fileURLWithPath: "/bin/sh"), ["-c", command.joined(separator: " ")], environment: [:]))

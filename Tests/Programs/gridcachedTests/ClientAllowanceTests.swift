@@ -4,11 +4,22 @@ import Testing
 
 @Suite("Descriptors for clients")
 struct ClientAllowanceTests {
+    /// 128 for the process, and 48 for peers.
+    private let reserve = DescriptorReserve(threadCount: 2, memberCount: 1)
+
+    @Test(
+        "The reserve grows with the threads and the members",
+        arguments: [(2, 1, 176), (2, 4, 176), (2, 5, 224), (2, 25, 320), (16, 25, 1_272)])
+    func reserved(threadCount: Int, memberCount: Int, expected: Int) {
+        #expect(DescriptorReserve(threadCount: threadCount, memberCount: memberCount).count == expected)
+    }
+
     @Test(
         "As many clients are served as the limit leaves beside what the process needs",
-        arguments: [(1_000, 1_128, 1_000), (1_000, 1_127, 999), (1_000, 129, 1)])
+        arguments: [(1_000, 1_176, 1_000), (1_000, 1_175, 999), (1_000, 168, 20), (1_000, 129, 1)])
     func fitting(requested: Int, limit: Int, expected: Int) {
-        let allowance = ClientAllowance(requestedClientCount: requested, limitAtStart: limit, limit: limit)
+        let allowance = ClientAllowance(
+            requestedClientCount: requested, reserve: reserve, limitAtStart: limit, limit: limit)
 
         #expect(allowance.clientCount == expected)
         #expect(allowance.events.map(\.name) == (expected < requested ? ["resp.max_clients_reduced"] : []))
@@ -16,14 +27,16 @@ struct ClientAllowanceTests {
 
     @Test("Without a descriptor for one client there is no allowance", arguments: [0, 20, 128])
     func none(limit: Int) {
-        let allowance = ClientAllowance(requestedClientCount: 5, limitAtStart: limit, limit: limit)
+        let allowance = ClientAllowance(
+            requestedClientCount: 5, reserve: reserve, limitAtStart: limit, limit: limit)
 
         #expect(allowance.clientCount == nil)
     }
 
     @Test("A limit that was raised is told, and one that was raised too little is told as well")
     func events() {
-        let allowance = ClientAllowance(requestedClientCount: 1_000, limitAtStart: 256, limit: 512)
+        let allowance = ClientAllowance(
+            requestedClientCount: 1_000, reserve: reserve, limitAtStart: 256, limit: 512)
 
         #expect(
             allowance.events.map(\.name) == ["process.descriptor_limit_raised", "resp.max_clients_reduced"])
