@@ -22,6 +22,8 @@ import GridRuntime
     /// Tells the connection from those that the client had before.
     let number: UInt64
     let remote: SocketAddress
+    /// The address at which the client reached the port, and expects the replies from.
+    private let local: SocketAddress?
     /// Whether something has happened since the client was sent what there is.
     var isStirred = true
     private let limits: HTTP3Limits
@@ -31,7 +33,8 @@ import GridRuntime
     private let http: OpaquePointer
 
     init(
-        _ session: QUICSession, with remote: SocketAddress, number: UInt64, _ limits: HTTP3Limits,
+        _ session: QUICSession, with remote: SocketAddress, reachedAt local: SocketAddress?, number: UInt64,
+        _ limits: HTTP3Limits,
         at now: Instant
     ) {
         guard let http = unsafe cgrid_http3_create(session.pointer, limits.maximumBodyByteCount) else {
@@ -40,6 +43,7 @@ import GridRuntime
         self.session = session
         self.number = number
         self.remote = remote
+        self.local = local
         self.limits = limits
         unsafe self.http = http
         requestDeadline = now + limits.headerTimeout
@@ -130,7 +134,7 @@ import GridRuntime
         _ packets: (bytes: [UInt8], segmentByteCount: Int), through socket: DatagramSocket
     ) -> Bool {
         let delivery = unsafe packets.bytes.withUnsafeBytes { bytes in
-            unsafe socket.send(bytes, segmentByteCount: packets.segmentByteCount, to: remote)
+            unsafe socket.send(bytes, segmentByteCount: packets.segmentByteCount, to: remote, from: local)
         }
         return delivery == .sent
     }

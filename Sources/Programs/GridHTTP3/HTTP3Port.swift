@@ -74,7 +74,7 @@ final class HTTP3Port: @unchecked Sendable {
                 // An error is about an answer that somebody did not want.
                 guard let arrival = try? unsafe socket.receive(into: memory) else { return false }
                 if let remote = arrival.remote {
-                    unsafe arrival.forEachDatagram(in: memory) { take($0, from: remote) }
+                    unsafe arrival.forEachDatagram(in: memory) { take($0, from: remote, to: arrival.local) }
                 }
                 return true
             }
@@ -83,7 +83,7 @@ final class HTTP3Port: @unchecked Sendable {
         respond()
     }
 
-    private func take(_ datagram: Span<UInt8>, from remote: SocketAddress) {
+    private func take(_ datagram: Span<UInt8>, from remote: SocketAddress, to local: SocketAddress?) {
         let key = remote.bytes
         if let connection = connections[key] { return take(datagram, of: connection, key) }
         guard hasRoom(for: remote) else { return }
@@ -93,12 +93,12 @@ final class HTTP3Port: @unchecked Sendable {
         case .reply(let bytes):
             unsafe bytes.withUnsafeBytes { bytes in
                 // The bytes are lent for the call; whoever misses them asks again.
-                _ = unsafe socket.send(bytes, segmentByteCount: bytes.count, to: remote)
+                _ = unsafe socket.send(bytes, segmentByteCount: bytes.count, to: remote, from: local)
             }
         case .session(let session):
             connectionCount += 1
             let connection = HTTP3Connection(
-                session, with: remote, number: connectionCount, limits, at: loop.now)
+                session, with: remote, reachedAt: local, number: connectionCount, limits, at: loop.now)
             connections[key] = connection
             take(datagram, of: connection, key)
         }

@@ -129,24 +129,44 @@ ssize_t cgrid_datagram_receive(
     return count;
 }
 
-static ssize_t send_once(
-    int descriptor, const void *bytes, size_t count, size_t segment, const struct sockaddr *remote, socklen_t size) {
-    struct iovec vector = {(void *)bytes, count};
-    struct msghdr message = {.msg_name = (void *)remote, .msg_namelen = size, .msg_iov = &vector, .msg_iovlen = 1};
-#ifdef UDP_SEGMENT
-    union {
-        struct cmsghdr first;
-        char memory[CMSG_SPACE(sizeof(uint16_t))];
-    } control;
-    if (count > segment) {
-        message.msg_control = &control;
-        message.msg_controllen = sizeof control;
-        control.first = (struct cmsghdr){
-            .cmsg_len = CMSG_LEN(sizeof(uint16_t)), .cmsg_level = IPPROTO_UDP, .cmsg_type = UDP_SEGMENT};
-        uint16_t size_of_each = (uint16_t)segment;
-        memcpy(CMSG_DATA(&control.first), &size_of_each, sizeof size_of_each);
+// Appends a control message; the memory for them has room.
+static void add_control(struct msghdr *message, int level, int type, const void *value, size_t size) {
+    struct cmsghdr *entry = (struct cmsghdr *)((char *)message->msg_control + message->msg_controllen);
+    *entry = (struct cmsghdr){.cmsg_len = CMSG_LEN(size), .cmsg_level = level, .cmsg_type = type};
+    memcpy(CMSG_DATA(entry), value, size);
+    message->msg_controllen += CMSG_SPACE(size);
+}
+
+// Behind a wildcard the system would pick the source by the route, and the peer would not recognise the reply.
+static void add_local_address(struct msghdr *message, const struct sockaddr_storage *local) {
+#ifdef IP_PKTINFO
+    if (local->ss_family == AF_INET) {
+        struct in_pktinfo origin = {.ipi_spec_dst = ((const struct sockaddr_in *)local)->sin_addr};
+        add_control(message, IPPROTO_IP, IP_PKTINFO, &origin, sizeof origin);
     }
 #endif
+    if (local->ss_family == AF_INET6) {
+        struct in6_pktinfo origin = {.ipi6_addr = ((const struct sockaddr_in6 *)local)->sin6_addr};
+        add_control(message, IPPROTO_IPV6, IPV6_PKTINFO, &origin, sizeof origin);
+    }
+}
+
+static ssize_t send_once(
+    int descriptor, const void *bytes, size_t count, size_t segment, const struct sockaddr *remote, socklen_t size,
+    const struct sockaddr_storage *local) {
+    struct iovec vector = {(void *)bytes, count};
+    union {
+        struct cmsghdr first;
+        char memory[CMSG_SPACE(sizeof(uint16_t)) + CMSG_SPACE(sizeof(struct in6_pktinfo))];
+    } control = {.memory = {0}};
+    struct msghdr message = {
+        .msg_name = (void *)remote, .msg_namelen = size, .msg_iov = &vector, .msg_iovlen = 1, .msg_control = &control};
+#ifdef UDP_SEGMENT
+    uint16_t size_of_each = (uint16_t)segment;
+    if (count > segment) add_control(&message, IPPROTO_UDP, UDP_SEGMENT, &size_of_each, sizeof size_of_each);
+#endif
+    if (local) add_local_address(&message, local);
+    if (!message.msg_controllen) message.msg_control = NULL;
     ssize_t sent;
     do sent = sendmsg(descriptor, &message, 0);
     while (sent < 0 && errno == EINTR);
@@ -155,16 +175,16 @@ static ssize_t send_once(
 
 ssize_t cgrid_datagram_send(
     int descriptor, const void *bytes, size_t byte_count, size_t segment_byte_count, const struct sockaddr *remote,
-    socklen_t remote_byte_count) {
+    socklen_t remote_byte_count, const struct sockaddr_storage *local) {
 #ifdef UDP_SEGMENT
-    ssize_t sent = send_once(descriptor, bytes, byte_count, segment_byte_count, remote, remote_byte_count);
+    ssize_t sent = send_once(descriptor, bytes, byte_count, segment_byte_count, remote, remote_byte_count, local);
     // Some network cards and tunnels cannot cut packets themselves, and not all packets may be short enough.
     if (sent != -EIO && sent != -EINVAL && sent != -EMSGSIZE) return sent;
 #endif
     size_t done = 0;
     while (done < byte_count) {
         size_t rest = byte_count - done, next = rest < segment_byte_count ? rest : segment_byte_count;
-        ssize_t result = send_once(descriptor, (const char *)bytes + done, next, next, remote, remote_byte_count);
+        ssize_t result = send_once(descriptor, (const char *)bytes + done, next, next, remote, remote_byte_count, local);
         // One that is too long for the way is lost on it: that is how its sender finds out what is not.
         if (result < 0 && result != -EMSGSIZE) return done ? (ssize_t)done : result;
         done += next;

@@ -91,7 +91,7 @@ final class QUICListener: PeerListener, @unchecked Sendable {
             // Whoever misses it asks again.
             unsafe bytes.withUnsafeBytes { bytes in
                 // The bytes are lent for the call.
-                _ = unsafe socket.send(bytes, segmentByteCount: bytes.count, to: remote)
+                _ = unsafe socket.send(bytes, segmentByteCount: bytes.count, to: remote, from: arrival.local)
             }
         case .session(let session):
             latest[key] = now

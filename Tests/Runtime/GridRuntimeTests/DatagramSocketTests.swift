@@ -44,6 +44,26 @@ struct DatagramSocketTests {
         #expect(arrival?.remote?.nodeAddress == socket.localAddress?.nodeAddress)
     }
 
+    @Test("Behind a wildcard, a reply leaves from the address that was written to", arguments: [3, 1])
+    func replySource(segmentByteCount: Int) throws {
+        let listener = try DatagramSocket.listening(at: #require(NodeAddress("0.0.0.0:0")))
+        let port = try #require(listener.localAddress?.nodeAddress).port
+        let reached = try #require(NodeAddress(host: "127.0.0.2", port: port))
+        // A connected socket ignores what comes from any other address.
+        let socket = try DatagramSocket.connected(to: #require(SocketAddress(literal: reached)))
+        #expect(send([1], segmentByteCount: 1, through: socket) == .sent)
+        let memory = UnsafeMutableRawBufferPointer.allocate(byteCount: 65_536, alignment: 1)
+        defer { memory.deallocate() }
+        let arrival = try #require(try listener.receive(into: memory))
+
+        let delivery = [UInt8]([1, 2, 3]).withUnsafeBytes {
+            listener.send($0, segmentByteCount: segmentByteCount, to: arrival.remote, from: arrival.local)
+        }
+
+        #expect(delivery == .sent)
+        #expect(try socket.receive(into: memory)?.remote?.nodeAddress == reached)
+    }
+
     @Test("A watch goes on after the network has reported an error", .timeLimit(.minutes(1)))
     func watchAfterError() async throws {
         // A socket that talks to somebody else keeps its port, and has what comes from here refused.

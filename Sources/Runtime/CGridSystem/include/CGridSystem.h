@@ -105,10 +105,11 @@ ssize_t cgrid_datagram_receive(
     struct sockaddr_storage *local);
 
 // Sends datagrams of equal size, of which the last may be shorter; returns how many bytes were taken, or an errno value
-// made negative. `remote` is NULL for a connected socket.
+// made negative. `remote` is NULL for a connected socket. They leave from the address `local`, or for NULL from one that the
+// system picks.
 ssize_t cgrid_datagram_send(
     int descriptor, const void *bytes, size_t byte_count, size_t segment_byte_count, const struct sockaddr *remote,
-    socklen_t remote_byte_count);
+    socklen_t remote_byte_count, const struct sockaddr_storage *local);
 
 // A second, close-on-exec descriptor of the same socket, or an errno value made negative.
 //

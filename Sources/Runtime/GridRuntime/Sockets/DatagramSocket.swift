@@ -133,23 +133,28 @@ package final class DatagramSocket: Sendable {
             local: SocketAddress(local))
     }
 
-    /// Sends datagrams of equal size, of which the last may be shorter; `remote` is for sockets without a peer.
+    /// Sends datagrams of equal size, of which the last may be shorter.
+    ///
+    /// A socket without a peer replies to the `remote` of an ``Arrival`` from its `local`.
     package func send(
-        _ bytes: UnsafeRawBufferPointer, segmentByteCount: Int, to remote: SocketAddress? = nil
+        _ bytes: UnsafeRawBufferPointer, segmentByteCount: Int, to remote: SocketAddress? = nil,
+        from local: SocketAddress? = nil
     ) -> Delivery {
-        let count =
-            if let remote {
-                unsafe remote.withPointer { pointer, byteCount in
-                    // The bytes and the address are lent for the call.
-                    unsafe cgrid_datagram_send(
-                        descriptor, bytes.baseAddress, bytes.count, segmentByteCount, pointer,
-                        socklen_t(byteCount))
-                }
-            } else {
-                // As above.
+        let count: Int
+        if let remote {
+            // An address without a family leaves the source to the system.
+            var source = local?.storage ?? sockaddr_storage()
+            count = unsafe remote.withPointer { pointer, byteCount in
+                // The bytes and the addresses are lent for the call.
                 unsafe cgrid_datagram_send(
-                    descriptor, bytes.baseAddress, bytes.count, segmentByteCount, nil, 0)
+                    descriptor, bytes.baseAddress, bytes.count, segmentByteCount, pointer,
+                    socklen_t(byteCount), &source)
             }
+        } else {
+            // As above.
+            count = unsafe cgrid_datagram_send(
+                descriptor, bytes.baseAddress, bytes.count, segmentByteCount, nil, 0, nil)
+        }
         guard count < 0 else { return .sent }
         let code = SystemErrorCode(rawValue: Int32(count))
         switch code {
