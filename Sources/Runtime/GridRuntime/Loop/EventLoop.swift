@@ -145,8 +145,7 @@ internal import Synchronization
     /// Closes everything the loop serves, and returns when its thread has ended.
     ///
     /// Jobs that were accepted run before. Streams that are still open report ``SocketError/loopStopped``; timers,
-    /// listeners and signal watchers go silently. Repeated calls do nothing. A name that is just being looked up
-    /// delays the end until the resolver answers.
+    /// listeners and signal watchers go silently. Repeated calls do nothing.
     ///
     /// - Precondition: the caller is not the loop's own thread.
     package func stop() {

@@ -1,56 +1,52 @@
-internal import CUV
 package import GridIdentity
 
-/// The search for the addresses of a host name, on one of libuv's worker threads.
+/// A loop's search for the addresses of a host name.
 ///
-/// Confined to the thread of its loop. It keeps itself alive until libuv has answered.
-@safe final class NameResolution {
-    private let request: UnsafeMutablePointer<uv_getaddrinfo_t>
+/// Confined to the thread of its loop. It lives until it is answered or cancelled, or its loop stops.
+final class NameResolution: @unchecked Sendable {
+    // Proof of `@unchecked Sendable`: the resolver's thread only hands the reference back to the loop.
+
+    private let address: NodeAddress
+    private let resolver: NameResolver
+    /// Never armed; it tells when the loop stops.
+    private let lifetime: LoopTimer
+    private var ticket: UInt64 = 0
     private var completion: (([SocketAddress]) -> Void)?
 
-    private init(_ completion: @escaping ([SocketAddress]) -> Void) {
-        unsafe request = .allocate(capacity: 1)
-        self.completion = completion
-    }
-
-    deinit {
-        // libuv has called back, or has refused the request: it does not know the memory any more.
-        unsafe request.deallocate()
+    private init(of address: NodeAddress, by resolver: NameResolver, on loop: EventLoop) {
+        self.address = address
+        self.resolver = resolver
+        lifetime = LoopTimer(on: loop)
     }
 
     /// Looks `address` up, and calls `completion` later on the loop, with no addresses when there are none.
     ///
-    /// - Returns: `nil` when the search could not even begin; `completion` is not called then.
+    /// - Returns: `nil` when the loop is stopping. `completion` is not called then, nor when the loop stops later.
     static func start(
-        _ address: NodeAddress, on loop: EventLoop, _ completion: @escaping ([SocketAddress]) -> Void
+        _ address: NodeAddress, on loop: EventLoop, by resolver: NameResolver = .system,
+        _ completion: @escaping ([SocketAddress]) -> Void
     ) -> NameResolution? {
-        let resolution = NameResolution(completion)
-        var hints = unsafe SocketAddress.resolverHints
-        let context = unsafe Unmanaged.passRetained(resolution)
-        unsafe resolution.request.pointee.data = context.toOpaque()
-        let status = unsafe uv_getaddrinfo(
-            loop.pointer, resolution.request,
-            { request, status, answer in
-                defer { unsafe uv_freeaddrinfo(answer) }
-                guard let data = unsafe request?.pointee.data else { return }
-                // Takes over the reference that was retained for the request, which ends with this call.
-                let resolution = unsafe Unmanaged<NameResolution>.fromOpaque(data).takeRetainedValue()
-                let completion = resolution.completion
-                resolution.completion = nil
-                completion?(status == 0 ? unsafe SocketAddress.addresses(in: answer) : [])
-            }, address.host, String(address.port), &hints)
-        guard status != 0 else { return resolution }
-        unsafe context.release()
-        return nil
+        guard !loop.isStopping else { return nil }
+        let resolution = NameResolution(of: address, by: resolver, on: loop)
+        resolution.completion = completion
+        resolution.lifetime.onLoopStop = { resolution.cancel() }
+        resolution.ticket = resolver.ask(for: address) { addresses in
+            loop.submit { resolution.finish(with: addresses) }
+        }
+        return resolution
     }
 
     /// Forgets the question; the completion is not called.
     func cancel() {
         completion = nil
-        // Fails when a worker is already at it; the answer is then ignored when it comes.
-        unsafe UnsafeMutableRawPointer(request).withMemoryRebound(to: uv_req_t.self, capacity: 1) { request in
-            _ = unsafe uv_cancel(request)
-        }
+        lifetime.close()
+        resolver.cancel(ticket, for: address)
+    }
+
+    private func finish(with addresses: [SocketAddress]) {
+        guard let completion else { return }
+        cancel()
+        completion(addresses)
     }
 }
 
