@@ -13,9 +13,13 @@ static const size_t lengths[] = {
 // How often the way is asked for the same, as packets are lost for other reasons, too, and when it is asked again after that.
 #define MAXIMUM_LOSS_COUNT 3
 #define REST (600 * NGTCP2_SECONDS)
-// When nothing was confirmed for so long, the way may take less than before; after a while it is asked again.
-#define PATIENCE (1 * NGTCP2_SECONDS)
-#define RECOVERY (10 * NGTCP2_SECONDS)
+// When nothing was confirmed for so many probe timeouts, or for the maximum, the way may take less than before. Each connection finds
+// that out by itself, so it must take less than a request may. A false alarm costs a second of short packets.
+#define PATIENCE_IN_PROBE_TIMEOUTS 2
+#define MAXIMUM_PATIENCE (1 * NGTCP2_SECONDS)
+#define RECOVERY (1 * NGTCP2_SECONDS)
+// How long a question may stay without any verdict.
+#define QUESTION_TIMEOUT (10 * NGTCP2_SECONDS)
 
 // Whether something of the stream was sent and is neither confirmed nor on its way.
 static int has_lost(const cgrid_quic_session *session) {
@@ -41,7 +45,7 @@ static size_t next_length(const cgrid_quic_session *session) {
 ngtcp2_ssize cgrid_quic_ask_way(cgrid_quic_session *session, uint8_t *packet, size_t capacity, uint64_t now) {
     struct search *search = &session->search;
     // The library may find out nothing about a packet of which it has sent everything else again.
-    if (now < search->resumes_at || (search->is_under_way && now - search->asked_at < RECOVERY)) return 0;
+    if (now < search->resumes_at || (search->is_under_way && now - search->asked_at < QUESTION_TIMEOUT)) return 0;
     if (search->refused_length && now - search->asked_at >= REST) search->refused_length = 0;
     // Who has little to say gains nothing.
     if (session->waiting_count < session->packet_byte_count) return 0;
@@ -88,7 +92,9 @@ int cgrid_quic_way_refused(ngtcp2_conn *connection, uint64_t number, void *user_
 
 void cgrid_quic_watch_way(cgrid_quic_session *session, int has_progress, uint64_t now) {
     if (has_progress || !session->waiting_count || !session->progress_at) session->progress_at = now;
-    if (!session->search.agreed_length || now - session->progress_at < PATIENCE) return;
+    if (!session->search.agreed_length || now == session->progress_at) return;
+    uint64_t patience = PATIENCE_IN_PROBE_TIMEOUTS * ngtcp2_conn_get_pto(session->connection);
+    if (now - session->progress_at < (patience < MAXIMUM_PATIENCE ? patience : MAXIMUM_PATIENCE)) return;
     session->packet_byte_count = lengths[0];
     session->search = (struct search){.number = session->search.number, .resumes_at = now + RECOVERY};
 }

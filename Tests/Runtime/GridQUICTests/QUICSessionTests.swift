@@ -106,6 +106,30 @@ struct QUICSessionTests {
     }
 
     @Test(
+        "When the MTU of a short way falls to 1,280, a large reply still arrives within the read timeout",
+        arguments: [1_452, 9_000])
+    func fallingMTU(former: Int) throws {
+        let carrier = try carrier()
+        var world = QUICWorld(from: carrier, to: carrier)
+        world.delay = .microseconds(500)
+        world.maximumPacketByteCount = former
+        try #require(world.run { $0.client.state == .established })
+        world.client.write([UInt8](repeating: 7, count: 2_000_000).span)
+        try #require(world.run { $0.client.waitingByteCount == 0 })
+        try #require(world.longestPacketByteCount > 1_400)
+
+        world.maximumPacketByteCount = 1_232
+        // Also while longer packets are tried again.
+        for reply in 1...30 {
+            let start = world.now
+            world.client.write([UInt8](repeating: 7, count: 40_000).span)
+            try #require(world.run { $0.received.count == 2_000_000 + reply * 40_000 })
+            #expect(world.now < start + .milliseconds(250), "reply \(reply)")
+            world.idle(for: .milliseconds(200))
+        }
+    }
+
+    @Test(
         "The stream goes on after everything was confirmed, wherever it paused",
         arguments: [1, 65_535, 65_536, 65_537])
     func pauses(byteCount: Int) throws {

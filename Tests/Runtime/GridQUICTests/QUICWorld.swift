@@ -79,6 +79,12 @@ struct QUICWorld {
         return isDone(self)
     }
 
+    /// Lets the sessions settle, and then so much time pass.
+    mutating func idle(for duration: Duration) {
+        _ = run { $0.packets.isEmpty && $0.client.waitingByteCount == 0 }
+        now = now + duration
+    }
+
     private var laggingNow: Instant {
         Instant(nanoseconds: now.nanoseconds - receiverLag.wholeMilliseconds * 1_000_000)
     }
