@@ -23,6 +23,11 @@ cluster_name: gridcache
 # Allowed: a list of up to 256 items, each an address such as '10.0.0.1:7946' or '[::1]:7946'.
 seed_addrs: []
 
+# Live members, including this node, that it must see before it first reports ready; it joins and
+# serves meanwhile.
+# Allowed: an integer from 1 to 16384.
+min_initial_members: 1
+
 # Failure domain of this node; replicas are spread across zones.
 # Allowed: a name of at most 255 bytes without control characters.
 zone: ""
@@ -35,7 +40,7 @@ weight: 1
 # Allowed: true or false.
 insecure: false
 
-# Number of I/O threads; 0 means one per CPU core.
+# Number of I/O threads; 0 means one per CPU core, limited by the cgroup's CPU quota and to 64.
 # Allowed: an integer from 0 to 64.
 io_threads: 0
 
@@ -256,7 +261,8 @@ storage:
   # Memory limit for entries, their index and replication queues; entries are evicted to stay within
   # it.
   # Allowed: a size from 1 to 134217728 MiB.
-  max_memory_mb: 1024
+  # Default: <1024, or half of the cgroup's memory limit if that is less>.
+  max_memory_mb: null
 
   # Number of store shards, each with its own lock.
   # Allowed: a power of two from 1 to 16384.
@@ -346,7 +352,7 @@ resp:
 
   tls:
     # Server certificate (PEM) for the name that clients connect to; when set, clients must use TLS
-    # 1.3.
+    # 1.2 or 1.3.
     # Allowed: a path, absolute or relative to the working directory.
     certificate_file: ""
 

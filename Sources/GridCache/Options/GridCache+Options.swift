@@ -21,6 +21,11 @@ extension GridCache {
         public var bindAddress = ""
         /// Members to contact first, as `host:port`; this member's own address may be among them.
         public var seeds: [String] = []
+        /// How many live members this one must see, itself included, before it is first ready: 1 to 16,384.
+        ///
+        /// It delays only ``GridCache/waitUntilReady(timeout:)``. The member joins, owns keys and serves requests
+        /// meanwhile, and stays ready when members are lost later.
+        public var minimumInitialMemberCount = 1
         /// The failure domain, at most 255 bytes; empty for none.
         ///
         /// The replicas of a key are spread over the zones.
@@ -80,7 +85,14 @@ extension GridCache {
         // MARK: Storage
 
         /// How much memory entries and their indexes may take; at least 256 KiB.
-        public var memoryLimitInBytes = 1 << 30
+        ///
+        /// The default is 1 GiB, or a quarter of the cgroup's memory limit if that is less, but at least 32 MiB.
+        public var memoryLimitInBytes: Int {
+            get { chosenMemoryLimitInBytes ?? Self.standardMemoryLimitInBytes }
+            set { chosenMemoryLimitInBytes = newValue }
+        }
+        /// `nil` stands for the default, which depends on where the member runs.
+        package var chosenMemoryLimitInBytes: Int?
         /// The number of shards in the store, each with its own lock: a power of two.
         ///
         /// `nil` means 64, or fewer if needed for the largest value to fit into one shard.
@@ -143,7 +155,7 @@ extension GridCache {
         ///
         /// Several members may share an address, and each has one connection more than it has threads.
         public var maximumConnectionCountPerAddress = 1_024
-        /// How many threads serve data; 0 stands for one per core.
+        /// How many threads serve data; 0 stands for one per core, limited by the cgroup's CPU quota and to 64.
         ///
         /// One more thread, mostly idle, runs the membership protocol.
         public var ioThreadCount = 0

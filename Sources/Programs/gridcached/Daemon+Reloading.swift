@@ -17,7 +17,10 @@ extension Daemon {
     func reload() {
         supervisor.tell(.reloading(since: SystemClock().monotonic))
         // A node that does not serve yet says so when it does.
-        defer { if node.overview.isReady { supervisor.tell(.ready) } }
+        defer {
+            let overview = node.overview
+            if overview.isReady, overview.awaitedMemberCount == 0 { supervisor.tell(.ready) }
+        }
         let latest: SidecarConfiguration
         do throws(ConfigurationProblems) {
             guard case .run(let configuration) = try loader.load() else { return }
@@ -33,6 +36,7 @@ extension Daemon {
             admin?.adopt(
                 latest.leavesHTTPGuarded(since: configuration) ? nil : contents.accessPolicy,
                 contents.http3Credentials)
+            if let certificate = contents.http3Certificate { files.http3Certificate?.adopt(certificate) }
             if !waiting.contains("otlp.endpoint") { exporter?.adopt(contents.collectorFields) }
             if let users = contents.users, !waiting.contains("resp.users_file") { files.users?.adopt(users) }
         } catch {
@@ -53,6 +57,7 @@ extension Daemon {
                 LogEvent(.warn, "configuration.waits").with("setting", setting)
                     .with("value", latest.shownText(of: setting)).with("remedy", "restart the node"))
         }
+        logExpiringCertificates()
         log.write(LogEvent(.info, "configuration.reloaded"))
     }
 
@@ -61,17 +66,6 @@ extension Daemon {
             let limit = configuration.resp.keySpaceLimits.last { $0.keySpace == space.number }
             node.replica.store.setMemoryLimit(limit?.value, of: space, at: SystemClock().wall)
         }
-    }
-
-    /// Permits so many clients from now on, as far as the limit of open files does; those who are connected stay.
-    private func adoptClientCount(_ count: Int) {
-        guard let server else { return }
-        let allowance = ClientAllowance.claim(clientCount: count)
-        guard let clientCount = allowance.clientCount, clientCount != server.maximumClientCount else {
-            return
-        }
-        for event in allowance.events { log.write(event) }
-        server.maximumClientCount = clientCount
     }
 
     /// Has the node prove its membership, and itself to clients, with what its files hold now.

@@ -9,6 +9,7 @@ import GridMembership
 import GridNode
 import GridRuntime
 import GridSidecar
+import GridYAML
 
 /// A node with a port for Redis clients and one for operators, from start to end.
 struct Daemon {
@@ -39,7 +40,23 @@ struct Daemon {
         _ configuration: SidecarConfiguration, from loader: ConfigurationLoader,
         for supervisor: ServiceSupervisor
     ) async -> ExitStatus {
-        let log = EventLog(configuration.log)
+        let log: EventLog
+        do throws(SocketError) {
+            log = try EventLog(configuration.log)
+        } catch {
+            let event = LogEvent(.error, "node.failed").with("reason", error)
+            StandardStream.error.write(event.line(in: configuration.log.format))
+            return .failure
+        }
+        let status = await serve(configuration, loader, supervisor, log)
+        await log.flush()
+        return status
+    }
+
+    private static func serve(
+        _ configuration: SidecarConfiguration, _ loader: ConfigurationLoader, _ supervisor: ServiceSupervisor,
+        _ log: EventLog
+    ) async -> ExitStatus {
         do {
             let daemon = try Daemon(configuration, loader, supervisor, log)
             await daemon.start()
@@ -47,6 +64,8 @@ struct Daemon {
                 group.addTask { await daemon.serveOperators() }
                 group.addTask { await daemon.sendMetrics() }
                 group.addTask { await daemon.reportToSupervisor() }
+                group.addTask { await daemon.watchCertificates() }
+                group.addTask { await daemon.reserveDescriptorsForPeers() }
                 defer { group.cancelAll() }
                 return await daemon.followOrders()
             }
@@ -78,18 +97,21 @@ struct Daemon {
         self.orders = orders
         self.ordered = ordered
         let occurrences = OccurrenceLog(log)
+        let threadCount = configuration.network.threadCount
+        let allowance = ClientAllowance.claim(
+            clientCount: configuration.respServerConfiguration?.maximumClientCount ?? 0,
+            beside: DescriptorReserve(
+                threadCount: threadCount == 0 ? EventLoopGroup.coreCount : threadCount, memberCount: 1))
+        allowanceEvents = allowance.events
         if var respConfiguration = configuration.respServerConfiguration {
-            let allowance = ClientAllowance.claim(clientCount: respConfiguration.maximumClientCount)
             guard let clientCount = allowance.clientCount else {
-                throw TooFewDescriptors(limit: allowance.limit)
+                throw TooFewDescriptors(limit: allowance.limit, neededCount: allowance.reserve.ownCount)
             }
             respConfiguration.maximumClientCount = clientCount
-            allowanceEvents = allowance.events
             server = try RESPServer(
                 respConfiguration, users: files.users, credentials: files.clientCredentials
             ) { occurrences.write($0) }
         } else {
-            allowanceEvents = []
             server = nil
         }
         let accessPolicy = files.accessPolicy
@@ -104,7 +126,7 @@ struct Daemon {
             ? nil
             : MetricExporter(
                 endpoint: configuration.otlp.endpoint, fields: files.collectorFields,
-                interval: configuration.otlp.interval)
+                interval: configuration.otlp.interval, parse: DocumentReader.read)
         let name = configuration.node.name
         let others = configuration.node.seedAddresses.filter { [configuration] seed in
             seed != configuration.node.address
@@ -125,6 +147,11 @@ struct Daemon {
                 .notAccepted,
                 .traced, .troubled, .unfinished:
                 occurrences.write(occurrence)
+            }
+            if case .ready(let count) = occurrence, count < options.minimumInitialMemberCount {
+                log.write(
+                    LogEvent(.info, "node.awaiting_members").with("members", count)
+                        .with("required", options.minimumInitialMemberCount))
             }
         }
         cache = GridCache(host: node, options: options)
@@ -208,7 +235,11 @@ struct Daemon {
             },
             end: { ordered.yield(.end(.operator)) })
         return AdministeredNode(
-            cache: cache, driver: node, clients: server, version: programVersion, controls: controls)
+            cache: cache, driver: node, clients: server, version: programVersion, controls: controls
+        ) {
+            ProgramStatistics(
+                droppedLogLineCount: log.droppedLineCount, certificateExpiries: certificateExpiries)
+        }
     }
 
     /// Does what it is told until that is to end.

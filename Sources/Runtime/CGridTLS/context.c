@@ -4,6 +4,7 @@
 #include <openssl/x509v3.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 // Certificate chains of members are a few kilobytes long; strangers may not send more than this.
 #define MAXIMUM_CHAIN_BYTE_COUNT (32 * 1024)
@@ -39,6 +40,8 @@ cgrid_tls_context *cgrid_tls_context_create(uint64_t record_count_per_key) {
     SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     SSL_CTX_set_max_cert_list(ssl, MAXIMUM_CHAIN_BYTE_COUNT);
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    // Every listed authority is trusted, also an intermediate one without its root, as GnuTLS has it for QUIC.
+    X509_STORE_set_flags(SSL_CTX_get_cert_store(ssl), X509_V_FLAG_PARTIAL_CHAIN);
     SSL_CTX_set_default_passwd_cb(ssl, give_no_passphrase);
     SSL_CTX_set_ciphersuites(ssl, "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256");
     return context;
@@ -86,6 +89,14 @@ void cgrid_tls_context_admit_anybody(cgrid_tls_context *context) {
     SSL_CTX_set_verify(context->ssl, SSL_VERIFY_NONE, NULL);
 }
 
+void cgrid_tls_context_serve_clients(cgrid_tls_context *context) {
+    SSL_CTX *ssl = context->ssl;
+    SSL_CTX_set_min_proto_version(ssl, TLS1_2_VERSION);
+    SSL_CTX_set_options(ssl, SSL_OP_ENABLE_MIDDLEBOX_COMPAT | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
+    // Forward secrecy and authenticated encryption only, as in TLS 1.3.
+    SSL_CTX_set_cipher_list(ssl, "ECDHE+AESGCM:ECDHE+CHACHA20");
+}
+
 // What a peer finds out about the certificate that checks it for `purpose`.
 static long verdict(const cgrid_tls_context *context, int purpose) {
     STACK_OF(X509) *chain = NULL;
@@ -108,6 +119,32 @@ int cgrid_tls_context_judge(const cgrid_tls_context *context, const char **text)
     if (found == X509_V_OK) found = verdict(context, X509_PURPOSE_SSL_CLIENT);
     *text = X509_verify_cert_error_string(found);
     return cgrid_tls_problem_of_verdict(found);
+}
+
+static int64_t expiry_of(const X509 *certificate) {
+    struct tm end;
+    return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) ? (int64_t)timegm(&end) : INT64_MAX;
+}
+
+int64_t cgrid_tls_context_expiry(const cgrid_tls_context *context) {
+    X509 *own = SSL_CTX_get0_certificate(context->ssl);
+    if (!own) return -1;
+    STACK_OF(X509) *issuers = NULL;
+    SSL_CTX_get0_chain_certs(context->ssl, &issuers);
+    // The file of the authorities may hold others, whose expiry does not matter.
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    if (check && X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context->ssl), own, issuers)) {
+        X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
+        if (X509_verify_cert(check) == 1) issuers = X509_STORE_CTX_get0_chain(check);
+    }
+    int64_t first = expiry_of(own);
+    for (int index = 0; index < sk_X509_num(issuers); index++) {
+        int64_t expiry = expiry_of(sk_X509_value(issuers, index));
+        if (expiry < first) first = expiry;
+    }
+    X509_STORE_CTX_free(check);
+    ERR_clear_error();
+    return first < 0 ? 0 : first;
 }
 
 size_t cgrid_tls_context_names(const cgrid_tls_context *context, char *text, size_t capacity) {

@@ -63,6 +63,8 @@ package struct NodeOverview: Hashable, Sendable {
     package var members: [Member] = []
     package var isReady = false
     package var refusal: SeedRefusal?
+    /// How many more members the node has to see before it first reports readiness; it serves meanwhile.
+    package var awaitedMemberCount = 0
     /// A fingerprint of the live members: equal at nodes that agree.
     package var viewHash: UInt64 = 0
     package var membership = MembershipStatistics()

@@ -29,7 +29,8 @@ struct DefaultTests {
         #expect(
             lines == [
                 "local_node_id <host name>-<port>", "local_address 127.0.0.1:7946", "cluster_name gridcache",
-                "seed_addrs ", "zone ", "weight 1", "insecure false", "io_threads 0", "leave_timeout 10s",
+                "seed_addrs ", "min_initial_members 1", "zone ", "weight 1", "insecure false", "io_threads 0",
+                "leave_timeout 10s",
                 "gossip_interval 200ms", "probe_interval 1s", "failure_timeout 1s", "suspect_timeout 1s500ms",
                 "replica_count 3", "virtual_nodes 256", "batch_threshold 64", "batch_window 1ms",
                 "maximum_clock_offset 500ms", "hand_over_mb_per_sec 64",
@@ -51,7 +52,7 @@ struct DefaultTests {
                 "network.secret_file ", "network.tls.ca_file ",
                 "network.tls.certificate_file ",
                 "network.tls.key_file ",
-                "storage.max_memory_mb 1024",
+                "storage.max_memory_mb <1024, or half of the cgroup's memory limit if that is less>",
                 "storage.shard_count <64, or fewer if the largest value would not fit in a shard>",
                 "storage.max_value_mb 16",
                 "storage.compression true", "storage.compression_dictionary false",
@@ -89,5 +90,25 @@ struct DefaultTests {
         #expect(try same.configuration().network.bindAddress == NodeAddress("127.0.0.1:8000"))
         #expect(try other.configuration().network.bindAddress == NodeAddress("0.0.0.0:8001"))
         #expect(try other.configuration().node.address == NodeAddress("10.0.0.1:8000"))
+    }
+
+    @Test(
+        "The default memory limit is half of a small container, and holds the largest value",
+        arguments: [
+            (512, [], 256, false), (8_192, [], 1_024, false), (1, [], 22, true),
+            (512, ["--storage-max-value-mb=256"], 342, false),
+            (512, ["--storage-shard-count=32"], 686, true),
+            (512, ["--storage-max-memory-mb=384"], 384, false),
+            (512, ["--storage-max-memory-mb=385"], 385, true),
+        ] as [(Int, [String], Int, Bool)])
+    func container(mebibytes: Int, flags: [String], expected: Int, isDoubtful: Bool) throws {
+        var sources = ConfigurationSources()
+        sources.flags = flags
+        sources.containerByteCount = mebibytes << 20
+
+        let configuration = try sources.configuration()
+
+        #expect(configuration.storage.memoryLimitInMebibytes == expected)
+        #expect(configuration.warnings.count == (isDoubtful ? 1 : 0))
     }
 }

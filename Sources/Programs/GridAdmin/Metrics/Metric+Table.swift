@@ -20,6 +20,10 @@ extension Metric {
             }
         },
         Metric(
+            .gauge, "gridcache_awaited_members",
+            "Further members that this node must see before it is first ready; see min_initial_members."
+        ) { .count($0.cache.awaitedMemberCount) },
+        Metric(
             .gauge, "gridcache_health_score",
             "Local health score from 0 (healthy) to 8; rises when this node misses replies."
         ) { .count($0.cache.healthScore) },
@@ -173,6 +177,14 @@ Metric(.counter, "gridcache_accepted_writes_total", "Writes accepted by this nod
         Metric(.gauge, "gridcache_build_info", by: "version", "Always 1; the label holds the version.") {
             [($0.version, .count(1))]
         },
+        Metric(
+            .counter, "gridcache_dropped_log_lines_total",
+            "Log lines dropped because standard error was not read fast enough."
+        ) { .count($0.program.droppedLogLineCount) },
+        Metric(
+            .gauge, "gridcache_certificate_expiry_timestamp_seconds", by: "port",
+            "Unix time at which the certificate in use on a port (peer, resp or http3), or an issuer, expires."
+        ) { $0.program.certificateExpiries.map { ($0.port, .count($0.time.milliseconds / 1_000)) } },
         Metric(
             .gauge, "process_start_time_seconds", "Start time of the process in seconds since the Unix epoch."
         ) {

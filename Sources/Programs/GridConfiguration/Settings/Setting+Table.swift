@@ -47,6 +47,10 @@ extension Setting {
             "Seed nodes to contact when joining; the list may include this node, so all nodes can share "
                 + "it."),
         Setting(
+            "min_initial_members", \.node.minimumInitialMemberCount, .count(in: 1...16_384),
+            "Live members, including this node, that it must see before it first reports ready; it joins "
+                + "and serves meanwhile."),
+        Setting(
             "zone", \.node.zone, .optionalName,
             "Failure domain of this node; replicas are spread across zones."),
         Setting(
@@ -57,7 +61,7 @@ extension Setting {
             "Allow unauthenticated listeners on non-loopback addresses, and world-readable secret files."),
         Setting(
             "io_threads", \.network.threadCount, .count(in: 0...64),
-            "Number of I/O threads; 0 means one per CPU core."),
+            "Number of I/O threads; 0 means one per CPU core, limited by the cgroup's CPU quota and to 64."),
         Setting(
             "leave_timeout", \.node.leaveTimeout, .duration(in: .zero ... .seconds(3_600)),
             "Time limit for a graceful shutdown; handoff takes at most half of it, and the other replicas "
@@ -265,6 +269,7 @@ extension Setting {
         Setting(
             "storage.max_memory_mb", \.storage.memoryLimitInMebibytes,
             .mebibytes(in: memoryLimitsInMebibytes),
+            derivedDefault: "<1024, or half of the cgroup's memory limit if that is less>",
             "Memory limit for entries, their index and replication queues; entries are evicted to stay "
                 + "within it."),
         Setting(
