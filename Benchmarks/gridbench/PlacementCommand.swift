@@ -17,7 +17,7 @@ struct PlacementCommand {
             let primaries =
                 indexes.map { member in SlotSet.all.sorted.count { table.primary(of: $0) == member } }.max()
                 ?? 0
-            let copies = indexes.map(table.slotCount).max() ?? 0
+            let copies = indexes.map { table.slots(ownedBy: $0).count }.max() ?? 0
             let moved = Self.movement(from: table, to: larger)
             let (slots, owners) = (KeySlot.count, table.ownerCount)
             print(
