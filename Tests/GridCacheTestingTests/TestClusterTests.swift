@@ -173,7 +173,7 @@ struct TestClusterTests {
         let error = #expect(throws: TestClusterError.self) {
             _ = try TestCluster(members: [GridCache.Options(), other])
         }
-        #expect(try #require(error).description.contains("a sees a as alive, but a b are running"))
+        #expect(try #require(error).description.contains("b has not joined its cluster"))
     }
 
     @Test("The same seed and the same calls give the same account, and another seed gives another one")

@@ -110,9 +110,9 @@ struct ClusterTests {
             #expect(atInsider.first?.differences.map(\.setting) == [setting])
             #expect(atStranger.first?.differences.map(\.setting) == [setting])
             #expect(atInsider.first?.local == atStranger.first?.peer)
-            try await stranger.waitUntilReady()
+            await becomesTrue { stranger.host.overview.refusal != nil }
             #expect(insider.statistics.liveMemberCount == 1)
-            #expect(stranger.statistics.liveMemberCount == 1)
+            #expect(!stranger.statistics.isReady)
             await shutDown([stranger, insider])
         }
     }

@@ -198,7 +198,8 @@ struct ClusterTests {
 
         try await node.waitFor(
             "link.refused", "reason=other_cluster", "node=stranger", "cluster=elsewhere")
-        try await stranger.waitFor("node.ready", "members=1", within: .seconds(30))
+        try await stranger.waitFor("node.refused", within: .seconds(30))
+        #expect(stranger.line("node.ready", []) == nil)
         #expect(node.line("member.joined", []) == nil)
     }
 

@@ -30,6 +30,7 @@ extension GridcachedTests {
 
             let beta = try ServerProcess.node("beta", seeds: [try await alpha.peerAddress()])
             _ = try await socket.lines(until: "STATUS=serving as one of 2 members")
+            try await beta.waitFor("node.ready", "members=2")
             beta.send(SIGTERM)
             try await alpha.waitFor("member.left")
             #expect(await ask(probe).status == 200)

@@ -14,7 +14,8 @@ extension GridcachedTests {
 
             try await rogue.waitFor("link.distrusted", "reason=unknown_authority", "by=this_node")
             try await node.waitFor("link.distrusted", "reason=unknown_authority", "by=peer")
-            try await rogue.waitFor("node.ready", "members=1", within: .seconds(30))
+            try await rogue.waitFor("node.refused", within: .seconds(30))
+            #expect(rogue.line("node.ready", []) == nil)
             #expect(node.line("member.joined", []) == nil)
         }
 
@@ -32,7 +33,7 @@ extension GridcachedTests {
             try await tcp.waitFor(
                 "link.other_transport", "address=\(first)", "transport=tcp", "peer_transport=quic")
             for node in [quic, tcp] {
-                try await node.waitFor("node.ready", "members=1", within: .seconds(30))
+                try await node.waitFor("node.refused", within: .seconds(30))
                 #expect(node.log.split(separator: "\n").count { $0.contains("link.") } == 1, "\(node.log)")
             }
         }

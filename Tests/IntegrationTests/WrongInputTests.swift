@@ -84,8 +84,8 @@ extension GridcachedTests {
             #expect(line.contains("remedy="))
             try await grid.waitFor("link.refused", "reason=other_cluster", "node=blue-1", "cluster=blue")
 
-            // It goes on trying, and serves alone meanwhile.
-            try await blue.waitFor("node.ready", "members=1")
+            // It goes on trying.
+            try await blue.waitFor("node.refused", "seed=\(seed)")
             for (node, event) in [(blue, "link.refused_by_peer"), (grid, "link.refused")] {
                 let lines = node.log.split(separator: "\n").filter { $0.contains(" \(event) ") }
                 #expect(lines.count == 1, "\(node.log)")
@@ -114,7 +114,8 @@ extension GridcachedTests {
             let insiders = try await insider.waitFor(
                 "link.refused", "reason=other_settings", "node=stranger", usual, "peer_\(own)")
             #expect(insiders.hasSuffix("remedy=\"give all members the same \(setting)\""))
-            try await stranger.waitFor("node.ready", "members=1")
+            try await stranger.waitFor("node.refused")
+            #expect(stranger.line("node.ready", []) == nil)
             #expect(!insider.log.contains("member.joined"), "\(insider.log)")
         }
 

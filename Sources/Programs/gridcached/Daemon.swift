@@ -143,7 +143,8 @@ struct Daemon {
                 log.write(LogEvent(aloneWithSeeds: others))
             case .changed(.died(let member, _)) where member.id.name.hasSameBytes(as: name):
                 log.write(LogEvent(heldDown: member))
-            case .started, .ready, .changed, .clockCorrected, .refused, .distrusted, .foreign, .crowded,
+            case .started, .ready, .changed, .clockCorrected, .keptOut, .refused, .distrusted, .foreign,
+                .crowded,
                 .notAccepted,
                 .traced, .troubled, .unfinished:
                 occurrences.write(occurrence)

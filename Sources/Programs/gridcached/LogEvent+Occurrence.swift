@@ -30,6 +30,12 @@ extension LogEvent {
         case .traced(let request):
             self = LogEvent(.debug, "peer.asked").with("member", request.sender.name)
                 .with("request", request.kind.rawValue).with(request.trace)
+        case .keptOut(let refusal):
+            self = LogEvent(.error, "node.refused").with("seed", refusal.seed).with(
+                "reason", refusal.reason.explanation
+            )
+            .with(
+                "remedy", "the node stays unready and keeps trying; correct the setting, or remove the seed")
         case .clockCorrected(by: .zero):
             self = LogEvent(.info, "clock.recovered")
         case .clockCorrected(let correction):
@@ -109,7 +115,7 @@ extension LogEvent {
             return "crowded \(address?.host ?? "")"
         case .notAccepted:
             return "not accepted"
-        case .started, .clockCorrected, .ready, .changed, .traced, .unfinished, .failed:
+        case .started, .clockCorrected, .keptOut, .ready, .changed, .traced, .unfinished, .failed:
             return nil
         }
     }

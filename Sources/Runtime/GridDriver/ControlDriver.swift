@@ -271,10 +271,11 @@ final class ControlDriver: @unchecked Sendable {
     private func publish() {
         guard let driver else { return }
         var overview = NodeOverview()
+        overview.refusal = self.overview.refusal
         driver.inspect { node in
             overview.members = node.members
             overview.isReady = node.isReady
-            overview.refusal = node.refusal
+
             overview.viewHash = node.viewHash
             publishedRevision = node.viewRevision
             overview.membership = node.membershipStatistics
@@ -299,6 +300,7 @@ final class ControlDriver: @unchecked Sendable {
         guard let driver else { return }
         let (statistics, condition) = driver.inspect { ($0.membershipStatistics, $0.membershipCondition) }
         let refusal = driver.inspect { $0.refusal }
+        if let refusal, overview.refusal == nil { observer(.keptOut(refusal)) }
         published.withLock { published in
             published.refusal = refusal
             published.membership = statistics

@@ -31,6 +31,8 @@ package enum NodeOccurrence: Hashable, Sendable {
     case unfinished(UnfinishedHandOver)
     /// The wall clock is behind the cluster's, and the node adds so much to it; zero when that has ended.
     case clockCorrected(by: Duration)
+    /// The node stays unready instead of founding a cluster, because a seed refuses it.
+    case keptOut(SeedRefusal)
     /// The node cannot listen, and does not serve.
     case failed(SocketError)
 }

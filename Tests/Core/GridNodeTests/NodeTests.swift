@@ -190,7 +190,7 @@ struct NodeTests {
         nodes.wire.advance(by: .seconds(60))
 
         #expect(nodes.memberNames(0) == ["node-0"])
-        #expect(nodes.memberNames(1) == ["node-1"])
+        #expect(!nodes.isReady(1))
         #expect(nodes.members(0).count == 1)
     }
 

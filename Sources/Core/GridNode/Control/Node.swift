@@ -119,7 +119,9 @@ package struct Node: ~Copyable, LinkOwner {
     package var isReady: Bool { replica.ownership.localIndex != nil }
 
     /// Why the node does not become ready, if it has met nobody but seeds that turn it down.
-    package var refusal: SeedRefusal? { isReady || membership.liveMemberCount > 1 ? nil : refusals.first }
+    package var refusal: SeedRefusal? {
+        isReady || !membership.isJoined || membership.liveMemberCount > 1 ? nil : refusals.first
+    }
 
     /// Whether the slots are about to be placed anew: a few milliseconds of work, more with many members.
     package func isPlacementDue(at now: Instant) -> Bool { schedule.dueAt.map { $0 <= now } ?? false }

@@ -44,3 +44,16 @@ struct SeedRefusals: Sendable {
         known.removeAll { $0.failureCount >= Self.failureLimit }
     }
 }
+
+extension SeedRefusal.Reason {
+    package var explanation: String {
+        switch self {
+        case .authentication, .handshake(.otherCertificate): "the secrets or certificates do not match"
+        case .otherTransport: "network.type differs"
+        case .handshake(.otherCluster): "cluster_name differs"
+        case .handshake(.otherSettings): "replica_count, virtual_nodes or storage.max_value_mb differs"
+        case .handshake(.unsupportedVersion), .handshake(.malformedHello), .handshake(.sameNode):
+            "the protocol versions differ"
+        }
+    }
+}

@@ -1,6 +1,5 @@
 import GridCache
 import GridDriver
-import GridLink
 import GridNode
 import GridReplication
 private import Synchronization
@@ -62,18 +61,5 @@ final class ReadinessProbe: Sendable {
         guard !wasSynchronised.load(ordering: .relaxed) else { return nil }
         return
             "the node has synced \(statistics.settledSlotCount) of its \(statistics.ownedSlotCount) slots"
-    }
-}
-
-extension SeedRefusal.Reason {
-    fileprivate var explanation: String {
-        switch self {
-        case .authentication, .handshake(.otherCertificate): "the secrets or certificates do not match"
-        case .otherTransport: "network.type differs"
-        case .handshake(.otherCluster): "cluster_name differs"
-        case .handshake(.otherSettings): "replica_count, virtual_nodes or storage.max_value_mb differs"
-        case .handshake(.unsupportedVersion), .handshake(.malformedHello), .handshake(.sameNode):
-            "the protocol versions differ"
-        }
     }
 }

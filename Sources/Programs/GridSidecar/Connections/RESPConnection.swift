@@ -32,7 +32,6 @@ final class RESPConnection: @unchecked Sendable {
     private let counters: ServerCounters
     private let onOccurrence: @Sendable (ServerOccurrence) -> Void
     private let inputHighWaterByteCount: Int
-    
     @safe @exclusivity(unchecked) private var session: CommandSession
     private var isAdvancing = false
     @safe @exclusivity(unchecked) private var isAwaitingDrain = false
