@@ -62,16 +62,7 @@ extension ShardedStore {
     ///
     /// - Complexity: the first limit of number 0 looks at every entry, a shard at a time.
     package func setMemoryLimit(_ byteCount: Int?, of space: KeySpace, at now: WallTime) {
-        if space == .zero, byteCount != nil {
-            for shard in shards { shard.withLock { $0.table.openAccountOfSpaceZero() } }
-        }
-        let target = byteCount ?? .max
-        // A mebibyte at a time, because writers of the key space wait meanwhile.
-        let steps = stride(from: shared.keySpaces.usage(of: space).byteCount, to: target, by: -(1 << 20))
-        for limit in steps + [target] {
-            shared.keySpaces[limitOf: space] = limit
-            shared.keySpaces.trim(space, sparing: Span(), in: shards, at: now)
-        }
+        shared.keySpaces.setLimit(byteCount, of: space, in: shards, at: now)
     }
 
     /// Evicts from the key space of a key that was just written, if that takes too much now; no shard may be locked.

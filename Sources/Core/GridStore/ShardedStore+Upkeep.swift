@@ -84,11 +84,7 @@ extension ShardedStore {
     package func checkInvariants() {
         var byteCounts = [Int](repeating: 0, count: KeySpace.count)
         for shard in shards { shard.withLock { $0.checkInvariants(keySpaceByteCounts: &byteCounts) } }
-        precondition(
-            KeySpace.all.allSatisfy {
-                shared.keySpaces.usage(of: $0).byteCount == byteCounts[Int($0.number)]
-            },
-            "the key spaces take \(byteCounts) bytes")
+        shared.keySpaces.checkInvariants(byteCounts: byteCounts)
         memory.checkInvariants()
     }
 }

@@ -71,6 +71,20 @@ final class KeySpaceLedger: Sendable {
 
     func isOverLimit(_ space: KeySpace) -> Bool { usage(of: space).byteCount > self[limitOf: space] }
 
+    /// Sets or lifts the limit of a key space, and evicts what is too much; no shard may be locked.
+    func setLimit(_ byteCount: Int?, of space: KeySpace, in shards: [LockedShard], at now: WallTime) {
+        if space == .zero, byteCount != nil {
+            for shard in shards { shard.withLock { $0.table.openAccountOfSpaceZero() } }
+        }
+        let target = byteCount ?? .max
+        // A mebibyte at a time, because writers of the key space wait meanwhile.
+        let steps = stride(from: usage(of: space).byteCount, to: target, by: -(1 << 20))
+        for limit in steps + [target] {
+            self[limitOf: space] = limit
+            trim(space, sparing: Span(), in: shards, at: now)
+        }
+    }
+
     /// Evicts from a key space, in whatever shard, while it takes too much; no shard may be locked.
     ///
     /// Each has a hand that goes round all shards and passes over the pages on which it has nothing; see <doc:Store>.
@@ -89,5 +103,12 @@ final class KeySpaceLedger: Sendable {
                 passedShardCount += 1
             }
         }
+    }
+
+    /// Checks the accounts against what the shards hold of each key space, by its number.
+    func checkInvariants(byteCounts: [Int]) {
+        precondition(
+            KeySpace.all.allSatisfy { usage(of: $0).byteCount == byteCounts[Int($0.number)] },
+            "the key spaces take \(byteCounts) bytes")
     }
 }
