@@ -26,7 +26,7 @@ extension ShardedStore {
 
     /// Has the limit cover so many bytes that the node holds elsewhere, and the digests, until the next call; evicts if need be.
     ///
-    /// Together they get a quarter of the limit at most, and nothing of what a shard keeps in any case.
+    /// Together they get a quarter of the limit at most, and nothing that a shard needs for the largest value.
     ///
     /// - Complexity: O(shards + what is evicted).
     package func setAside(byteCount: Int, at now: WallTime) { memory.setAside(byteCount: byteCount, at: now) }
@@ -65,9 +65,10 @@ extension ShardedStore {
         shared.keySpaces.setLimit(byteCount, of: space, in: shards, at: now)
     }
 
-    /// Evicts from the key space of a key that was just written, if that takes too much now; no shard may be locked.
+    /// Evicts what the store, or the key space of a key that was just written, takes too much; no shard may be locked.
     @inline(__always)
-    func trimKeySpace(of key: Span<UInt8>, at now: WallTime) {
+    func trim(afterWriting key: Span<UInt8>, at now: WallTime) {
+        memory.repayOverdraft(at: now)
         let space = KeySpace(of: key)
         if shared.keySpaces.isOverLimit(space) {
             shared.keySpaces.trim(space, sparing: key, in: shards, at: now)

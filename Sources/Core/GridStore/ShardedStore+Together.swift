@@ -71,7 +71,7 @@ extension ShardedStore {
                 }
             }
         }
-        for update in updates { trimKeySpace(of: update.key.span, at: now) }
+        for update in updates { trim(afterWriting: update.key.span, at: now) }
         return failures
     }
 }

@@ -66,6 +66,7 @@ extension ShardedStore {
                 try shard.merge(
                     value, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint, at: now)
             }
+            defer { memory.repayOverdraft(at: now) }
             return try shard(of: fingerprint.slot).withLock(mergeRaw)
         }
         return try storeWithinLimit(
@@ -124,7 +125,7 @@ extension ShardedStore {
     ) throws(StoreError) -> MergeOutcome? {
         try check(key: key, valueByteCount: newValue.count)
         let fingerprint = settings.fingerprint(of: key, in: slot)
-        defer { trimKeySpace(of: key, at: now) }
+        defer { trim(afterWriting: key, at: now) }
         return try compressor.withStoredForm(of: newValue) { (stored, encoding) throws(StoreError) in
             try shard(of: slot).withLock { (shard) throws(StoreError) in
                 let change = EntryChange(
@@ -140,7 +141,7 @@ extension ShardedStore {
         refillsEvicted: Bool = true, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let fingerprint = settings.fingerprint(of: key, in: slot)
-        defer { trimKeySpace(of: key, at: now) }
+        defer { trim(afterWriting: key, at: now) }
         return try shard(of: slot).withLock { (shard) throws(StoreError) in
             if !refillsEvicted, shard.table.mayHaveEvicted(key, fingerprint, since: metadata.version) {
                 return .superseded

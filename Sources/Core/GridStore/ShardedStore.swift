@@ -8,7 +8,7 @@ import GridIdentity
 /// same order from one thread, with the same seed, give the same results in every process.
 ///
 /// **Memory.** Each shard has a part of ``memoryLimitInBytes``, and takes more from a common reserve while there is any (see
-/// ``MemoryLimit``). A write that finds no memory evicts within its shard (see ``Evictor``).
+/// ``MemoryLimit``). A write that finds no memory evicts within its shard (see ``Evictor``), or from others if its own has little.
 ///
 /// **Closures** passed to the store run within a shard's lock, or keep its memory from being used again. They must be short and must not call the store.
 package final class ShardedStore: Sendable {

@@ -22,6 +22,8 @@ struct StoreSweeper: ~Copyable, Sendable {
             store.memory.exchange(at: now)
             if store.shards.allSatisfy({ $0.directory.unsweptFence == 0 }) { store.shared.fences.noteSwept() }
         }
+        // The tombstones of expired values take memory.
+        store.memory.repayOverdraft(at: now)
         // A round is complete when the system has back what it has freed.
         if store.memory.pool.giveBack() { result.didCompleteRound = false }
         return result

@@ -1,8 +1,16 @@
 /// The bytes that one shard may use and those that it uses.
 struct MemoryBudget {
     private let reserve: MemoryReserve
+    private var equalShareInBytes = 0
     /// What the shard has of the store's limit.
-    private(set) var limitInBytes: Int
+    private(set) var limitInBytes: Int { didSet { updateHugeEntryByteCount() } }
+    /// Up to this limit the shard gets memory even from an empty reserve; others have it until then.
+    private(set) var guaranteeInBytes = 0
+    /// A larger entry is not kept twice while it is replaced: a 32nd of an equal share, and an eighth of what the shard has
+    /// or is guaranteed.
+    ///
+    /// Stored, because every write asks for it.
+    private(set) var hugeEntryByteCount = 0
     private(set) var usedByteCount = 0
     /// The most that was ever used at a time.
     private(set) var peakByteCount = 0
@@ -12,19 +20,35 @@ struct MemoryBudget {
         self.reserve = reserve
     }
 
-    /// What the limit would be if the shard took all that no other has.
+    /// What the limit would be if the shard took all that no other has, or all that it is guaranteed.
     var reachableLimitInBytes: Int {
-        min(limitInBytes + max(0, reserve.byteCount), StoreConfiguration.maximumShardByteCount)
+        min(
+            max(limitInBytes + max(0, reserve.byteCount), guaranteeInBytes),
+            StoreConfiguration.maximumShardByteCount)
+    }
+
+    mutating func setGuarantee(_ byteCount: Int, equalShareInBytes: Int) {
+        guaranteeInBytes = byteCount
+        self.equalShareInBytes = equalShareInBytes
+        updateHugeEntryByteCount()
     }
 
     /// Returns whether there is room for `byteCount` more bytes, after taking what is missing from the reserve.
+    ///
+    /// Within the guarantee it overdraws the reserve; see ``MemoryLimit/repayOverdraft(at:)``.
     mutating func findRoom(for byteCount: Int) -> Bool {
         let missing = usedByteCount + byteCount - limitInBytes
-        guard missing > 0 else { return true }
-        guard limitInBytes + missing <= StoreConfiguration.maximumShardByteCount, reserve.take(missing) else {
-            return false
+        return missing <= 0 || raiseLimit(by: missing)
+    }
+
+    @inline(never)
+    private mutating func raiseLimit(by byteCount: Int) -> Bool {
+        guard limitInBytes + byteCount <= StoreConfiguration.maximumShardByteCount else { return false }
+        if !reserve.take(byteCount) {
+            guard limitInBytes + byteCount <= guaranteeInBytes else { return false }
+            reserve.overdraw(byteCount)
         }
-        limitInBytes += missing
+        limitInBytes += byteCount
         return true
     }
 
@@ -45,13 +69,6 @@ struct MemoryBudget {
         usedByteCount -= byteCount
     }
 
-    /// Raises the limit to `byteCount` at least, whether or not the reserve has so much: then others have to give it up.
-    mutating func claim(limitInBytes byteCount: Int) {
-        guard byteCount > limitInBytes else { return }
-        reserve.add(limitInBytes - byteCount)
-        limitInBytes = byteCount
-    }
-
     /// Lowers the limit as far as the memory is not in use, down to `byteCount` at most; returns by how much.
     @discardableResult
     mutating func release(downTo byteCount: Int) -> Int {
@@ -60,5 +77,9 @@ struct MemoryBudget {
         limitInBytes -= surplus
         reserve.add(surplus)
         return surplus
+    }
+
+    private mutating func updateHugeEntryByteCount() {
+        hugeEntryByteCount = min(equalShareInBytes >> 5, max(limitInBytes, guaranteeInBytes) >> 3)
     }
 }

@@ -7,6 +7,9 @@ import Synchronization
 /// A shard takes what it needs from the reserve, a page at a time. What it does not need any more goes back with each sweep.
 /// When the reserve is empty, a shard evicts within what it has, and after each round of sweeping the one in which entries have
 /// to go soonest gets a few pages of another. So entries stay about as long as if all shards were one.
+///
+/// No memory is held back for a shard. Up to its guarantee, which has room for the largest value, a shard overdraws an empty
+/// reserve instead of evicting. The writer repays that from other shards after it has unlocked its own.
 struct MemoryLimit: ~Copyable, Sendable {
     let pool: MemoryPool
     private let shards: [LockedShard]
@@ -60,6 +63,49 @@ struct MemoryLimit: ~Copyable, Sendable {
         }
     }
 
+    /// Evicts for what shards have overdrawn, if anything; follows whatever may take memory, and no shard may be locked.
+    @inline(__always)
+    func repayOverdraft(at now: WallTime) {
+        if _slowPath(reserve.hasOverdraft) { repay(at: now) }
+    }
+
+    /// Repays no more than the overdraft, so that a writer does not wait until a lowered limit is reached.
+    @inline(never)
+    private func repay(at now: WallTime) {
+        var debt = reserve.takeOverdraft()
+        collect(&debt, at: now) { $0.table.leastLimitInBytes }
+        guard debt > 0 else { return }
+        asideByteCount.withLock { aside in
+            let byteCount = min(aside, debt)
+            reserve.add(byteCount)
+            aside -= byteCount
+            debt -= byteCount
+        }
+        collect(&debt, at: now) { $0.table.guaranteeInBytes }
+        // Large tables can make the guarantees add up to more than the limit.
+        collect(&debt, at: now) { _ in 0 }
+    }
+
+    /// Pays off `debt` with what shards have beyond their `kept` bytes, beginning with the one that has most.
+    private func collect(_ debt: inout Int, at now: WallTime, leaving kept: (inout Shard) -> Int) {
+        debt = min(debt, -reserve.byteCount)
+        guard debt > 0 else { return }
+        var richest = (number: 0, surplus: 0)
+        for shard in shards {
+            let surplus = shard.withLock { $0.table.budget.limitInBytes - kept(&$0) }
+            if surplus > richest.surplus { richest = (shard.number, surplus) }
+        }
+        var passedShardCount = 0
+        while debt > 0, passedShardCount < shards.count {
+            let byteCount = shards[(richest.number + passedShardCount) % shards.count].withLock { shard in
+                let target = max(kept(&shard), shard.table.budget.limitInBytes - debt)
+                return shard.approach(limitInBytes: target, at: now)
+            }
+            if byteCount == 0 { passedShardCount += 1 }
+            debt = min(debt - byteCount, -reserve.byteCount)
+        }
+    }
+
     /// Lets every shard give up the same part of what it can spare, so that the reserve is not below zero any more.
     private func refillReserve(at now: WallTime) {
         let spare = shards.sum { $0.table.spareByteCount }
@@ -70,7 +116,7 @@ struct MemoryLimit: ~Copyable, Sendable {
                 let spare = state.table.spareByteCount
                 return state.table.budget.limitInBytes - spare + spare / 1_024 * keptPart
             }
-            while reserve.byteCount < 0, shard.withLock({ $0.approach(limitInBytes: target, at: now) }) {}
+            while reserve.byteCount < 0, shard.withLock({ $0.approach(limitInBytes: target, at: now) }) > 0 {}
         }
     }
 

@@ -5,9 +5,14 @@ import Synchronization
 /// A shard that needs more than it has takes it from here, and what it does not need any more comes back with the next sweep.
 final class MemoryReserve: Sendable {
     private let rest = Atomic<Int>(0)
+    /// What was overdrawn, and nobody has undertaken to repay.
+    private let overdraft = Atomic<Int>(0)
 
-    /// How many bytes there are; below zero when the limit was lowered and shards have yet to give up the difference.
+    /// How many bytes there are; below zero while shards have yet to make up for an overdraft or a lowered limit.
     var byteCount: Int { rest.load(ordering: .relaxed) }
+
+    @inline(__always)
+    var hasOverdraft: Bool { overdraft.load(ordering: .relaxed) != 0 }
 
     /// Takes `byteCount` bytes if there are so many; returns whether there were.
     func take(_ byteCount: Int) -> Bool {
@@ -20,6 +25,16 @@ final class MemoryReserve: Sendable {
         }
         return false
     }
+
+    /// Takes `byteCount` bytes that are not there.
+    func overdraw(_ byteCount: Int) {
+        add(-byteCount)
+        // Who takes the overdraft over sees that the bytes are missing.
+        overdraft.add(byteCount, ordering: .releasing)
+    }
+
+    /// Returns what was overdrawn since the last call; the caller has to repay it.
+    func takeOverdraft() -> Int { overdraft.exchange(0, ordering: .acquiring) }
 
     /// Adds bytes, or takes them away whether or not they are there.
     func add(_ byteCount: Int) { rest.add(byteCount, ordering: .relaxed) }

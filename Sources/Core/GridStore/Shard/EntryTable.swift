@@ -418,8 +418,8 @@ struct EntryTable: ~Copyable {
     /// Beyond this, tombstones make room before live entries do, and expired values leave none.
     var tombstoneLimitInBytes: Int { budget.reachableLimitInBytes / 4 }
 
-    /// A larger entry is not kept twice while it is replaced: a 32nd of an equal share, and an eighth of what the shard has.
-    var hugeEntryByteCount: Int { min(settings.equalShareInBytes >> 5, budget.limitInBytes >> 3) }
+    /// A larger entry is not kept twice while it is replaced.
+    var hugeEntryByteCount: Int { budget.hugeEntryByteCount }
 
     /// What entries cannot have: index and tables as they are, and two pages by which the index may grow.
     var fixedByteCount: Int {
@@ -427,13 +427,21 @@ struct EntryTable: ~Copyable {
             + arena.tableByteCount
     }
 
-    /// What a shard keeps in any case: the largest value has room beside index and tables as they are, and half of the memory is
-    /// for entries at least.
+    /// The limit at which the largest value has room beside index and tables as they are, and half of the memory is for entries
+    /// at least.
     var leastLimitInBytes: Int {
         // A quarter is for the index, which may grow. A 32nd is for what eviction remembers.
         max(
             (settings.largestValueEntryByteCount + 2) / 3 * 4, 2 * index.byteCount,
             (fixedByteCount + settings.largestValueEntryByteCount) * 32 / 31 + 1)
+    }
+
+    /// What the shard may take from others: its least limit, but no more than an equal share, so that all can have it at once.
+    ///
+    /// Tables that remain from a time when the shard was much larger come on top.
+    var guaranteeInBytes: Int {
+        let share = settings.equalShareInBytes
+        return min(leastLimitInBytes, share + max(0, arena.tableByteCount - share / 8))
     }
 
     /// What others could have if need be.
@@ -442,9 +450,17 @@ struct EntryTable: ~Copyable {
     /// Adapts to what an equal share is after the limit of the store has changed.
     mutating func setEqualShare(_ byteCount: Int) {
         settings.equalShareInBytes = byteCount
-        budget.claim(limitInBytes: min(byteCount, leastLimitInBytes))
+        renewGuarantee()
+    }
+
+    /// Adapts the guarantee of the budget to index and tables as they are.
+    mutating func renewGuarantee(atMost byteCount: Int = .max) {
+        budget.setGuarantee(min(guaranteeInBytes, byteCount), equalShareInBytes: settings.equalShareInBytes)
     }
 
     /// Gives back what is not in use.
-    mutating func releaseMemory() { budget.release(downTo: leastLimitInBytes) }
+    mutating func releaseMemory() {
+        budget.release(downTo: 0)
+        renewGuarantee()
+    }
 }

@@ -143,8 +143,7 @@ struct Shard: ~Copyable {
         let byteCount = Entry.byteCount(
             keyByteCount: key.count, storedByteCount: stored.count, encoding: metadata.encoding)
         // Nothing is evicted for what does not fit.
-        guard byteCount <= table.hugeEntryByteCount || byteCount <= evictor.largestEntryByteCount(in: table)
-        else {
+        guard byteCount <= table.hugeEntryByteCount || canHold(byteCount: byteCount) else {
             table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
             throw .entryExceedsShard(
                 byteCount: byteCount, maximumByteCount: evictor.largestEntryByteCount(in: table))
@@ -172,6 +171,14 @@ struct Shard: ~Copyable {
         let latest = location == nil || isHuge ? nil : table.directory.find(key, fingerprint)
         write(stored, metadata, to: place, over: latest, forKey: key, fingerprint)
         if isAdded { table.observer?(.added, key) }
+    }
+
+    /// Whether there can be room for an entry; the index may have grown since the guarantee was last renewed.
+    @inline(never)
+    private mutating func canHold(byteCount: Int) -> Bool {
+        if byteCount <= evictor.largestEntryByteCount(in: table) { return true }
+        table.renewGuarantee()
+        return byteCount <= evictor.largestEntryByteCount(in: table)
     }
 
     private mutating func write(
@@ -271,13 +278,18 @@ struct Shard: ~Copyable {
         return table.budget.release(downTo: table.budget.limitInBytes - byteCount)
     }
 
-    /// Comes closer to a lower limit; returns whether there is more to do.
-    mutating func approach(limitInBytes target: Int, at now: WallTime) -> Bool {
-        let step = min(table.budget.limitInBytes - target, sharedStepByteCount)
-        // An index that has grown in between may leave no room.
-        guard step > 0, evictor.evict(for: .bytes(step), at: now, &table) else { return false }
-        table.budget.release(downTo: table.budget.limitInBytes - step)
-        return table.budget.limitInBytes > target
+    /// Comes closer to a lower limit, evicting if need be; returns by how much, which is zero when it can do no more.
+    mutating func approach(limitInBytes target: Int, at now: WallTime) -> Int {
+        let limit = table.budget.limitInBytes
+        let step = min(limit - max(target, table.fixedByteCount + evictor.byteCount), sharedStepByteCount)
+        guard step > 0 else { return 0 }
+        // Otherwise the room might be found by an overdraft.
+        table.renewGuarantee(atMost: limit - step)
+        defer { table.renewGuarantee() }
+        // What was freed is given up even if it is less than a step.
+        _ = evictor.evict(for: .bytes(step), at: now, &table)
+        table.budget.release(downTo: limit - step)
+        return max(0, limit - table.budget.limitInBytes)
     }
 
     // MARK: Counting
