@@ -26,7 +26,7 @@ extension ShardedStore {
 
     /// Has the limit cover so many bytes that the node holds elsewhere, and the digests, until the next call; evicts if need be.
     ///
-    /// Together they get a quarter of the limit at most, and nothing of what a shard keeps in any case.
+    /// Together they get a quarter of the limit at most, and nothing that a shard needs for the largest value.
     ///
     /// - Complexity: O(shards + what is evicted).
     package func setAside(byteCount: Int, at now: WallTime) { memory.setAside(byteCount: byteCount, at: now) }
@@ -62,21 +62,13 @@ extension ShardedStore {
     ///
     /// - Complexity: the first limit of number 0 looks at every entry, a shard at a time.
     package func setMemoryLimit(_ byteCount: Int?, of space: KeySpace, at now: WallTime) {
-        if space == .zero, byteCount != nil {
-            for shard in shards { shard.withLock { $0.table.openAccountOfSpaceZero() } }
-        }
-        let target = byteCount ?? .max
-        // A mebibyte at a time, because writers of the key space wait meanwhile.
-        let steps = stride(from: shared.keySpaces.usage(of: space).byteCount, to: target, by: -(1 << 20))
-        for limit in steps + [target] {
-            shared.keySpaces[limitOf: space] = limit
-            shared.keySpaces.trim(space, sparing: Span(), in: shards, at: now)
-        }
+        shared.keySpaces.setLimit(byteCount, of: space, in: shards, at: now)
     }
 
-    /// Evicts from the key space of a key that was just written, if that takes too much now; no shard may be locked.
+    /// Evicts what the store, or the key space of a key that was just written, takes too much; no shard may be locked.
     @inline(__always)
-    func trimKeySpace(of key: Span<UInt8>, at now: WallTime) {
+    func trim(afterWriting key: Span<UInt8>, at now: WallTime) {
+        memory.repayOverdraft(at: now)
         let space = KeySpace(of: key)
         if shared.keySpaces.isOverLimit(space) {
             shared.keySpaces.trim(space, sparing: key, in: shards, at: now)
