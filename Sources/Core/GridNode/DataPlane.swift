@@ -128,14 +128,19 @@ package struct DataPlane: ~Copyable, LinkOwner {
     ) {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
-        let departed = ownership.addressesGone(since: self.ownership)
-        let formerIndexes = ownership.table.indexes(in: self.ownership.table)
-        self.ownership = ownership
+        let former = exchange(&self.ownership, with: ownership)
+        let (departed, formerIndexes) = (
+            ownership.addressesGone(since: former), ownership.table.indexes(in: former.table)
+        )
         reads.ownershipChanged(to: ownership)
         for address in departed {
-            // The answers of a primary that has left may be on their way; without them nobody knows what it has decided.
-            if rpc.awaitsOrder(at: address), !rpc.isSilent(address, at: now) {
-                rpc.set(.disconnect(address), at: now.instant + configuration.probeDelay)
+            // Answers to orders may be on their way from a member that has left, or to it; without them nobody knows what was decided.
+            if writes.count > 0, !rpc.isSilent(address, at: now) {
+                let delay =
+                    replica.haveLeft(
+                        former.nodes(former.others.filter { former.addresses[Int($0)] == address }))
+                    ? configuration.patience : configuration.probeDelay
+                rpc.set(.disconnect(address), at: now.instant + delay)
             } else {
                 disconnect(address, at: now)
             }
@@ -145,7 +150,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             dropped += rpc.links.introduce(
                 as: ownership.table.members[Int(index)].id, into: &rpc.effects.links)
         }
-        for (index, former) in formerIndexes.enumerated() where former == nil {
+        for index in formerIndexes.indices where formerIndexes[index] == nil {
             // A member that was started again may have the address of its former process.
             dropped += rpc.links.drop(
                 ownership.addresses[index], except: ownership.table.members[index].id,

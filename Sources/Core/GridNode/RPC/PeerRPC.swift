@@ -138,14 +138,6 @@ struct PeerRPC: ~Copyable {
         requests.keys.filter { requests[$0].map(isIncluded) ?? false }
     }
 
-    /// Whether an order was sent to `address` and is not answered.
-    func awaitsOrder(at address: NodeAddress) -> Bool {
-        requests.keys.contains { key in
-            guard let request = requests[key], case .write(.order) = request.purpose else { return false }
-            return links.address(of: request.link) == address
-        }
-    }
-
     mutating func set(_ alarm: Alarm, at instant: Instant) { alarms.add(alarm, at: instant) }
 
     var nextAlarm: Instant { alarms.next }

@@ -103,7 +103,9 @@ struct OrderForwarder: ~Copyable {
             return .answer(order, .decided(.failed(failure)))
         }
         guard choice.node != ownership.localIndex else { return .decide(order) }
-        guard order.isForUser || order.terms.hopCount < Self.maximumHopCount else {
+        // A node that is about to end passes nothing on: nobody would learn what has become of it.
+        guard order.isForUser || order.terms.hopCount < Self.maximumHopCount && !replica.primacy.hasResigned
+        else {
             return .retry(order, after: .notPrimary)
         }
         return send(order, choice, route, over: &rpc, at: now)

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridIdentity
+import GridPlacement
 import GridReplication
 import GridStore
 import GridVersioning
@@ -109,11 +110,14 @@ struct OrderJudge: Sendable {
     /// Whether the member that an earlier attempt went to has written one of the keys since.
     private func mayHaveBeenMade(_ order: borrowing Order) -> Bool {
         guard let doubt = order.history.doubt(inheriting: order.terms) else { return false }
+        // One that has left may have passed the order on to any other.
+        let known = replica.ownership.table.members.map(\.id) + replica.completeness.absentees
+        let hasLeft = !known.contains { OriginTag(of: $0) == doubt.suspect }
         return order.decision.keys.contains { key in
             guard let held = store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version else {
                 return false
             }
-            return held.origin == doubt.suspect && held.timestamp > doubt.since
+            return (hasLeft || held.origin == doubt.suspect) && held.timestamp > doubt.since
         }
     }
 

@@ -117,10 +117,7 @@ struct WriteCoordinator: ~Copyable {
         let step: OrderStep
         if let refusal = refusal ?? order.decision.keys.lazy.compactMap(Replica.problem).first {
             step = .answer(order, .decided(.failed(refusal)))
-        } else if replica.ownership.ordering.ownerCount == 0 || replica.ownership.localIndex == nil
-            || replica.primacy.hasResigned
-        {
-            // A node that is about to end passes nothing on: nobody would learn what has become of it.
+        } else if replica.ownership.ordering.ownerCount == 0 || replica.ownership.localIndex == nil {
             step = .answer(order, .notPrimary)
         } else {
             step = .route(order)
