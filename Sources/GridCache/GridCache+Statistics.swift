@@ -73,8 +73,8 @@ extension GridCache {
         public var abandonedCopyCount: UInt64 = 0
         /// Entries whose local replica was found to differ from another owner's.
         public var repairedEntryCount: UInt64 = 0
-/// What this member adds to its wall clock, because that is behind the clocks of the others.
-public var clockCorrection = Duration.zero
+        /// What this member adds to its wall clock, because that is behind the clocks of the others.
+        public var clockCorrection = Duration.zero
         /// Of 16,384 slots, how many this member owns.
         public var ownedSlotCount = 0
         /// Owned slots that are fully synced; fewer than the owned slots during a handoff.
@@ -156,7 +156,7 @@ public var clockCorrection = Duration.zero
         statistics.slowedWriteCount = replica.slowedWriteCount
         statistics.abandonedCopyCount = replica.abandonedCopyCount
         statistics.repairedEntryCount = replica.repairedEntryCount
-statistics.clockCorrection = self.replica.clusterTime.correction
+        statistics.clockCorrection = self.replica.clusterTime.correction
         statistics.ownedSlotCount = self.replica.slots.ownedCount
         statistics.settledSlotCount = self.replica.slots.settledCount
         for outbox in self.replica.ownership.outboxes {

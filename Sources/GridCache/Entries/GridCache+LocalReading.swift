@@ -1,5 +1,5 @@
-import GridDriver
 internal import GridDeterminism
+import GridDriver
 internal import GridNode
 internal import GridRuntime
 internal import GridStore
@@ -79,7 +79,8 @@ extension GridCache {
             let wall = wall
             return replica.visitLocalValue(forKey: key, fingerprint, hasPassed: { $0 <= wall }, body).isAnswer
         }
-        return replica.visitLocalValue(forKey: key, fingerprint, hasPassed: { replica.hasPassed($0) }, body).isAnswer
+        return replica.visitLocalValue(forKey: key, fingerprint, hasPassed: { replica.hasPassed($0) }, body)
+            .isAnswer
     }
 }
 

@@ -17,7 +17,7 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
     /// When the timer fires.
     private var alarm = Instant.distantFuture
     private let clock = SystemClock()
-private let clusterTime: ClusterTime
+    private let clusterTime: ClusterTime
     private var machine: Machine
     /// What the machine wants and has not got yet.
     private var effects = Machine.Effects()
@@ -30,13 +30,14 @@ private let clusterTime: ClusterTime
 
     /// Makes a driver on the current loop, which alone uses `transport` from now on.
     init(
-        _ machine: consuming Machine, following clusterTime: ClusterTime, on loop: EventLoop, over transport: LinkTransport,
+        _ machine: consuming Machine, following clusterTime: ClusterTime, on loop: EventLoop,
+        over transport: LinkTransport,
         performOthers: @escaping (inout Machine.Effects) -> Void
     ) {
         precondition(loop.isCurrent, "a driver is made on its own loop, \(loop.name)")
         self.loop = loop
         self.machine = machine
-self.clusterTime = clusterTime
+        self.clusterTime = clusterTime
         self.performOthers = performOthers
         self.transport = transport
         timer = LoopTimer(on: loop)
@@ -75,7 +76,8 @@ self.clusterTime = clusterTime
     @discardableResult
     func run<Result>(_ event: (inout Machine, Moment, inout Machine.Effects) -> Result) -> Result {
         precondition(loop.isCurrent, "a machine is driven on its own loop, \(loop.name)")
-        let result = event(&machine, clusterTime.adjust(Moment(instant: loop.now, wall: clock.wall)), &effects)
+        let result = event(
+            &machine, clusterTime.adjust(Moment(instant: loop.now, wall: clock.wall)), &effects)
         performEffects()
         return result
     }

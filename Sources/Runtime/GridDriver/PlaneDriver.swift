@@ -35,7 +35,7 @@ package final class PlaneDriver: @unchecked Sendable {
         onDissent: @escaping (NodeAddress) -> Void
     ) {
         let clusterTime = plane.replica.clusterTime
- driver = MachineDriver(plane, following: clusterTime, on: loop, over: transport) { [self] effects in
+        driver = MachineDriver(plane, following: clusterTime, on: loop, over: transport) { [self] effects in
             if !effects.wokenOutboxes.isEmpty { onWoken(effects.wokenOutboxes) }
             if let dissenter = effects.dissenter { onDissent(dissenter) }
             for completed in effects.completed { complete(completed) }

@@ -11,5 +11,7 @@ extension Replica {
     }
 
     /// Whether ``wall`` has reached `time`; see ``GridRuntime/SystemClock/hasPassed(_:)``.
-    package func hasPassed(_ time: WallTime) -> Bool { clusterTime.isFollowed ? time <= wall : SystemClock().hasPassed(time) }
+    package func hasPassed(_ time: WallTime) -> Bool {
+        clusterTime.isFollowed ? time <= wall : SystemClock().hasPassed(time)
+    }
 }

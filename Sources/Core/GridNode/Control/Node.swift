@@ -35,7 +35,7 @@ package struct Node: ~Copyable, LinkOwner {
         static let fences: UInt8 = 20
         /// The sender is handing over in order to leave; it has no content.
         static let departure: UInt8 = 21
-        /// A placement's fingerprint: has the receiver handed over everything that it has for the sender under it?
+        /// Asks, with a placement's fingerprint, whether the receiver has handed over all that it has for the sender.
         static let handoffQuestion: UInt8 = 22
         /// The same fingerprint, if it has; otherwise there is no answer.
         static let handoffAnswer: UInt8 = 23

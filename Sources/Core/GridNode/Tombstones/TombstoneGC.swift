@@ -8,10 +8,11 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// Decides when tombstones may go, and gives up the entries that could outlive theirs. See <doc:Tombstones>.
+/// Decides when tombstones may go, and gives up the entries that could outlive theirs.
 ///
 /// Tombstones go early by a ``HorizonAgreement``, or after their grace period unless ``TombstoneRetention`` keeps them. Entries go
 /// when this node was apart for too long, as the ``Lineage`` tells, or could not hand them over, as ``FormerSlots`` does.
+/// See <doc:Tombstones>.
 struct TombstoneGC: Sendable {
     /// How often the node gave up old entries, because it had been apart from others for longer than deletions are remembered.
     private(set) var separationCount: UInt64 = 0

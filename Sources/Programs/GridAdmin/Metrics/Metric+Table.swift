@@ -93,7 +93,7 @@ extension Metric {
             .gauge, "gridcache_clock_correction_seconds",
             "What this node adds to its wall clock, which is behind the cluster's; normally 0."
         ) { .seconds($0.cache.clockCorrection) },
-Metric(.counter, "gridcache_accepted_writes_total", "Writes accepted by this node.") {
+        Metric(.counter, "gridcache_accepted_writes_total", "Writes accepted by this node.") {
             .count($0.cache.acceptedWriteCount)
         },
         Metric(

@@ -1,7 +1,7 @@
-import GridDriver
 import GridCollections
 import GridCommands
 import GridDeterminism
+import GridDriver
 import GridIdentity
 import GridNode
 import GridReplication
