@@ -68,10 +68,10 @@ struct Handoff: Sendable {
                 isKnown
                 ? replica.store.digests(asOf: WallTime(milliseconds: 0)).filled(among: .all) : SlotSet()
         }
-        // What another leaver has given to this one has no other way to those who stay.
-        if replica.isLeaving { ownedRecently.formUnion(replica.slots.drainingSlots) }
-        effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently)
-        ownedRecently.formUnion(new.localSlots)
+        // What a leaver has given to this node ahead of time may have no other way to those who own it now.
+        let strays = replica.slots.drainingSlots.subtracting(ownedRecently)
+        effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently, strays: strays)
+        ownedRecently.formUnion(strays.union(new.localSlots))
         effects.wokenOutboxes += change.rerouteCarried(by: replica)
         poll = HandoffPoll(new, at: now.instant)
     }

@@ -47,10 +47,10 @@ struct OwnershipChange {
     /// The first of the former owners who is still there hands a slot over; the others look afterwards whether they have more.
     ///
     /// `ownedRecently`: slots that this node owned before, or of which it was given something before it had joined, and that may
-    /// not have reached those who own them.
-    func enqueueHandOvers(ownedRecently: SlotSet = SlotSet()) -> [Outbox] {
+    /// not have reached those who own them. `strays`: slots of which it was given something without owning them; any owner may lack that.
+    func enqueueHandOvers(ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet()) -> [Outbox] {
         let none = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
-        var (first, later) = (none, none)
+        var (first, later) = (none, strays.isEmpty ? none : new.shares(of: strays))
         for slot in old.localSlots.union(ownedRecently).sorted {
             let formerOwners = old.table.owners(of: slot)
             let isFirst = formerOwners.first { laterIndexes[Int($0)] != nil } == old.localIndex
