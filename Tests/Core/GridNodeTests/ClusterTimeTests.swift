@@ -17,7 +17,8 @@ struct ClusterTimeTests {
     private func correction(leads: [Int], peerCount: Int? = nil) -> UInt64 {
         for (peer, lead) in leads.enumerated() {
             time.hear(
-                moment(1, off: lead).wall, from: "\(peer)", peerCount: peerCount ?? leads.count, at: moment(1)
+                moment(1, off: lead).wall, from: "\(peer)", peerCount: peerCount ?? leads.count,
+                stamped: moment(1).wall, at: moment(1)
             )
         }
         time.review(at: moment(2))
@@ -32,6 +33,21 @@ struct ClusterTimeTests {
             ([3_600_000, 3_600_000], 3_599_750), ([2_000], 1_750), ([3_600_000], 0), ([-2_000, -2_000], 0),
         ] as [([Int], UInt64)])
     func following(leads: [Int], expected: UInt64) { #expect(correction(leads: leads) == expected) }
+
+    @Test("A node accepts the stamps of a clock that the median accepts, and follows none beyond")
+    func leader() {
+        #expect(correction(leads: [600, 200]) == 350)
+        #expect(correction(leads: [800, 200]) == 0)
+    }
+
+    @Test("A time that is no longer followed stays near the stamps that were given by it")
+    func outvoted() {
+        #expect(correction(leads: [2_000]) == 1_750)
+
+        time.hear(moment(2).wall, from: "c", peerCount: 2, stamped: moment(2, off: 1_750).wall, at: moment(2))
+
+        #expect(time.adjust(moment(2)).wall == moment(2, off: 1_500).wall)
+    }
 
     @Test("The first peer that is heard of several is not followed")
     func few() { #expect(correction(leads: [2_000], peerCount: 4) == 0) }

@@ -252,7 +252,8 @@ package struct Node: ~Copyable, LinkOwner {
                 into: &membershipEffects)
             if let peer = links.peer(of: link), peer != id {
                 replica.clusterTime.hear(
-                    clock.wall, from: peer.name, peerCount: membership.liveMemberCount - 1, at: now)
+                    clock.wall, from: peer.name, peerCount: membership.liveMemberCount - 1,
+                    stamped: replica.clock.latest.wall, at: now)
             }
             perform(at: now, into: &effects)
         case MessageKind.lineage:

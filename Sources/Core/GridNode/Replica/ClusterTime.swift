@@ -5,8 +5,8 @@ import Synchronization
 /// Keeps a node whose wall clock is behind close to the time of the others; all threads share it.
 ///
 /// Such a node would refuse every stamp of its peers. So its time never falls more than half of the permitted offset behind the
-/// median of the latest peers that it has heard, which goes on by the monotonic clock. A follower stays that far behind, so
-/// nodes that only follow each other come back to their own clocks. See <doc:Versioning>.
+/// latest clock whose stamps the median of its peers accepts; that goes on by the monotonic clock. A follower stays that far
+/// behind, so nodes that only follow each other come back to their own clocks. See <doc:Versioning>.
 package final class ClusterTime: Sendable {
     private struct Sample: Sendable {
         let peer: String
@@ -22,14 +22,15 @@ package final class ClusterTime: Sendable {
     /// When half of the clocks say one thing and half another, the later ones are followed up to this lead.
     private static let maximumDisputedLead = Duration.seconds(60)
 
-    private let slack: Duration
+    /// Half of the permitted offset, in milliseconds.
+    private let slack: Int64
     /// The latest last.
     private let samples = Locked<[Sample]>([])
     /// The earliest time that this node goes by, minus its monotonic clock.
     private let floorSkew = Atomic<Int64>(.min)
     private let correctionInMilliseconds = Atomic<UInt64>(0)
 
-    init(maximumOffset: Duration) { slack = maximumOffset / 2 }
+    init(maximumOffset: Duration) { slack = Int64(maximumOffset.wholeMilliseconds / 2) }
 
     /// How far the wall clock was behind at the latest ``review(at:)``.
     package var correction: Duration { .milliseconds(correctionInMilliseconds.load(ordering: .relaxed)) }
@@ -58,7 +59,9 @@ package final class ClusterTime: Sendable {
     }
 
     /// One of `peerCount` other live members has said what time it is.
-    func hear(_ wall: WallTime, from peer: String, peerCount: Int, at now: Moment) {
+    ///
+    /// `stamped`: the time of the latest stamp here, which a time that is no longer followed does not fall far behind.
+    func hear(_ wall: WallTime, from peer: String, peerCount: Int, stamped: WallTime, at now: Moment) {
         let instant = Self.milliseconds(of: now.instant)
         samples.withLock { samples in
             samples.removeAll { $0.peer == peer || $0.heardAt + Self.sampleLifetime <= now.instant }
@@ -69,8 +72,10 @@ package final class ClusterTime: Sendable {
             let skews = samples.map(\.skew).sorted(by: >)
             let (half, most) = (skews.count / 2, (skews.count + 1) / 2)
             let limit = Int64((now.wall + Self.maximumDisputedLead).milliseconds) - instant
-            let skew = skews[half] <= limit ? skews[half] : most < skews.count ? skews[most] : nil
-            floorSkew.store(skew.map { $0 - Int64(slack.wholeMilliseconds) } ?? .min, ordering: .relaxed)
+            let median = skews[half] <= limit ? skews[half] : most < skews.count ? skews[most] : nil
+            let leader = median.flatMap { median in skews.first { $0 <= median + 2 * slack } }
+            let kept = min(floorSkew.load(ordering: .relaxed), Int64(stamped.milliseconds) - instant - slack)
+            floorSkew.store(max(leader.map { $0 - slack } ?? .min, kept), ordering: .relaxed)
         }
     }
 
