@@ -20,6 +20,8 @@ DETOUR_SECONDS, CLOCK_CORRECTION_SECONDS, MTU_RECOVERY_SECONDS = 5, 5, 2
 FIRST_SYNC_SECONDS = 3
 MINIMUM_SHARE_BEFORE_EVICTION = 0.9
 SMALL_MTU = 1280
+# What a process may have resident: a share of its limit, and a constant for the program and its buffers.
+RESIDENT_SHARE, RESIDENT_CONSTANT_MEBIBYTES = 1.10, 48
 
 
 @dataclass(frozen=True)
@@ -257,6 +259,31 @@ def one_hash_tag(trial: Trial) -> None:
     trial.findings.append("nothing was evicted after 150 % of the limit was written")
 
 
+def resident_memory(trial: Trial) -> None:
+    """Resident memory stays within its bound while value sizes shift, and through a join and a leave."""
+    mebibytes = round(trial.vary(256))
+    trial.start(count=2, copies=2, flags=["--storage-max-memory-mb", str(mebibytes), "--leave-timeout", "30s"])
+    nodes = list(trial.cluster.nodes)
+
+    def fill(size: int, share: float) -> None:
+        keys = [f"{trial.dice.random()}" for _ in range(round(share * mebibytes * 2**20 / size))]
+        with closing(nodes[0].resp()) as client:
+            client.store(keys, trial.dice.randbytes(size))
+
+    for size in (1_000, round(trial.vary(40_000)), 2_000, 40_000):
+        fill(size, 1.2)
+    nodes.append(trial.join(NAMES[2]))
+    fill(40_000, 2)
+    trial.cluster.settle()
+    peak = nodes[0].peak_resident_bytes()
+    trial.cluster.leave(nodes[0])
+    trial.cluster.settle()
+    peak = max(peak, *(node.peak_resident_bytes() for node in nodes[1:])) / 2**20
+    bound = RESIDENT_SHARE * mebibytes + RESIDENT_CONSTANT_MEBIBYTES
+    trial.figures.append(f"at most {peak:.0f} MiB resident with a limit of {mebibytes} MiB")
+    trial.require(peak <= bound, f"that is more than {bound:.0f} MiB")
+
+
 def fresh_cluster(trial: Trial) -> None:
     """Nodes that start together with one list of seeds have synced all slots within 3 s."""
     cluster = trial.make_cluster()
@@ -354,4 +381,5 @@ CASES = (
     Case(partition),
     Case(packet_loss),
     Case(rolling_restart),
+    Case(resident_memory, memories=["room"]),
 )

@@ -80,6 +80,10 @@ class Node:
         samples = (line.rsplit(" ", 1) for line in lines)
         return {name.removeprefix("gridcache_"): float(value) for name, value in samples}
 
+    def peak_resident_bytes(self) -> int:
+        status = Path(f"/proc/{self.process.pid}/status").read_text()
+        return int(status.split("VmHWM:")[1].split()[0]) * 1024
+
     def require_alive(self) -> None:
         if (status := self.process.poll()) is not None:
             raise CheckError(f"{self.name} ended with status {status}")

@@ -14,7 +14,7 @@ final class MemoryPool: Sendable {
     /// Larger blocks are mapped on their own.
     private static let largestByteCount = regionByteCount / 4
     /// How much the system gets back at a time, about: that takes it a millisecond.
-    private static let returnedByteCount = 16 << 20
+    static let returnedByteCount = 16 << 20
 
     private let shelves = Locked(MemoryShelves())
 
@@ -29,7 +29,10 @@ final class MemoryPool: Sendable {
     func allocate(byteCount: Int) -> UnsafeMutableRawPointer {
         let size = MemoryBlock.rounded(MemoryBlock.headerByteCount + byteCount)
         guard size > Self.largestByteCount else {
-            return unsafe shelves.withLock { shelves in shelves.take(byteCount: size) }.memory
+            let (block, hasSurplus) = shelves.withLock { ($0.take(byteCount: size), $0.hasSurplus) }
+            // Until the next sweep, the holes that smaller blocks have left would add up.
+            if hasSurplus { _ = giveBack(byteCount: size) }
+            return unsafe block.memory
         }
         let block = MemoryRegion(byteCount: size + MemoryBlock.granuleByteCount).firstBlock
         block.set(byteCount: size, .mapped)
@@ -55,9 +58,9 @@ final class MemoryPool: Sendable {
     /// It is not done at once when a block is freed, because the next write may need it.
     ///
     /// - Returns: whether there may be more.
-    func giveBack() -> Bool {
+    func giveBack(byteCount wanted: Int = returnedByteCount) -> Bool {
         var byteCount = 0
-        while byteCount < Self.returnedByteCount {
+        while byteCount < wanted {
             // Meanwhile nobody else has the block, and nobody waits.
             guard let block = shelves.withLock({ $0.takeResident() }) else { return false }
             byteCount += block.byteCount

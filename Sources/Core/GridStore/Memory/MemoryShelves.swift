@@ -2,16 +2,30 @@
 struct MemoryShelves: ~Copyable {
     /// From this size on a block has a whole page of the system in it.
     private static let smallestReturnedByteCount = 8_192
+    private static let toleratedByteCount = 2 << 20
 
     private(set) var regions: [MemoryRegion] = []
     /// Blocks that may be filled with memory, which are taken first.
     private var resident = MemoryShelf(largestByteCount: MemoryPool.regionByteCount)
     private var returned = MemoryShelf(largestByteCount: MemoryPool.regionByteCount)
+    /// What the resident blocks have that are worth giving back.
+    private var idleByteCount = 0
+    private var takenByteCount = 0
+    /// The most that was taken since nothing was idle.
+    private var peakByteCount = 0
+
+    /// Whether idle blocks make the pool larger than it ever had to be: they are too small for what is asked for now.
+    var hasSurplus: Bool {
+        takenByteCount + idleByteCount > peakByteCount + peakByteCount / 64 + Self.toleratedByteCount
+    }
 
     /// Takes a block, and leaves what is too much of it.
     mutating func take(byteCount: Int) -> MemoryBlock {
         let block = resident.take(byteCount: byteCount) ?? returned.take(byteCount: byteCount) ?? newRegion()
         let (use, rest) = (block.use, block.byteCount - byteCount)
+        idleByteCount -= Self.idleByteCount(of: block)
+        takenByteCount += byteCount
+        peakByteCount = max(peakByteCount, takenByteCount)
         block.set(byteCount: byteCount, .taken)
         if rest > 0 {
             block.following.set(byteCount: rest, use)
@@ -22,8 +36,13 @@ struct MemoryShelves: ~Copyable {
 
     /// Takes the largest block that is worth giving back to the system.
     mutating func takeResident() -> MemoryBlock? {
-        let block = resident.takeLargest(notBelow: Self.smallestReturnedByteCount)
-        block?.set(byteCount: block?.byteCount ?? 0, .taken)
+        guard let block = resident.takeLargest(notBelow: Self.smallestReturnedByteCount) else {
+            peakByteCount = takenByteCount
+            return nil
+        }
+        idleByteCount -= block.byteCount
+        takenByteCount += block.byteCount
+        block.set(byteCount: block.byteCount, .taken)
         return block
     }
 
@@ -31,6 +50,7 @@ struct MemoryShelves: ~Copyable {
     mutating func release(_ block: MemoryBlock, as use: MemoryBlock.Use) {
         precondition(!block.isFree, "a block of \(block.byteCount) bytes is freed twice")
         var (first, byteCount, use) = (block, block.byteCount, use)
+        takenByteCount -= byteCount
         let following = block.following
         if following.isFree {
             withdraw(following)
@@ -48,11 +68,17 @@ struct MemoryShelves: ~Copyable {
     }
 
     private mutating func put(_ block: MemoryBlock) {
+        idleByteCount += Self.idleByteCount(of: block)
         if block.use == .resident { resident.insert(block) } else { returned.insert(block) }
     }
 
     private mutating func withdraw(_ block: MemoryBlock) {
+        idleByteCount -= Self.idleByteCount(of: block)
         if block.use == .resident { resident.remove(block) } else { returned.remove(block) }
+    }
+
+    private static func idleByteCount(of block: MemoryBlock) -> Int {
+        block.use == .resident && block.byteCount >= smallestReturnedByteCount ? block.byteCount : 0
     }
 
     /// Takes another region, whose only block ends before a header that is never free.
@@ -65,11 +91,14 @@ struct MemoryShelves: ~Copyable {
 
     /// Checks that the blocks of every region lie side by side, and that no two free ones do.
     func checkInvariants() {
+        var (taken, idle) = (0, 0)
         for region in regions {
             var block = region.firstBlock
             var sum = MemoryBlock.granuleByteCount
             while block.byteCount > 0 {
                 sum += block.byteCount
+                taken += block.isFree ? 0 : block.byteCount
+                idle += Self.idleByteCount(of: block)
                 let following = block.following
                 precondition(
                     following.preceding?.address == block.address, "a block does not know its neighbour")
@@ -78,5 +107,7 @@ struct MemoryShelves: ~Copyable {
             }
             precondition(sum == MemoryPool.regionByteCount, "the blocks of a region have \(sum) bytes")
         }
+        precondition(taken == takenByteCount, "\(taken) bytes are taken, not \(takenByteCount)")
+        precondition(idle == idleByteCount, "\(idle) bytes are idle, not \(idleByteCount)")
     }
 }
