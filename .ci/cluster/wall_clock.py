@@ -27,9 +27,6 @@ class WallClock:
             "FAKETIME_DONT_FAKE_MONOTONIC=1",
             "FAKETIME_FORCE_MONOTONIC_FIX=0",
             "NO_FAKE_STAT=1",
-            # The library adds a variable in the first program that loads it. A Swift program whose
-            # environment has grown before `main` finds no arguments, so another program goes first.
-            tool("env"),
         )
         self.set_offset(0)
 

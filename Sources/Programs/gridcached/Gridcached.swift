@@ -17,7 +17,7 @@ import GridYAML
     }
 
     private static func run() async -> ExitStatus {
-        var arguments = Array(CommandLine.arguments.dropFirst())
+        var arguments = processArguments()
         if let command = DescriptionCommand(arguments) { return command.run() }
         let task = ProgramTask(takingFrom: &arguments)
         let environment = environmentVariables()

@@ -29,6 +29,17 @@ package func readWholeFile(_ path: String) throws(FileProblem) -> [UInt8] {
     throw .tooLarge(maximumByteCount: limit)
 }
 
+/// The arguments of this process, without the name of the program.
+///
+/// Swift's runtime finds none when a preloaded library, such as libfaketime, has set a variable before `main`.
+package func processArguments() -> [String] {
+    guard CommandLine.arguments.isEmpty, let line = try? readWholeFile("/proc/self/cmdline") else {
+        return Array(CommandLine.arguments.dropFirst())
+    }
+    let words = line.split(separator: 0, omittingEmptySubsequences: false)
+    return words.dropFirst().dropLast().map { String(decoding: $0, as: UTF8.self) }
+}
+
 /// The environment variables of this process; call it before there are threads that change them.
 package func environmentVariables() -> [(String, String)] {
     var variables: [(String, String)] = []
