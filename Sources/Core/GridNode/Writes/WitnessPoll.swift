@@ -101,7 +101,7 @@ struct WitnessPoll: ~Copyable {
         _ testimony: Testimony?, from node: UInt16, about index: Int, for key: Key, over rpc: inout PeerRPC,
         at now: Moment
     ) -> OrderStep? {
-        let kinship = replica.kinship
+        let (kinship, store) = (replica.kinship, replica.store)
         let isOver = polls.update(key) { poll in
             guard let testimony else {
                 poll.round.giveUp(node, over: &rpc)
@@ -111,10 +111,16 @@ struct WitnessPoll: ~Copyable {
             poll.tally.add(testimony, of: node)
             if testimony.isSettled { poll.isSettled = true }
             let name = poll.inquiries[index].key
-            if testimony.holdsKey, !poll.round.ownership.table.owns(node, KeySlot(of: name.span)) {
+            let slot = KeySlot(of: name.span)
+            if testimony.holdsKey, !poll.round.ownership.table.owns(node, slot) {
                 poll.findings.holders.append((name, node))
             }
+            // What was evicted here may have replaced the entry of a witness that has missed changes.
+            let isDoubted =
+                poll.inquiries[index].known == nil
+                && poll.round.ownership.outboxes[Int(node)]?.isDoubted(slot) == true
             if let entry = testimony.entry, testimony.marks.isEmpty || kinship.trusts(testimony.marks),
+                !isDoubted || entry.metadata.version.timestamp.packed > store.evictedStamp(in: slot),
                 poll.entries[index].map({ $0.metadata.version < entry.metadata.version }) ?? true
             {
                 poll.entries[index] = entry

@@ -174,6 +174,11 @@ package final class Outbox: Sendable {
 
     package func noteMissed(_ slots: SlotSet) { state.withLock { $0.noteMissed(slots) } }
 
+    /// Whether the owner may hold values of the slot that changes have replaced which it missed by a fault.
+    package func isDoubted(_ slot: KeySlot) -> Bool {
+        state.withLock { $0.isDoubted(slot, wasLost: lostAt != .zero) }
+    }
+
     /// It is known what the owner lacks of a slot: it will be sent.
     package func finishComparison(of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection) {
         state.withLock { $0.finishComparison(of: slot, isHandOver: isHandOver, lacking: selection) }

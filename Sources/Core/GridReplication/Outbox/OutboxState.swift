@@ -65,6 +65,8 @@ struct OutboxState: Sendable {
     var slots = RepairQueue()
     /// The slots of which the owner has missed changes that nobody remembers by key; this node may have evicted them since.
     private var missed = SlotSet()
+    /// Those of them that are being compared.
+    private var doubted = SlotSet()
     /// What comparisons found that the owner lacks, or what it asked for.
     private var deliveries = Deliveries()
     /// The slots that were handed over, and of which the owner lacks nothing; it does not know yet.
@@ -277,9 +279,14 @@ struct OutboxState: Sendable {
 
     /// Removes and returns those of `slots` that are missed.
     mutating func takeMissed(among slots: SlotSet) -> SlotSet {
-        guard !missed.isEmpty else { return missed }
-        defer { missed = missed.subtracting(slots) }
-        return missed.intersection(slots)
+        doubted = missed.isEmpty ? missed : missed.intersection(slots)
+        if !doubted.isEmpty { missed = missed.subtracting(slots) }
+        return doubted
+    }
+
+    /// Whether the owner has missed changes of the slot by a fault, and has yet to discard what they may have replaced.
+    func isDoubted(_ slot: KeySlot, wasLost: Bool) -> Bool {
+        (wasLost || overflowCount > 0) && (missed.contains(slot) || doubted.contains(slot))
     }
 
     mutating func beginComparison() -> (slots: SlotSet, reason: RepairReason)? {
@@ -288,6 +295,7 @@ struct OutboxState: Sendable {
 
     mutating func finishComparison(of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection) {
         slots.finish(slot)
+        doubted.remove(slot)
         if selection != .nothing {
             deliveries.append(SlotDelivery(slot: slot, selection: selection, isHandOver: isHandOver))
         } else if isHandOver {
@@ -297,6 +305,7 @@ struct OutboxState: Sendable {
 
     mutating func finishComparison(ofEmpty slots: SlotSet, isHandOver: Bool) {
         self.slots.finish(slots)
+        if !doubted.isEmpty { doubted = doubted.subtracting(slots) }
         if isHandOver { complete.formUnion(slots) }
     }
 
