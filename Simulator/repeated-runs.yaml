@@ -213,3 +213,24 @@ runs:
   - scenario: Simulator/regressions/random-51740.json
     seed: 51740
     cause: a bounded read was proven while a member that is no owner still held the entry
+  - scenario: Simulator/regressions/random-70063.json
+    seed: 70063
+    cause: a member kept a value whose replacement it had missed and the other owners had evicted
+  - scenario: Simulator/regressions/random-71078.json
+    seed: 71078
+    cause: a write timed out because the connection to a member that had just left was closed before its answer
+  - scenario: Simulator/regressions/random-71516.json
+    seed: 71516
+    cause: an edit was applied twice after a leaving member had passed it on
+  - scenario: Simulator/regressions/random-72149.json
+    seed: 72149
+    cause: a node's time fell far behind its stamps when the clock that it followed was outvoted
+  - scenario: Simulator/regressions/random-72191.json
+    seed: 72191
+    cause: entries that a leaver had handed over ahead of time did not reach a member that joined meanwhile
+  - scenario: Simulator/regressions/random-72200.json
+    seed: 72200
+    cause: two clocks on either side of the median were too far apart, and neither was corrected
+  - scenario: Simulator/regressions/random-73244.json
+    seed: 73244
+    cause: a poll took a deleted value back from a returned member after the tombstone had been evicted

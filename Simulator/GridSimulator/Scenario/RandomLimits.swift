@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDeterminism
+import GridReplication
 import GridStore
 
 /// Limits that a seed chooses so small that a cluster meets them within a minute.
@@ -43,6 +44,38 @@ extension Scenario {
         workload.writePercentage = chance.next(below: 2) * chance.next(below: 10)
         workload.deletePercentage = 10
         workload.conditionalPercentage = 0
+    }
+
+    /// Deletes more keys while a member is away than the others have room to remember.
+    mutating func crowdTombstones(_ stream: RandomStream) {
+        var chance = stream
+        limitMemory()
+        nodeCount = 3
+        replicaCount = 2 + chance.next(below: 2)
+        comparesCopies = true
+        randomFaults = nil
+        // Thousands of slots are compared afterwards, eight in a round trip.
+        network = NetworkConditions()
+        outboxKeyCount = nil
+        duration = .seconds(30)
+        let (member, length) = (
+            [chance.next(below: nodeCount)], chance.duration(in: .seconds(15) ... .seconds(20))
+        )
+        timeline = [
+            TimedFault(
+                at: .seconds(8), chance.next(below: 2) == 0 ? .pause(member, length) : .clog(member, length))
+        ]
+        workload.clientCount = 16
+        workload.failsOver = true
+        workload.keyCount = 30_000
+        workload.keyChoice.distribution = .hotspot
+        workload.valueSizes = ValueSizes(1_024...4_096)
+        workload.operationsPerSecond = 2_000
+        workload.writePercentage = 15
+        workload.deletePercentage = 75
+        workload.conditionalPercentage = 0
+        (workload.writeConcern, workload.readLevel) = (.one, .one)
+        (workload.boundedPercentage, workload.tokenPercentage) = (0, 0)
     }
 
     /// Gives each member the least memory that it can have.

@@ -57,6 +57,8 @@ extension Scenario {
             if hasLimits { scenario.outlastTombstones(random.stream(.scenario, 7)) }
         } else if kind.next(below: 3) == 0 {
             scenario.healEarly()
+        } else if kind.next(below: 40) == 0, hasLimits {
+            scenario.crowdTombstones(random.stream(.scenario, 10))
         }
         return scenario
     }
