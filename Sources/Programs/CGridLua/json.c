@@ -29,6 +29,7 @@ static int choose(lua_State *lua) {
     int *options = lua_touserdata(lua, lua_upvalueindex(1));
     luaL_argcheck(lua, lua_gettop(lua) <= count, count + 1, "found too many arguments");
     lua_settop(lua, count);
+    run_of(lua)->has_changed_state = 1;
     for (int index = 1; index <= count; index++) {
         const struct option *known = &known_options[first + index - 1];
         int *value = &options[first + index - 1];

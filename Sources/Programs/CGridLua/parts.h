@@ -14,8 +14,11 @@ struct run {
     // The reply of the latest command. It is here so that it is freed, however the script ends.
     cgrid_lua_buffer answer;
     size_t memory;
-    // By the clock of the processor, in nanoseconds.
+    // The nanoseconds that count towards the limit, up to when `began` was read.
+    size_t duration;
+    // By the clock on the wall, or by that of the processor once the run `is_timed`.
     size_t began;
+    int is_timed;
     // By the clock on the wall: before, the time cannot be over.
     size_t next_look;
     // Since the last look at a clock.
@@ -24,6 +27,9 @@ struct run {
     int outcome;
     // Whether the script has chosen version 3 of the protocol, where nothing is `nil` and not `false`.
     int speaks_three;
+    // Whether the script cannot run in the state that its thread keeps, and whether it has changed that state.
+    int needs_own_state;
+    int has_changed_state;
 };
 
 struct run *run_of(lua_State *lua);
@@ -37,6 +43,9 @@ void take_steps(lua_State *lua, size_t count);
 
 // Compiles a text and leaves it, or why it is no script, on the stack; returns whether it did.
 int load_text(lua_State *lua, const char *text, size_t count, const char *name);
+
+// Whether the function at the top of the stack can change nothing that a later script in the same state would see.
+int is_isolated(lua_State *lua);
 
 // A text that grows in memory of Lua, which stands at `place` of the stack.
 struct text {

@@ -15,8 +15,15 @@ static void append(lua_State *lua, struct run *run, const void *bytes, size_t co
 static void append_text(lua_State *lua, struct run *run, const char *text) { append(lua, run, text, strlen(text)); }
 
 static void append_header(lua_State *lua, struct run *run, char marker, long long number) {
-    char line[32];
-    append(lua, run, line, (size_t)snprintf(line, sizeof line, "%c%lld\r\n", marker, number));
+    // Filled from behind; `snprintf` takes as long as a short script.
+    char line[32], *start = line + sizeof line;
+    *--start = '\n';
+    *--start = '\r';
+    unsigned long long rest = number < 0 ? -(unsigned long long)number : (unsigned long long)number;
+    do *--start = (char)('0' + rest % 10); while (rest /= 10);
+    if (number < 0) *--start = '-';
+    *--start = marker;
+    append(lua, run, start, (size_t)(line + sizeof line - start));
 }
 
 static void append_line(lua_State *lua, struct run *run, const char *marker, const char *text, size_t count) {

@@ -1,5 +1,6 @@
 #include "parts.h"
 
+#include <pthread.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,14 @@
 
 // So much of a text is compiled at a time.
 #define BYTES_PER_LOOK 256
+
+// It takes a system call to read the clock of the processor. So the beginning of a run counts by the clock on the wall, up to so many
+// nanoseconds.
+#define UNTIMED_DURATION 1000000
+
+// The state that a thread keeps ends when it has more memory, and takes no longer script.
+#define KEPT_MEMORY (4 << 20)
+#define KEPT_SCRIPT_SIZE (64 << 10)
 
 static const size_t time_limit = (size_t)CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS * 1000000;
 
@@ -52,6 +61,12 @@ static size_t nanoseconds(clockid_t clock) {
 // The processor time of this thread: what others do on a busy machine does not count.
 static size_t processor_time(void) { return nanoseconds(CLOCK_THREAD_CPUTIME_ID); }
 
+// What counts towards the limit at `now`, by the clock on the wall.
+static size_t duration_at(const struct run *run, size_t now) {
+    if (run->is_timed) return run->duration + processor_time() - run->began;
+    return run->duration + (now - run->began < UNTIMED_DURATION ? now - run->began : UNTIMED_DURATION);
+}
+
 static int has_to_end(struct run *run, size_t step_count) {
     run->step_count += step_count;
     if (run->step_count < STEPS_PER_LOOK || run->outcome != CGRID_LUA_REPLIED) {
@@ -61,7 +76,12 @@ static int has_to_end(struct run *run, size_t step_count) {
     // It is much cheaper to ask how late it is, and the time of the processor passes no faster.
     size_t now = nanoseconds(CLOCK_MONOTONIC);
     if (now < run->next_look) return 0;
-    size_t duration = processor_time() - run->began;
+    size_t duration = duration_at(run, now);
+    if (!run->is_timed) {
+        run->duration = duration;
+        run->began = processor_time();
+        run->is_timed = 1;
+    }
     if (duration > time_limit) {
         run->outcome = CGRID_LUA_TOO_LONG;
         return 1;
@@ -182,30 +202,63 @@ static void append_failure(lua_State *lua, struct run *run) {
     append_error(lua, run, text, count);
 }
 
-static int run_protected(lua_State *lua) {
-    struct run *run = lua_touserdata(lua, 1);
-    // Until the script is compiled there is hardly anything to collect.
-    lua_gc(lua, LUA_GCSTOP, 0);
-    lua_pushcfunction(lua, describe_error);
-    push_texts(lua, "KEYS", run->task->keys, run->task->key_count);
-    push_texts(lua, "ARGV", run->task->arguments, run->task->argument_count);
-    open_sandbox(lua);
-    if (!load_script(lua, run->task->script)) {
-        lua_pushfstring(
-            lua, "ERR Error compiling script (new function): %s", lua_tostring(lua, -1));
-        size_t count;
-        const char *text = lua_tolstring(lua, -1, &count);
-        append_error(lua, run, text, count);
-        return 0;
-    }
+// Calls the script at the top of the stack, with `describe_error` below it, and appends its reply.
+static int call_script(lua_State *lua, struct run *run) {
     lua_sethook(lua, look, LUA_MASKCOUNT, INSTRUCTIONS_PER_LOOK);
-    int status = lua_pcall(lua, 0, 1, 2);
+    int status = lua_pcall(lua, 0, 1, -2);
     lua_sethook(lua, NULL, 0, 0);
     if (run->outcome != CGRID_LUA_REPLIED) return 0;
     // Handlers of errors do not run when memory is short.
     if (status == LUA_ERRMEM || status == LUA_ERRERR) return lua_error(lua);
     if (status) append_failure(lua, run); else append_reply(lua, run, 0);
     return 0;
+}
+
+static void set_arguments(lua_State *lua, const cgrid_lua_task *task) {
+    push_texts(lua, "KEYS", task->keys, task->key_count);
+    push_texts(lua, "ARGV", task->arguments, task->argument_count);
+}
+
+static int open_protected(lua_State *lua) {
+    // Until a script is compiled there is hardly anything to collect.
+    lua_gc(lua, LUA_GCSTOP, 0);
+    set_arguments(lua, &(cgrid_lua_task){0});
+    open_sandbox(lua);
+    return 0;
+}
+
+static int run_protected(lua_State *lua) {
+    struct run *run = run_of(lua);
+    open_protected(lua);
+    set_arguments(lua, run->task);
+    lua_pushcfunction(lua, describe_error);
+    if (load_script(lua, run->task->script)) return call_script(lua, run);
+    lua_pushfstring(lua, "ERR Error compiling script (new function): %s", lua_tostring(lua, -1));
+    size_t count;
+    const char *text = lua_tolstring(lua, -1, &count);
+    append_error(lua, run, text, count);
+    return 0;
+}
+
+// The registry has each script under its digest: compiled, or `false` if it needs a state of its own.
+static int run_kept_protected(lua_State *lua) {
+    struct run *run = run_of(lua);
+    lua_pushcfunction(lua, describe_error);
+    lua_getfield(lua, LUA_REGISTRYINDEX, run->task->digest);
+    if (lua_isnil(lua, -1)) {
+        lua_pop(lua, 1);
+        if (!load_script(lua, run->task->script) || !is_isolated(lua)) {
+            if (run->outcome != CGRID_LUA_REPLIED) return 0;
+            lua_pop(lua, 1);
+            lua_pushboolean(lua, 0);
+        }
+        lua_pushvalue(lua, -1);
+        lua_setfield(lua, LUA_REGISTRYINDEX, run->task->digest);
+    }
+    run->needs_own_state = !lua_isfunction(lua, -1);
+    if (run->needs_own_state) return 0;
+    set_arguments(lua, run->task);
+    return call_script(lua, run);
 }
 
 // Makes the limit that has ended a script its reply.
@@ -217,12 +270,88 @@ static void name_limit(struct run *run, int limit, const char *unit) {
     cgrid_lua_append(run->reply, text, (size_t)count);
 }
 
-// Has `body` do its work in a new state of Lua; returns how that ended, and appends the reason if it was a limit.
-static int run_limited(struct run *run, lua_CFunction body) {
-    lua_State *lua = lua_newstate(allocate, run);
+// Returns whether `body` came to its end; if not, a limit was reached.
+static int call_limited(lua_State *lua, struct run *run, lua_CFunction body) {
     int has_failed = !lua || lua_cpcall(lua, body, run);
     if (has_failed && run->outcome == CGRID_LUA_REPLIED) run->outcome = CGRID_LUA_TOO_BIG;
+    return !has_failed;
+}
+
+static void run_in_own_state(struct run *run, lua_CFunction body) {
+    run->memory = 0;
+    lua_State *lua = lua_newstate(allocate, run);
+    call_limited(lua, run, body);
     if (lua) lua_close(lua);
+}
+
+// The state that a thread keeps for scripts which leave nothing behind.
+struct kept_state {
+    lua_State *lua;
+    size_t memory;
+    char redis_version[64];
+};
+
+static pthread_key_t kept_key;
+static int has_kept_key;
+
+static void close_kept(struct kept_state *kept) {
+    if (!kept->lua) return;
+    struct run run = {.memory = kept->memory};
+    lua_setallocf(kept->lua, allocate, &run);
+    lua_close(kept->lua);
+    *kept = (struct kept_state){0};
+}
+
+static void end_kept(void *kept) {
+    close_kept(kept);
+    free(kept);
+}
+
+static void make_kept_key(void) { has_kept_key = !pthread_key_create(&kept_key, end_kept); }
+
+// NULL if the thread can keep none.
+static struct kept_state *kept_state(void) {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, make_kept_key);
+    if (!has_kept_key) return NULL;
+    struct kept_state *kept = pthread_getspecific(kept_key);
+    if (kept) return kept;
+    kept = calloc(1, sizeof *kept);
+    if (!kept || !pthread_setspecific(kept_key, kept)) return kept;
+    free(kept);
+    return NULL;
+}
+
+// Returns 0, having run nothing, when the script needs a state of its own.
+static int run_in_kept_state(struct run *run) {
+    struct kept_state *kept = kept_state();
+    if (!kept || run->task->script.count > KEPT_SCRIPT_SIZE) return 0;
+    if (strcmp(kept->redis_version, run->task->redis_version)) close_kept(kept);
+    run->memory = kept->memory;
+    int is_sound = 1;
+    if (kept->lua) {
+        lua_setallocf(kept->lua, allocate, run);
+    } else {
+        snprintf(kept->redis_version, sizeof kept->redis_version, "%s", run->task->redis_version);
+        kept->lua = lua_newstate(allocate, run);
+        is_sound = call_limited(kept->lua, run, open_protected);
+    }
+    is_sound = is_sound && call_limited(kept->lua, run, run_kept_protected);
+    kept->memory = run->memory;
+    int is_within_limits = run->outcome == CGRID_LUA_REPLIED || run->outcome == CGRID_LUA_ENDED;
+    if (!is_sound || !is_within_limits || run->has_changed_state || run->memory > KEPT_MEMORY) close_kept(kept);
+    return !run->needs_own_state;
+}
+
+static struct run begin_run(const cgrid_lua_task *task, size_t duration, cgrid_lua_buffer *reply) {
+    size_t now = nanoseconds(CLOCK_MONOTONIC);
+    return (struct run){
+        .task = task, .reply = reply, .duration = duration, .began = now,
+        .next_look = now + (duration < time_limit ? UNTIMED_DURATION : 0)};
+}
+
+// Returns how a run ended, and appends the reason if it was a limit.
+static int end_run(struct run *run) {
     cgrid_lua_free(&run->answer);
     if (run->outcome == CGRID_LUA_TOO_LONG) name_limit(run, CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS, "milliseconds");
     if (run->outcome == CGRID_LUA_TOO_BIG) name_limit(run, CGRID_LUA_MEMORY_LIMIT, "bytes of memory");
@@ -230,17 +359,11 @@ static int run_limited(struct run *run, lua_CFunction body) {
     return run->outcome;
 }
 
-static struct run begin_run(const cgrid_lua_task *task, size_t duration, cgrid_lua_buffer *reply) {
-    return (struct run){
-        .task = task, .reply = reply, .began = processor_time() - duration,
-        .next_look = nanoseconds(CLOCK_MONOTONIC) + (duration < time_limit ? time_limit - duration : 0)};
-}
-
 int cgrid_lua_run(const cgrid_lua_task *task, size_t *duration, cgrid_lua_buffer *reply) {
     struct run run = begin_run(task, *duration, reply);
-    int outcome = run_limited(&run, run_protected);
-    *duration = processor_time() - run.began;
-    return outcome;
+    if (!run_in_kept_state(&run)) run_in_own_state(&run, run_protected);
+    *duration = duration_at(&run, nanoseconds(CLOCK_MONOTONIC));
+    return end_run(&run);
 }
 
 static int check_protected(lua_State *lua) {
@@ -255,5 +378,6 @@ static int check_protected(lua_State *lua) {
 void cgrid_lua_check(cgrid_lua_text script, cgrid_lua_buffer *problem) {
     const cgrid_lua_task task = {.script = script};
     struct run run = begin_run(&task, 0, problem);
-    run_limited(&run, check_protected);
+    run_in_own_state(&run, check_protected);
+    end_run(&run);
 }

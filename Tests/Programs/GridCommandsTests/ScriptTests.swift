@@ -14,6 +14,30 @@ struct ScriptTests {
         return harness.sendRaw(request)
     }
 
+    @Test(
+        "Nothing that a script does to a library or a global is seen by the next one",
+        arguments: [
+            "string.len = nil", "local s = string; s.len = nil", "rawset(string, 'len', false)",
+            "_G.string.len = nil",
+            "getmetatable('').__index.len = nil", "loadstring('string.len = nil')()", "string = {}",
+            "tostring = nil",
+            "(function() return string end)().len = nil", "local t = {string}; t[1].len = nil",
+            "(false or string).len = nil",
+            "local s = string; local f = s.upper; s.len = nil",
+            "for k in pairs(string) do string[k] = nil end",
+            "function string.len() return 0 end", "cjson.encode_number_precision(1)",
+            "cjson['encode_number_precision'](1)",
+            "table.insert(KEYS, 'left')", "setmetatable(ARGV, {__index = function() return 'left' end})",
+        ])
+    func isolation(script: String) {
+        let probe = "return {string.len('abc'), cjson.encode(123), tostring(KEYS[1]), tostring(ARGV[1])}"
+        let expected = "*4\r\n:3\r\n$3\r\n123\r\n$3\r\nnil\r\n$3\r\nnil\r\n"
+
+        let replies = [probe, script, probe, script, probe].map { evaluate($0, "0") }
+
+        #expect(replies == [expected, "$-1\r\n", expected, "$-1\r\n", expected])
+    }
+
     /// Lets another client write a key just before the request with this number.
     private func interfere(with key: String, before number: Int) {
         var count = 0

@@ -63,7 +63,8 @@ enum {
     CGRID_LUA_TOO_BUSY,
 };
 
-// Runs a script in a state of its own and appends its reply, or its error, to `reply`. Adds the nanoseconds that it took to
+// Runs a script and appends its reply, or its error, to `reply`. One that can leave nothing behind is compiled once for each thread,
+// and shares a state with its like; any other gets a state of its own each time. Adds the nanoseconds that it took to
 // `duration`; those that are there before count towards the limit.
 int cgrid_lua_run(const cgrid_lua_task *task, size_t *duration, cgrid_lua_buffer *reply);
 
