@@ -39,7 +39,7 @@ let quic: Target.Dependency = .target(name: "GridQUIC", condition: .when(traits:
 
 let foundations: [Target] = [
     module("Sources/Foundations", "GridDeterminism"),
-    module("Sources/Foundations", "GridCollections", ["GridDeterminism"]),
+    module("Sources/Foundations", "GridCollections", ["GridDeterminism"], [lifetimes]),
 ]
 
 let core: [Target] = [

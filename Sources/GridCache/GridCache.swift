@@ -164,7 +164,8 @@ public final class GridCache: Sendable {
         let visit: Replica.LocalVisit = key.withCacheBytes { bytes in
             let stamp = replica.latestStamp(before: maximumStaleness, at: wall)
             guard replica.isComplete(KeySlot(of: bytes), upTo: stamp) else { return .elsewhere }
-            return replica.visitLocalEntry(forKey: bytes, at: wall) { found, _ in
+            return replica.visitLocalEntry(forKey: bytes, replica.fingerprint(of: bytes), at: wall) {
+                found, _ in
                 value = [UInt8](copying: found)
             }
         }

@@ -43,7 +43,9 @@ enum FrameAccount {
         case HandshakeKind.pong: "keepalive reply"
         case membershipKind: membership(Array(payload.dropFirst(prefixByteCount)))
         case lineageKind: "lineage"
-        case DataKind.replicate: "batch"
+        case DataKind.bundle: "requests"
+        case DataKind.bundleAnswer: "replies"
+        case DataKind.replicate, DataKind.replicateWithDeltas: "batch"
         case DataKind.replicated: "batch ack"
         case DataKind.read: "read"
         case DataKind.readAnswer: "read reply"

@@ -103,20 +103,9 @@ extension World {
         let replica = life.replica
         let wall = members[life.member].wall(at: now)
         life.isStoreUsed = true
-        switch request {
-        case .read(let key, .one, nil):
-            return replica.localAnswer(forKey: key.span, at: wall)
-        case .read, .boundedRead, .orderedRead, .transaction:
-            return nil
-        case .update(let update, let concern):
-            do throws(OperationFailure) {
-                guard let write = try replica.writeLocally(update, concern, at: wall) else { return nil }
-                for outbox in write.wokenOutboxes { post(.wokenOutbox(outbox), of: life) }
-                return .updated(UpdateResult(version: write.version))
-            } catch {
-                return .failed(error)
-            }
-        }
+        var woken: [Outbox] = []
+        defer { for outbox in woken { post(.wokenOutbox(outbox), of: life) } }
+        return LocalJudge(replica).answer(request, at: wall, waking: &woken)
     }
 
     /// A client is told the answer.

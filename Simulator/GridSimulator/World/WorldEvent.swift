@@ -53,4 +53,6 @@ enum WorldEvent {
 enum PlaneMail {
     case ownership(Ownership)
     case wokenOutbox(Outbox)
+    /// The iteration of its loop ends.
+    case bundles
 }

@@ -19,8 +19,13 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Requests to discard entries that evicted changes may have replaced.
     package static let discarding = Capabilities(rawValue: 16)
 
+    /// Bundles of requests.
+    package static let bundles = Capabilities(rawValue: 32)
+    /// Batches with deltas.
+    package static let deltas = Capabilities(rawValue: 64)
+
     /// What this code understands.
     package static let current: Capabilities = [
-        .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding,
+        .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .bundles, .deltas,
     ]
 }

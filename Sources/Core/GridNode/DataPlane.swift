@@ -4,6 +4,7 @@ import GridIdentity
 package import GridLink
 import GridPlacement
 package import GridReplication
+package import GridStore
 import GridVersioning
 package import GridWire
 
@@ -22,9 +23,12 @@ package struct DataPlane: ~Copyable, LinkOwner {
     package let replica: Replica
     package let configuration: DataPlaneConfiguration
     var rpc: PeerRPC
+    private let router: ReadRouter
     private var reads: ReadCoordinator
     private var boundedReads: BoundedReadCoordinator
     private var writes: WriteCoordinator
+    private var courier: Courier
+    private var bundles: BundleServer
     private(set) var sender: ReplicationSender
     private var receiver: ReplicationReceiver
     private var queries: ClusterQueries
@@ -38,9 +42,12 @@ package struct DataPlane: ~Copyable, LinkOwner {
         self.replica = replica
         self.configuration = configuration
         rpc = PeerRPC(local: local, clock: replica.clock, configuration: configuration)
+        router = ReadRouter(replica: replica, timeout: configuration.readTimeout)
         reads = ReadCoordinator(replica: replica, configuration: configuration)
         boundedReads = BoundedReadCoordinator(replica: replica, configuration: configuration)
         writes = WriteCoordinator(replica: replica, configuration: configuration)
+        courier = Courier(replica: replica, configuration: configuration)
+        bundles = BundleServer(replica: replica)
         fences = FlushCoordinator(replica: replica, configuration: configuration)
         sender = ReplicationSender(replica: replica, configuration: configuration)
         receiver = ReplicationReceiver(replica: replica, configuration: configuration)
@@ -62,14 +69,17 @@ package struct DataPlane: ~Copyable, LinkOwner {
         mutating get {
             rpc.skipObsoleteAlarms()
             var next = min(min(rpc.nextAlarm, sender.nextDeadline), rpc.links.nextDeadline ?? .distantFuture)
-            next = min(next, min(reads.nextDeadline, boundedReads.nextDeadline))
+            next = min(min(next, courier.nextDeadline), min(reads.nextDeadline, boundedReads.nextDeadline))
             next = min(next, min(writes.nextDeadline, min(fences.nextDeadline, queries.nextDeadline)))
             return next == .distantFuture ? nil : next
         }
     }
 
     /// How many operations of users and peers are under way.
-    package var operationCount: Int { reads.count + boundedReads.count + writes.count + fences.count }
+    @inline(__always)
+    package var operationCount: Int {
+        reads.count + boundedReads.count + writes.count + courier.count + fences.count
+    }
 
     /// Traps when a component contradicts itself.
     package func checkInvariants() {
@@ -80,6 +90,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         let waits = [
             (reads.count, reads.nextDeadline), (boundedReads.count, boundedReads.nextDeadline),
             (writes.count, writes.nextDeadline), (fences.count, fences.nextDeadline),
+            (courier.count, courier.nextDeadline),
         ]
         precondition(waits.allSatisfy { $0 == 0 || $1 != .distantFuture }, "an operation has no deadline")
     }
@@ -104,12 +115,22 @@ package struct DataPlane: ~Copyable, LinkOwner {
         for lost in rpc.links.superviseLinks(at: now.instant, into: &rpc.effects.links) {
             failRequests(on: lost.link, wereSent: lost.wasEstablished, at: now)
         }
+        courier.reachedDeadline(&reads, &writes, over: &rpc, at: now)
         writes.reachedDeadline(over: &rpc, at: now)
         resumeDegradedReads(at: now)
         reads.reachedDeadline(over: &rpc, at: now)
         boundedReads.reachedDeadline(over: &rpc, at: now)
         fences.reachedDeadline(over: &rpc, at: now)
         queries.reachedDeadline(over: &rpc, at: now)
+        rpc.flush()
+    }
+
+    /// Sends the requests that were gathered for other members; due once the driver has begun all that it has at hand.
+    package mutating func sendBundles(at now: Moment, into effects: inout DataPlaneEffects) {
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
+        courier.dispatch(&reads, &writes, over: &rpc, at: now)
+        resumeDegradedReads(at: now)
         rpc.flush()
     }
 
@@ -135,7 +156,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         reads.ownershipChanged(to: ownership)
         for address in departed {
             // Answers to orders may be on their way from a member that has left, or to it; without them nobody knows what was decided.
-            if writes.count > 0, !rpc.isSilent(address, at: now) {
+            if writes.count + courier.count > 0, !rpc.isSilent(address, at: now) {
                 let delay =
                     replica.haveLeft(
                         former.nodes(former.others.filter { former.addresses[Int($0)] == address }))
@@ -172,17 +193,20 @@ package struct DataPlane: ~Copyable, LinkOwner {
 
     /// Begins what a user asks for; what this node can answer by itself is answered at once.
     ///
-    /// Peers that are asked for it hear of its `trace`.
+    /// Of a read the user needs only `part`. Peers that are asked for it hear of its `trace`. A caller that gives `name` does so for
+    /// all its requests, and never the same for two that are under way.
     package mutating func begin(
-        _ request: CacheRequest, tracedBy trace: TraceContext? = nil, at now: Moment,
+        _ request: CacheRequest, part: ValuePart = .whole, tracedBy trace: TraceContext? = nil,
+        named name: OperationID? = nil, at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> BegunOperation {
-        begin(at: now, into: &effects) { (plane, id) throws(OperationFailure) in
+        begin(name, at: now, into: &effects) { (plane, id) throws(OperationFailure) in
             let (decision, concern): (Decision, WriteConcern)
             var terms = OrderTerms()
             switch request {
             case .read(let key, let level, let floor):
-                let query = ReadCoordinator.Query(id: id, key: key, level: level, floor: floor, trace: trace)
+                let query = ReadCoordinator.Query(
+                    id: id, key: key, part: part, level: level, floor: floor, trace: trace)
                 return try plane.beginRead(query, at: now)
             case .boundedRead(let key, let staleness):
                 if let overload = plane.overload { throw overload }
@@ -196,6 +220,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 (decision, concern) = (.transaction(transaction), asked)
             }
             if let overload = plane.overload { throw overload }
+            if trace == nil, !terms.watches, concern == .one, plane.bundle(decision, as: id, at: now) {
+                return
+            }
             let order = Order(
                 decision, concern, for: .user(id), terms: terms, tracedBy: trace,
                 timeout: plane.configuration.writeTimeout,
@@ -208,10 +235,11 @@ package struct DataPlane: ~Copyable, LinkOwner {
     ///
     /// Nobody else is asked, and nothing is repaired. `owner` is a position in the placement of `ownership`.
     package mutating func beginInspection(
-        of key: [UInt8], at owner: UInt16, in ownership: Ownership, at now: Moment,
+        of key: [UInt8], at owner: UInt16, in ownership: Ownership, named name: OperationID? = nil,
+        at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> BegunOperation {
-        begin(at: now, into: &effects) { (plane, id) throws(OperationFailure) in
+        begin(name, at: now, into: &effects) { (plane, id) throws(OperationFailure) in
             try plane.replica.check(key: key)
             if let overload = plane.overload { throw overload }
             let query = ReadCoordinator.Query(id: id, key: key, isInspection: true)
@@ -258,21 +286,22 @@ package struct DataPlane: ~Copyable, LinkOwner {
 
     /// Why no further operation may begin, if that is so.
     private var overload: OperationFailure? {
-        let (count, maximum) = (operationCount, configuration.maximumOperationCount)
-        return count < maximum ? nil : .overloaded(pending: count, maximum: maximum)
+        // Mutating, or the whole plane would be copied to lend it.
+        @inline(__always) mutating get {
+            let (count, maximum) = (operationCount, configuration.maximumOperationCount)
+            return count < maximum ? nil : .overloaded(pending: count, maximum: maximum)
+        }
     }
-
-    private var router: ReadRouter { ReadRouter(replica: replica, timeout: configuration.readTimeout) }
 
     /// Names an operation, lets `start` begin it, and returns its answer if it has completed already.
     @inline(__always)
     private mutating func begin(
-        at now: Moment, into effects: inout DataPlaneEffects,
+        _ name: OperationID?, at now: Moment, into effects: inout DataPlaneEffects,
         _ start: (inout DataPlane, OperationID) throws(OperationFailure) -> Void
     ) -> BegunOperation {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
-        let id = OperationID(rawValue: nextNumber)
+        let id = name ?? OperationID(rawValue: nextNumber)
         nextNumber += 1
         do throws(OperationFailure) {
             try replica.checkIsServing()
@@ -295,11 +324,51 @@ package struct DataPlane: ~Copyable, LinkOwner {
     {
         switch try router.route(&query, unless: overload, at: now) {
         case .answered(let answer): rpc.complete(query.id, with: answer)
-        case .primary(let order): try writes.begin(order, over: &rpc, at: now)
+        case .primary(let ownership):
+            if bundle(query, .readAtPrimary, under: ownership, at: now) { return }
+            try writes.begin(router.order(for: query, at: now), over: &rpc, at: now)
         case .owners(let ownership):
+            if bundle(query, .read, under: ownership, at: now) { return }
             reads.begin(
                 query, under: ownership, until: now.instant + configuration.readTimeout, over: &rpc, at: now)
         }
+    }
+
+    /// Gives a read to the courier, if that takes it.
+    private mutating func bundle(
+        _ query: borrowing ReadCoordinator.Query, _ task: Errand.Task, under ownership: Ownership,
+        at now: Moment
+    ) -> Bool {
+        let slot = KeySlot(of: query.key.span)
+        guard configuration.bundlesRequests, query.level == .one, query.floor == nil, query.trace == nil,
+            query.copyRevision == nil, task != .read || !ownership.owns(slot)
+        else { return false }
+        let errand = Errand(id: query.id, task: task, slot: slot, key: query.key, part: query.part)
+        return courier.take(errand, under: ownership, at: now, into: &rpc.effects)
+    }
+
+    /// The same for a decision; not while anybody watches keys, or a write of concern `local` could be overtaken.
+    private mutating func bundle(_ decision: Decision, as id: OperationID, at now: Moment) -> Bool {
+        let key = decision.key
+        guard configuration.bundlesRequests, Replica.isValid(keyByteCount: key.count),
+            !replica.changeWatch.isWatching,
+            !replica.recentWrites.hasUnordered(at: now.wall)
+        else { return false }
+        let (slot, ownership) = (KeySlot(of: key.span), replica.ownership)
+        let errand: Errand
+        switch decision {
+        case .read: errand = Errand(id: id, task: .readThoroughly, slot: slot, key: key)
+        case .update(let update):
+            errand = Errand(
+                id: id, task: ownership.owns(slot) ? .updateAndCopy : .update, slot: slot, key: key,
+                rule: update.rule,
+                operand: update.operand)
+        case .transaction: return false
+        }
+        guard errand.operand.count <= replica.store.maximumValueByteCount(forKey: key.span) else {
+            return false
+        }
+        return courier.take(errand, under: ownership, at: now, into: &rpc.effects)
     }
 
     private mutating func resumeDegradedReads(at now: Moment) {
@@ -328,7 +397,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
         switch kind {
         case DataKind.read: try router.serve(message, &reader, over: &rpc, at: now)
-        case DataKind.replicate:
+        case DataKind.bundle: try bundles.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.replicate, DataKind.replicateWithDeltas:
             try receiver.serveBatch(message, &reader, from: links.peer(of: link), over: &rpc, at: now)
         case DataKind.replicateIndirectly:
             try receiver.serveIndirectBatch(message, &reader, over: &rpc, at: now)
@@ -372,6 +442,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
             guard
                 try writes.receive(kind: kind, &reader, message.header, to: question, over: &rpc, at: now)
             else { return }
+        case .bundle(let bundle) where kind == DataKind.bundleAnswer:
+            try courier.receive(
+                &reader, message.header, sentAt: request.sentAt, for: bundle, &reads, &writes, over: &rpc,
+                at: now)
         case .read(let read, let node) where kind == DataKind.readAnswer:
             try reads.receive(&reader, from: node, sentAt: request.sentAt, for: read, over: &rpc, at: now)
         case .boundedRead(let read, let node) where kind == DataKind.boundedAnswer:
@@ -397,7 +471,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .comparison(let outbox) where kind == DataKind.discardAnswer:
             sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
-        case .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch, .indirectBatch, .comparison:
+        case .bundle, .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch, .indirectBatch,
+            .comparison:
             return
         }
         isTaken = true
@@ -409,6 +484,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private mutating func fail(_ request: PeerRequest, _ key: PeerRequest.Key, wasSent: Bool, at now: Moment)
     {
         switch request.purpose {
+        case .bundle(let bundle): courier.fail(bundle, wasSent: wasSent, &reads, &writes, over: &rpc, at: now)
         case .read(let read, let node): reads.fail(node, for: read, over: &rpc, at: now)
         case .boundedRead(let read, let node):
             boundedReads.receive(nil, from: node, for: read, over: &rpc, at: now)
@@ -448,6 +524,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
 extension PeerRequest {
     /// Who is told of the answer; members are named by their index in the ownership that the asker goes by.
     enum Purpose: Sendable {
+        case bundle(Courier.Key)
         case read(ReadCoordinator.Key, node: UInt16)
         case boundedRead(BoundedReadCoordinator.Key, node: UInt16)
         /// The question of a bounded read to another member.

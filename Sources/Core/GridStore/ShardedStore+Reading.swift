@@ -17,16 +17,21 @@ extension ShardedStore {
             }
     }
 
-    /// The same, with what else is known of the entry.
+    /// The same for a part of the value, with what else is known of the entry.
+    ///
+    /// A compressed value is expanded up to the end of the part. If that is far in and the part short, it is stored expanded.
     package func visitEntry(
-        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime,
-        _ body: (Span<UInt8>, EntryMetadata) -> Void
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, part: ValuePart = .whole, at now: WallTime,
+        _ body: (Span<UInt8>, EntryOutline) -> Void
     ) -> Bool {
-        reader.visitEntry(of: key, fingerprint, { $0 <= now }) { entry, dictionary in
-            entry.withStoredEntry(dictionary) { stored in
-                stored.withValue { value in body(value, stored.metadata) }
-            }
+        var wasCostly = false
+        let isFound = reader.visitEntry(of: key, fingerprint, { $0 <= now }) {
+            wasCostly = $0.visit(part, $1, body)
         }
+        guard wasCostly else { return isFound }
+        shard(of: fingerprint.slot).withLock { $0.expand(key, fingerprint, at: now) }
+        trim(afterWriting: key, at: now)
+        return isFound
     }
 
     /// A copy of the value of a live entry, or `nil` when there is none.

@@ -60,7 +60,9 @@ extension ShardedStore {
                         at: now
                     ) { decide(index, $0, $1) }
                     try lockedShards.withShard(shard(of: update.slot).number) { (shard) throws(StoreError) in
-                        _ = try shard.make(change, ofKey: key, fingerprint, stored.span, encoding, at: now)
+                        _ = try shard.make(
+                            change, ofKey: key, fingerprint, update.newValue.span, storedAs: stored.span,
+                            encoding, at: now)
                     }
                     // What is read or written together does not make room for itself.
                     if updates.count > 1 || shared.keySpaces.isLimited(spaceOf: key) {

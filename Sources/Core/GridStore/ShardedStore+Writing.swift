@@ -110,7 +110,7 @@ extension ShardedStore {
     /// Decides what becomes of an entry.
     ///
     /// It is given the metadata held under the key, tombstones and expired entries included, and the value, not
-    /// compressed, when the entry is live; an empty one stands for a value that nobody reads. It runs within the shard's
+    /// compressed, when the entry is live; an empty one stands for a compressed value that nobody reads. It runs within the shard's
     /// lock and must not call the store.
     package typealias EntryDecision = (_ held: EntryMetadata?, _ liveValue: Span<UInt8>?) -> EntryChange
 
@@ -118,20 +118,23 @@ extension ShardedStore {
     ///
     /// `readsValue`: whether the decision depends on the value itself. If not, others need not wait until it is expanded.
     ///
+    /// `compresses`: whether `newValue` may be stored as a whole, and so is to be compressed first.
+    ///
     /// - Returns: `nil` when nothing was to be changed, or an expiry without a live entry.
     package func update(
-        forKey key: Span<UInt8>, in slot: KeySlot, at now: WallTime, newValue: Span<UInt8>,
-        readsValue: Bool = true, decide: EntryDecision
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, newValue: Span<UInt8>,
+        readsValue: Bool = true, compresses: Bool = true, decide: EntryDecision
     ) throws(StoreError) -> MergeOutcome? {
         try check(key: key, valueByteCount: newValue.count)
-        let fingerprint = settings.fingerprint(of: key, in: slot)
         defer { trim(afterWriting: key, at: now) }
-        return try compressor.withStoredForm(of: newValue) { (stored, encoding) throws(StoreError) in
-            try shard(of: slot).withLock { (shard) throws(StoreError) in
+        return try compressor.withStoredForm(of: compresses ? newValue : Span()) {
+            (stored, encoding) throws(StoreError) in
+            try shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
                 let change = EntryChange(
                     of: heldEntry(key, fingerprint), settings.dictionary, readsValue: readsValue, at: now,
                     decide)
-                return try shard.make(change, ofKey: key, fingerprint, stored, encoding, at: now)
+                return try shard.make(
+                    change, ofKey: key, fingerprint, newValue, storedAs: stored, encoding, at: now)
             }
         }
     }

@@ -89,7 +89,7 @@ package struct WireWriter: Sendable {
     }
 
     /// Forgets everything but the first `byteCount` bytes: for a message that cannot be finished.
-    mutating func truncate(to byteCount: Int) {
+    package mutating func truncate(to byteCount: Int) {
         bytes.removeSubrange(byteCount...)
     }
 

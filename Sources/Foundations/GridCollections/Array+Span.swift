@@ -12,6 +12,14 @@ extension Array where Element == UInt8 {
             unsafe append(contentsOf: buffer)
         }
     }
+
+    /// Puts `bytes` over these from `offset` on; zeros fill a gap.
+    package mutating func splice(_ bytes: Span<UInt8>, at offset: Int) {
+        if count < offset { append(contentsOf: repeatElement(0, count: offset - count)) }
+        let range = offset..<Swift.min(count, offset + bytes.count)
+        // The buffer is valid during this call, and is copied.
+        unsafe bytes.withUnsafeBufferPointer { unsafe replaceSubrange(range, with: $0) }
+    }
 }
 
 /// Whether two spans hold the same bytes.

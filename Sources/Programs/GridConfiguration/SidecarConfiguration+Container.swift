@@ -14,7 +14,7 @@ extension SidecarConfiguration {
         storage.memoryLimitInMebibytes = fitting ?? standard
     }
 
-    /// A warning if the process, which needs a third more than its memory limit, may outgrow the container.
+    /// A warning if the process, which needs more than its memory limit, may outgrow the container.
     func warnings(inContainerOf byteCount: Int) -> [ConfigurationProblem] {
         guard storage.memoryLimitInBytes > byteCount / 4 * 3 else { return [] }
         let message =

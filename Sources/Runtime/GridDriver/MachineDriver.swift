@@ -73,12 +73,16 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
     }
 
     /// Lets `event` happen to the machine, then performs its effects and sets the alarm.
+    ///
+    /// With `mayWait` that is left to the next call, which the caller has made sure of within this iteration.
     @discardableResult
-    func run<Result>(_ event: (inout Machine, Moment, inout Machine.Effects) -> Result) -> Result {
+    func run<Result>(mayWait: Bool = false, _ event: (inout Machine, Moment, inout Machine.Effects) -> Result)
+        -> Result
+    {
         precondition(loop.isCurrent, "a machine is driven on its own loop, \(loop.name)")
         let result = event(
             &machine, clusterTime.adjust(Moment(instant: loop.now, wall: clock.wall)), &effects)
-        performEffects()
+        if !mayWait { performEffects() }
         return result
     }
 

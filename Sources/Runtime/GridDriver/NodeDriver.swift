@@ -6,7 +6,7 @@ package import GridMembership
 package import GridNode
 package import GridReplication
 package import GridRuntime
-import GridStore
+package import GridStore
 package import GridTLS
 import GridTransport
 package import GridVersioning
@@ -118,10 +118,13 @@ package final class NodeDriver: Sendable {
 
     // MARK: Requests
 
-    /// Carries a request out on whichever loop has its turn; `completion` runs there.
+    /// Carries a request out on whichever loop has its turn, where `completion` runs, or at once if this node can decide it.
     ///
     /// Peers that are asked for it hear of ``TraceContext/ofTask``.
     package func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void) {
+        if request.isUpdate, let answer = performLocally(request, at: replica.wall) {
+            return completion(answer)
+        }
         let plane = nextPlane()
         let trace = TraceContext.ofTask
         let isTaken = plane.loop.submit { plane.perform(request, tracedBy: trace, completion) }
@@ -140,6 +143,17 @@ package final class NodeDriver: Sendable {
 
     private func nextPlane() -> PlaneDriver {
         planes[Int(turn.wrappingAdd(1, ordering: .relaxed).oldValue % UInt(planes.count))]
+    }
+
+    /// Carries a request out on the calling thread, if no other node has a part in it; of a read the caller needs only `part`.
+    ///
+    /// - Returns: `nil`, having done nothing, when a data plane has to do it.
+    package func performLocally(_ request: CacheRequest, part: ValuePart = .whole, at wall: WallTime)
+        -> CacheAnswer?
+    {
+        var woken: [Outbox] = []
+        defer { control.wake(woken) }
+        return LocalJudge(replica).answer(request, part: part, at: wall, waking: &woken)
     }
 
     /// Makes a change on the calling thread, if no other copy is needed before it is acknowledged.

@@ -1,8 +1,10 @@
+private import GridCollections
 import GridDeterminism
 import GridIdentity
 package import GridNode
 package import GridReplication
 package import GridRuntime
+package import GridStore
 import GridTransport
 
 /// One data plane on its loop, as the code of that loop uses it.
@@ -14,14 +16,27 @@ package final class PlaneDriver: @unchecked Sendable {
 
     /// The loop that serves the plane.
     package let loop: EventLoop
-    private var driver: MachineDriver<DataPlane>?
-    private var waiting: [OperationID: Waiter] = [:]
+    @safe @exclusivity(unchecked) private var driver: MachineDriver<DataPlane>?
+    /// Whether the plane is driven at the end of this iteration in any case.
+    @safe @exclusivity(unchecked) private var isGathering = false
+    /// The keys name the operations.
+    @safe @exclusivity(unchecked) private var waiting = GenerationalTable<Waiter>()
     private var waitingForSurveys: [SurveyID: (Result<SurveyFindings, OperationFailure>) -> Void] = [:]
 
     /// Who waits for an answer.
-    private struct Waiter {
+    private struct Waiter: @unchecked Sendable {
+        // `@unchecked Sendable`: it never leaves the thread of the loop.
+        let receiver: any AnswerReceiver
+        let ticket: Int
         let isUpdate: Bool
-        let completion: (CacheAnswer) -> Void
+    }
+
+    private final class Completion: AnswerReceiver {
+        let body: (CacheAnswer) -> Void
+
+        init(_ body: @escaping (CacheAnswer) -> Void) { self.body = body }
+
+        func receive(_ answer: consuming CacheAnswer, for ticket: Int) { body(answer) }
     }
 
     init(on loop: EventLoop) {
@@ -38,7 +53,8 @@ package final class PlaneDriver: @unchecked Sendable {
         driver = MachineDriver(plane, following: clusterTime, on: loop, over: transport) { [self] effects in
             if !effects.wokenOutboxes.isEmpty { onWoken(effects.wokenOutboxes) }
             if let dissenter = effects.dissenter { onDissent(dissenter) }
-            for completed in effects.completed { complete(completed) }
+            if effects.hasOpenBundles { gather() }
+            for completed in effects.completed { complete(completed.operation, with: completed.answer) }
             for request in effects.traced { onTraced(request) }
             if !effects.messages.isEmpty { channels.pass(effects.messages) }
             for completed in effects.surveyed {
@@ -50,12 +66,23 @@ package final class PlaneDriver: @unchecked Sendable {
     var machine: MachineDriver<DataPlane>? { driver }
 
     /// Carries a request out, and calls `completion` on this thread: at once when this node can answer by itself.
+    ///
+    /// Of a read the caller needs only `part`.
     package func perform(
-        _ request: CacheRequest, tracedBy trace: TraceContext? = nil,
+        _ request: CacheRequest, part: ValuePart = .whole, tracedBy trace: TraceContext? = nil,
         _ completion: @escaping (CacheAnswer) -> Void
     ) {
-        begin(Waiter(isUpdate: request.isUpdate, completion: completion)) { plane, now, effects in
-            plane.begin(request, tracedBy: trace, at: now, into: &effects)
+        perform(request, part: part, tracedBy: trace, for: Completion(completion), ticket: 0)
+    }
+
+    /// The same for whoever has many requests under way.
+    package func perform(
+        _ request: CacheRequest, part: ValuePart, tracedBy trace: TraceContext? = nil,
+        for receiver: any AnswerReceiver, ticket: Int
+    ) {
+        begin(Waiter(receiver: receiver, ticket: ticket, isUpdate: request.isUpdate)) {
+            plane, id, now, effects in
+            plane.begin(request, part: part, tracedBy: trace, named: id, at: now, into: &effects)
         }
     }
 
@@ -64,23 +91,22 @@ package final class PlaneDriver: @unchecked Sendable {
         _ key: [UInt8], at owner: UInt16, in ownership: Ownership,
         _ completion: @escaping (CacheAnswer) -> Void
     ) {
-        begin(Waiter(isUpdate: false, completion: completion)) { plane, now, effects in
-            plane.beginInspection(of: key, at: owner, in: ownership, at: now, into: &effects)
+        begin(Waiter(receiver: Completion(completion), ticket: 0, isUpdate: false)) {
+            plane, id, now, effects in
+            plane.beginInspection(of: key, at: owner, in: ownership, named: id, at: now, into: &effects)
         }
     }
 
     private func begin(
         _ waiter: Waiter,
-        _ start: (inout DataPlane, Moment, inout DataPlaneEffects) -> BegunOperation
+        _ start: (inout DataPlane, OperationID, Moment, inout DataPlaneEffects) -> BegunOperation
     ) {
-        guard let driver else { return waiter.completion(.failed(.shuttingDown)) }
-        let begun = driver.run { plane, now, effects in
-            let begun = start(&plane, now, &effects)
-            // Before the effects are performed, which may complete the operation already.
-            if case .pending(let operation) = begun { waiting[operation] = waiter }
-            return begun
+        guard let driver else { return waiter.receiver.receive(.failed(.shuttingDown), for: waiter.ticket) }
+        // Before the effects are performed, which may complete the operation already.
+        let id = OperationID(rawValue: waiting.insert(waiter).rawValue)
+        let begun = driver.run(mayWait: isGathering) { plane, now, effects in start(&plane, id, now, &effects)
         }
-        if case .answered(let answer) = begun { waiter.completion(answer) }
+        if case .answered(let answer) = begun { complete(id, with: answer) }
     }
 
     /// Asks the cluster about all keys, and calls `completion` on this thread.
@@ -106,19 +132,33 @@ package final class PlaneDriver: @unchecked Sendable {
     func close() {
         driver?.close()
         driver = nil
-        let unanswered = waiting
-        waiting.removeAll()
-        for waiter in unanswered.values {
+        for waiter in waiting.keys.compactMap({ waiting.remove($0) }) {
             // An update may have reached an owner.
-            waiter.completion(
-                .failed(waiter.isUpdate ? .timedOut(answered: 0, required: 1, silent: []) : .shuttingDown))
+            waiter.receiver.receive(
+                .failed(waiter.isUpdate ? .timedOut(answered: 0, required: 1, silent: []) : .shuttingDown),
+                for: waiter.ticket)
         }
         let unansweredSurveys = waitingForSurveys
         waitingForSurveys.removeAll()
         for completion in unansweredSurveys.values { completion(.failure(.shuttingDown)) }
     }
 
-    private func complete(_ completed: CompletedOperation) {
-        waiting.removeValue(forKey: completed.operation)?.completion(completed.answer)
+    /// Has the open bundles sent at the end of the iteration.
+    private func gather() {
+        isGathering = true
+        loop.runAtIterationEnd { [self] in
+            isGathering = false
+            driver?.run { $0.sendBundles(at: $1, into: &$2) }
+        }
     }
+
+    private func complete(_ operation: OperationID, with answer: CacheAnswer) {
+        guard let waiter = waiting.remove(.init(rawValue: operation.rawValue)) else { return }
+        waiter.receiver.receive(answer, for: waiter.ticket)
+    }
+}
+
+/// Takes the answers to requests, on the thread of the plane's loop.
+package protocol AnswerReceiver: AnyObject {
+    func receive(_ answer: consuming CacheAnswer, for ticket: Int)
 }

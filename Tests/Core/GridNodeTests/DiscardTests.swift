@@ -34,6 +34,23 @@ struct DiscardTests {
         #expect(outbox.statistics.isEmpty)
     }
 
+    @Test("A poll does not take such a value back from an owner that has missed changes")
+    func poll() throws {
+        var limits = Outbox.Limits()
+        limits.keyCount = 0
+        let cluster = PlaneCluster(2, limits: limits)
+        let (key, primary, other) = (cluster.key(ownedBy: [0, 1]), 0, 1)
+        cluster.plant("41", key, at: other, age: .seconds(60))
+        cluster.plant("deleted", key, at: primary, age: .seconds(30))
+        _ = try #require(cluster.replicas[primary].ownership.outboxes[other]).enqueue(
+            key, in: KeySlot(of: key.span))
+        cluster.evict(key, at: primary)
+
+        cluster.wait(for: incrementing(key), at: primary)
+
+        #expect(cluster.held(key, at: primary) == "1")
+    }
+
     @Test(
         "A change that is evicted after it was found to be missing, and before it is sent, counts as missed")
     func evictedLate() throws {

@@ -114,7 +114,7 @@ struct ConcurrencyTests {
                 group.addTask {
                     for _ in 0..<5_000 {
                         _ = try? store.update(
-                            forKey: key.span, in: slot(of: key), at: start, newValue: Span()
+                            forKey: key.span, store.fingerprint(of: key.span), at: start, newValue: Span()
                         ) {
                             held, _ in
                             let next = (held?.version.timestamp.packed ?? 0) + 1

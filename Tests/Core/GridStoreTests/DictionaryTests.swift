@@ -60,7 +60,8 @@ struct DictionaryTests {
 
     @Test("An entry that comes again is known, although it was stored as it is")
     func repetition() throws {
-        _ = try store.update(forKey: key.span, in: slot(of: key), at: start, newValue: Span()) { _, _ in
+        _ = try store.update(forKey: key.span, store.fingerprint(of: key.span), at: start, newValue: Span()) {
+            _, _ in
             .rewrite(value, version: version(2_000), expiry: nil)
         }
 

@@ -121,8 +121,9 @@ struct ModelTests {
             expect(outcome, model.merge(key, .init(version: version), at: now), step)
         case 7:
             let held = model.live(key, at: now)
-            let outcome = try store.update(forKey: key.span, in: slot(of: key), at: now, newValue: value.span)
-            {
+            let outcome = try store.update(
+                forKey: key.span, store.fingerprint(of: key.span), at: now, newValue: value.span
+            ) {
                 _, live in
                 expect(copy(live), held?.value, step)
                 return .changeExpiry(version: version, expiry: expiry)

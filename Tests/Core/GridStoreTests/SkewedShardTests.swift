@@ -49,7 +49,9 @@ struct SkewedShardTests {
         case .merge:
             try store.merge(value, key, EntryMetadata(version: version(1), expiry: nil, encoding: .raw))
         case .update:
-            _ = try store.update(forKey: key.span, in: slot(of: key), at: start, newValue: value.span) {
+            _ = try store.update(
+                forKey: key.span, store.fingerprint(of: key.span), at: start, newValue: value.span
+            ) {
                 _, _ in change
             }
         case .updateTogether:

@@ -166,7 +166,7 @@ struct WritingTests {
         try store.put(bytes("one"), key, version(1))
 
         let outcome = try store.update(
-            forKey: key.span, in: slot(of: key), at: start, newValue: bytes("two").span
+            forKey: key.span, store.fingerprint(of: key.span), at: start, newValue: bytes("two").span
         ) { held, value in
             #expect(held?.version == version(1))
             #expect(copy(value) == bytes("one"))
@@ -184,7 +184,7 @@ struct WritingTests {
         try store.put(value, key, version(1))
 
         let outcome = try store.update(
-            forKey: key.span, in: slot(of: key), at: start, newValue: Span(), readsValue: false
+            forKey: key.span, store.fingerprint(of: key.span), at: start, newValue: Span(), readsValue: false
         ) { held, live in
             #expect(held?.version == version(1))
             #expect(copy(live) == [])
@@ -201,7 +201,7 @@ struct WritingTests {
         try store.delete(key, version(5))
 
         let outcome = try store.update(
-            forKey: key.span, in: slot(of: key), at: start, newValue: Span()
+            forKey: key.span, store.fingerprint(of: key.span), at: start, newValue: Span()
         ) { held, value in
             #expect(held == .tombstone(version: version(5)))
             #expect(copy(value) == nil)
@@ -218,7 +218,8 @@ struct WritingTests {
         let value = [UInt8](repeating: 7, count: 1_000)
         let expiry = WallTime(milliseconds: start.milliseconds + 50)
         func change(to expiry: WallTime?, _ version: Version) throws -> MergeOutcome? {
-            try store.update(forKey: key.span, in: slot(of: key), at: start, newValue: Span()) { _, _ in
+            try store.update(forKey: key.span, store.fingerprint(of: key.span), at: start, newValue: Span()) {
+                _, _ in
                 .changeExpiry(version: version, expiry: expiry)
             }
         }

@@ -179,8 +179,26 @@ struct OwnedKeyTests {
     }
 
     @Test(
+        "Other commands on keys are answered without a request to the cache, too, in every database",
+        arguments: [0, 1])
+    func keyed(database: Int) {
+        let lines = [
+            "SELECT \(database)", "EXISTS key", "MSET a 1 b 2", "INCR a", "APPEND b c", "EXPIRE b 9", "TTL b",
+            "MGET a b", "DEL a c",
+        ]
+
+        let replies = String(decoding: harness.send(lines.flatMap(SessionHarness.request)), as: UTF8.self)
+
+        #expect(
+            replies
+                == "+OK\r\n:\(1 - database)\r\n+OK\r\n:2\r\n:2\r\n:1\r\n:9\r\n*2\r\n$1\r\n2\r\n$2\r\n2c\r\n:1\r\n"
+        )
+        #expect(harness.requests.isEmpty)
+    }
+
+    @Test(
         "Whoever wants more than the value has it done by the cache",
-        arguments: ["SELECT 1", "CLIENT TRACKING on", "MULTI"], ["GET key", "SET key new"])
+        arguments: ["CLIENT TRACKING on", "MULTI"], ["GET key", "SET key new"])
     func usualWay(preparation: String, command: String) {
         harness.command("HELLO 3")
         harness.command(preparation)

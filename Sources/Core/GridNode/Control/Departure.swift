@@ -54,7 +54,11 @@ struct Departure: Sendable {
     var nextLookAt: Instant? { isAnnounced ? nil : looksAt }
 
     /// Returns what is to be done now; `nil` when that is to wait until ``nextLookAt``.
-    mutating func nextStep(sendingThrough outboxes: [Outbox], at now: Instant) -> Step? {
+    ///
+    /// `answeredBy`: until when overdue requests of users may still be under way.
+    mutating func nextStep(sendingThrough outboxes: [Outbox], answeredBy: Instant = .zero, at now: Instant)
+        -> Step?
+    {
         looksAt = min(now + Self.interval, patienceEndsAt)
         let mayWait = !outboxes.isEmpty && now < patienceEndsAt
         if mayWait, !isAnnounced, noticeDueAt <= now {
@@ -68,7 +72,9 @@ struct Departure: Sendable {
             return .refuseRequests
         case .refusing(let since):
             // Nobody else orders the changes of its slots before the good-bye, so it goes on while a handoff is unfinished.
-            let isHandedOver = undelivered(of: outboxes).isEmpty || now + Self.answerTime >= patienceEndsAt
+            let isHandedOver =
+                undelivered(of: outboxes).isEmpty && answeredBy <= now
+                || now + Self.answerTime >= patienceEndsAt
             guard !mayWait || since + Self.answerTime <= now && isHandedOver else { return nil }
             phase = .resigned(since: now)
             return .resign

@@ -57,6 +57,13 @@ package final class Ownership: Sendable {
         localSlots = localIndex.map(table.slots(ownedBy:)) ?? SlotSet()
     }
 
+    /// Has a replica without a control plane go by this ownership as if all handoffs were over; for benchmarks.
+    package func impose(on replica: Replica) {
+        replica.publish(self)
+        replica.slots.settleEverything()
+        replica.primacy.confirm(SlotSet(primarySlots), by: self, delivered: .zero)
+    }
+
     /// The indexes of all members but this node.
     var others: [UInt16] { (0..<UInt16(addresses.count)).filter { $0 != localIndex } }
 

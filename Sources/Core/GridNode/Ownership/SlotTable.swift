@@ -43,7 +43,7 @@ package struct SlotTable: ~Copyable, Sendable {
     var ownership: Ownership { published.withLock { $0 } }
 
     /// Whether the ownership has no other member, which costs less to ask.
-    var isAlone: Bool { memberCount.load(ordering: .acquiring) == 1 }
+    package var isAlone: Bool { memberCount.load(ordering: .acquiring) == 1 }
 
     var lifecycle: Lifecycle { stage.load(ordering: .acquiring) }
 

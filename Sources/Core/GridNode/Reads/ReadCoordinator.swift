@@ -19,6 +19,8 @@ struct ReadCoordinator: ~Copyable {
     struct Query: Sendable {
         let id: OperationID
         let key: [UInt8]
+        /// What the user needs of the value; it may get all of it.
+        var part = ValuePart.whole
         var level = ReadLevel.one
         /// Nothing older will do.
         var floor: Version?
@@ -66,6 +68,16 @@ struct ReadCoordinator: ~Copyable {
     var nextDeadline: Instant { timetable.next }
 
     mutating func ownershipChanged(to ownership: Ownership) { hedging.ownershipChanged(to: ownership) }
+
+    /// After how long another owner is asked as well.
+    func hedgeDelay(of node: UInt16, in ownership: Ownership) -> Duration {
+        hedging.delay(after: .ask([node]), ownership)
+    }
+
+    /// A member has answered a bundle.
+    mutating func noteAnswer(of node: UInt16, in ownership: Ownership, after time: Duration) {
+        hedging.noteAnswer(of: node, in: ownership, after: time)
+    }
 
     // MARK: Events
 
@@ -173,11 +185,15 @@ struct ReadCoordinator: ~Copyable {
             case .askStrangers: askStrangers(of: key, over: &rpc, at: now)
             case .expire:
                 guard let read = reads[key] else { continue }
-                let primary = Array(read.ownership.table.owners(of: read.slot).prefix(1))
-                let progress = read.operation?.progress ?? (answered: 0, required: 1, silent: primary)
+                let owners = Array(read.ownership.table.owners(of: read.slot))
+                let progress =
+                    read.operation?.progress ?? (answered: 0, required: 1, silent: Array(owners.prefix(1)))
+                // In the order of the owners, whoever was asked first.
+                let silent =
+                    owners.filter(progress.silent.contains) + progress.silent.filter { !owners.contains($0) }
                 let failure = OperationFailure.timedOut(
                     answered: progress.answered, required: progress.required,
-                    silent: read.ownership.nodes(progress.silent))
+                    silent: read.ownership.nodes(silent))
                 complete(key, with: .failed(failure), over: &rpc)
             }
         }

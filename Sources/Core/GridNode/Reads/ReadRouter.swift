@@ -12,7 +12,7 @@ struct ReadRouter {
         /// Through the ``ReadCoordinator``.
         case owners(Ownership)
         /// Through the ``WriteCoordinator``, because no other owner is sure to have what this node's users have written.
-        case primary(Order)
+        case primary(Ownership)
     }
 
     let replica: Replica
@@ -42,12 +42,17 @@ struct ReadRouter {
         guard isPlain, ownership.table.ownerCount > 0,
             replica.readsFromPrimary || now.wall < replica.recentWrites.end(of: slot)
         else { return .owners(ownership) }
+        return .primary(ownership)
+    }
+
+    /// The order for a read that the primary is to answer.
+    func order(for query: ReadCoordinator.Query, at now: Moment) -> Order {
         var order = Order(
-            .read(key: key, isThorough: false), .one, for: .user(query.id), tracedBy: query.trace,
+            .read(key: query.key, isThorough: false), .one, for: .user(query.id), tracedBy: query.trace,
             timeout: timeout, at: now.instant)
         order.copyRevision = query.copyRevision
         order.terms.wantsNews = query.copyRevision != nil
-        return .primary(order)
+        return order
     }
 
     /// Tells a peer what this node holds of a key.
@@ -84,7 +89,7 @@ struct ReadRouter {
             return isPlain ? replica.hotCache.entry(forKey: key.span, at: now.wall).map { .found($0) } : nil
         }
         guard query.level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 else { return nil }
-        switch replica.localAnswer(forKey: key.span, at: now.wall) {
+        switch replica.localAnswer(forKey: key.span, part: query.part, at: now.wall) {
         case .found(let entry) where floor.map { $0 <= entry.version } ?? true: return .found(entry)
         case .missing where floor == nil: return .missing
         case .found, .missing, .updated, .decided, .failed, nil: return nil

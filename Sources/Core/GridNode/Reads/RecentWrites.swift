@@ -12,6 +12,7 @@ final class RecentWrites: Sendable {
     /// Each place has the millisecond until which its slots count, and in the lowest 16 bits a count of its changes.
     private let places = InlineArray<1_024, Atomic<UInt64>> { _ in Atomic(0) }
     private let unorderedEnd = Atomic<UInt64>(0)
+    private let overdueEnd = Atomic<UInt64>(0)
     private let removals = Atomic<UInt64>(0)
 
     /// Until when the slot counts as changed.
@@ -32,6 +33,11 @@ final class RecentWrites: Sendable {
     var removalCount: UInt64 { removals.load(ordering: .acquiring) }
 
     func noteRemoval() { removals.wrappingAdd(1, ordering: .releasing) }
+
+    /// Until when an order of a user may be under way that was overdue while this node took no more requests.
+    var overdueUntil: Instant { Instant(nanoseconds: overdueEnd.load(ordering: .relaxed)) }
+
+    func noteOverdue(until end: Instant) { overdueEnd.max(end.nanoseconds, ordering: .relaxed) }
 
     /// A write of concern `local` was stamped here, and goes to the primary through an outbox.
     func noteUnordered(at wall: WallTime) {

@@ -19,6 +19,7 @@ extension Replica {
         package let carried: StoredForm?
         /// The outboxes that bring the news to members with a copy, and whose flusher must be woken.
         let wokenByNews: [Outbox]
+        var delta: ValueDelta?
     }
 
     /// A write that was made here, and is on its way to the other owners.

@@ -42,23 +42,23 @@ extension Replica {
         }
     }
 
-    /// The same, with what else is known of the entry.
+    /// The same for a part of the value, with what else is known of the entry.
     package func visitLocalEntry(
-        forKey key: Span<UInt8>, at wall: WallTime, _ body: (Span<UInt8>, EntryMetadata) -> Void
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, part: ValuePart = .whole, at wall: WallTime,
+        _ body: (Span<UInt8>, EntryOutline) -> Void
     ) -> LocalVisit {
-        let fingerprint = store.fingerprint(of: key)
-        return visit(key, in: fingerprint.slot, { $0 <= wall }) {
-            store.visitEntry(forKey: key, fingerprint, at: wall, body)
+        visit(key, in: fingerprint.slot, { $0 <= wall }) {
+            store.visitEntry(forKey: key, fingerprint, part: part, at: wall, body)
         }
     }
 
     /// A copy of the entry of `key`, or that there is none; `nil` when other nodes have to be asked.
-    package func localAnswer(forKey key: Span<UInt8>, at wall: WallTime) -> CacheAnswer? {
+    package func localAnswer(forKey key: Span<UInt8>, part: ValuePart = .whole, at wall: WallTime)
+        -> CacheAnswer?
+    {
         var answer = CacheAnswer.missing
-        let visit = visitLocalEntry(forKey: key, at: wall) { value, metadata in
-            answer = .found(
-                FoundEntry(value: [UInt8](copying: value), version: metadata.version, expiry: metadata.expiry)
-            )
+        let visit = visitLocalEntry(forKey: key, fingerprint(of: key), part: part, at: wall) {
+            answer = .found(FoundEntry($0, of: $1))
         }
         return visit.isAnswer ? answer : nil
     }

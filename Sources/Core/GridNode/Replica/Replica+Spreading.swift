@@ -36,25 +36,22 @@ extension Replica {
         var woken = write.wokenByNews
         var takenCount = 0
         var full: Outbox?
+        func send(to owner: UInt16, in ownership: Ownership) {
+            let outbox = ownership.outboxes[Int(owner)]
+            if outbox == nil, let form = write.carried { keepCarried(form, forKey: key) }
+            let admission = outbox.map { enqueue(write, key: key, into: $0) }
+            if admission == .wakesFlusher, let outbox { woken.append(outbox) }
+            guard admission == .full else { return takenCount += 1 }
+            refuse(write.version)
+            full = outbox
+        }
         var latest: Ownership
         repeat {
             latest = ownership
-            for owner in recipients(of: write, owners, in: latest) {
-                guard let outbox = latest.outboxes[Int(owner)] else {
-                    if let form = write.carried { keepCarried(form, forKey: key) }
-                    takenCount += 1
-                    continue
-                }
-                switch enqueue(write, key: key, into: outbox) {
-                case .queued:
-                    takenCount += 1
-                case .wakesFlusher:
-                    takenCount += 1
-                    woken.append(outbox)
-                case .full:
-                    refuse(write.version)
-                    full = outbox
-                }
+            if latest === write.ownership {
+                for owner in owners { send(to: owner, in: latest) }
+            } else {
+                for owner in recipients(of: write, owners, in: latest) { send(to: owner, in: latest) }
             }
             // Once the entry is in the outboxes of an ownership, whoever publishes the next one takes care of it.
         } while latest !== ownership
@@ -69,7 +66,7 @@ extension Replica {
     private func recipients(
         of write: AcceptedWrite, _ owners: some Collection<UInt16>, in ownership: Ownership
     ) -> [UInt16] {
-        guard ownership !== write.ownership else { return Array(owners) }
+
         let named = owners.compactMap { ownership.table.index(of: write.ownership.table.members[Int($0)].id) }
         let change = OwnershipChange(from: write.ownership, to: ownership)
         return named + change.newOwners(of: write.slot).filter { !named.contains($0) }
@@ -77,7 +74,7 @@ extension Replica {
 
     private func enqueue(_ write: AcceptedWrite, key: [UInt8], into outbox: Outbox) -> Outbox.Admission {
         guard let form = write.carried else {
-            return outbox.enqueue(key, in: write.slot, version: write.version)
+            return outbox.enqueue(key, in: write.slot, version: write.version, delta: write.delta)
         }
         return outbox.enqueue(key, in: write.slot, carrying: form)
     }

@@ -98,11 +98,13 @@ package final class Replica: Sendable {
     ///
     /// After each round the store makes room for what waits in the outboxes, and for copies of hot keys.
     package func sweep(budget: Int, at now: Moment) -> SweepResult {
+        primacy.endHolds(at: now.instant)
         // Before it takes part, a node does not know what time it is for others.
         let wall = ownership.localIndex == nil ? now.wall : followClock(at: now)
         let awaitsOffers = !slots.isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed)
         let result = store.sweep(
-            budget: budget, at: wall, extendingGraceBy: awaitsOffers ? kinship.oldAge : .zero)
+            budget: budget, at: wall,
+            extendingGraceBy: awaitsOffers ? store.configuration.tombstoneGracePeriod * 4 : .zero)
         if result.didCompleteRound {
             hotCache.removeOldCopies(at: now.wall)
             watchedAbsences.expire(at: wall)
@@ -113,7 +115,9 @@ package final class Replica: Sendable {
         return result
     }
 
-    /// Keeps tombstones half as long again until `end`: former owners have yet to offer what they hold, and may not know of them.
+    /// Keeps tombstones five times as long until `end`: former owners have yet to offer what they hold, and may not know of them.
+    ///
+    /// A tombstone can arrive when it is older than its grace period already, from an owner that kept it for this node.
     func awaitOffers(until end: Instant) { offersEnd.store(end.nanoseconds, ordering: .relaxed) }
 
     /// Lets stamps follow the wall clock as far as it is believed; returns what time it is.

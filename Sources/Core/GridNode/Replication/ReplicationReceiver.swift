@@ -34,8 +34,16 @@ struct ReplicationReceiver: ~Copyable {
 
         let (replica, relayLimit) = (replica, configuration.writeTimeout)
         let (marks, byteCount) = (try reader.readMarks(), reader.remainingByteCount)
+        if message.kind == DataKind.replicateWithDeltas,
+            try !mergeDeltas(&reader, relay, if: isClockAcceptable, at: now.wall, waking: &relayed),
+            isClockAcceptable
+        {
+            receipt = .lacksBase
+        }
+
         let slots = try reader.readBatch { key, metadata, stored in
             guard isClockAcceptable else { return }
+
             if replica.kinship.isOld(metadata.version, at: now.wall), !replica.kinship.trusts(marks) {
                 receipt = .tooOld
                 return
@@ -76,6 +84,26 @@ struct ReplicationReceiver: ~Copyable {
         }
         let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause ?? .zero)
         self.answer(message.header.request, on: message.link, with: answer, over: &rpc, at: now)
+    }
+
+    /// Returns whether all deltas of a batch were merged; what has to be passed on needs its whole value.
+    private func mergeDeltas(
+        _ reader: inout WireReader, _ relay: Relay, if isWelcome: Bool, at wall: WallTime,
+        waking woken: inout [Outbox]
+    ) throws(WireError) -> Bool {
+        var areMerged = true
+        for _ in 0..<(try reader.readCount(of: "deltas", maximum: WireReader.maximumBatchCount)) {
+            let key = try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
+            let slot = KeySlot(of: key)
+            try reader.readDelta { delta, metadata, bytes in
+                guard isWelcome, !relay.isNeeded(for: slot),
+                    !relay.comesFromLeftover(metadata.version, in: slot),
+                    DeltaMerger(replica: replica).merge(delta, metadata, bytes, forKey: key, at: wall)
+                else { return areMerged = false }
+                woken += replica.tellCopyHolders(ofKey: key, version: metadata.version)
+            }
+        }
+        return areMerged
     }
 
     /// Takes a batch that another member sends through this node, or has sent through a third one.

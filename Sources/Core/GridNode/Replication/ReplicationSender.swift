@@ -103,6 +103,12 @@ struct ReplicationSender: ~Copyable {
             flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
             flushes[index].inFlightCount -= 1
             flush(index, over: &rpc, at: now)
+        case .lacksBase:
+            outbox.retry(batch.rawValue)
+            rpc.statistics.retriedBatchCount += 1
+            guard let index else { return }
+            flushes[index].inFlightCount -= 1
+            flush(index, over: &rpc, at: now)
         case .clockTooFarAhead, .tooOld:
             // Until it is welcome there is no hurry.
             if let index { flushes[index].pausedUntil = now.instant + configuration.clockRetryDelay }
@@ -243,7 +249,9 @@ struct ReplicationSender: ~Copyable {
         let marks = replica.kinship.marks
         let content = outbox.writeBatch(
             request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
-            includesSlots: maySendSlots(at: index, at: now.instant), into: &batch,
+            includesSlots: maySendSlots(at: index, at: now.instant),
+            allowsDeltas: !isIndirect && rpc.links.capabilities(at: address)?.contains(.deltas) == true,
+            into: &batch,
             settled: { replica.slots.settled(among: $0) })
         guard let content else {
             rpc.take(request)
@@ -253,8 +261,9 @@ struct ReplicationSender: ~Copyable {
         handOverBytes.spend(flushes[index].hintCount > 0 ? batch.bytes.count : content.remarks.slotByteCount)
         flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
         let (source, placement) = (rpc.links.local.node, placement)
+        let kind = content.deltaCount > 0 ? DataKind.replicateWithDeltas : DataKind.replicate
         let isSent = rpc.ask(
-            address, kind: isIndirect ? DataKind.replicateIndirectly : DataKind.replicate, as: request,
+            address, kind: isIndirect ? DataKind.replicateIndirectly : kind, as: request,
             at: now
         ) { writer in
             if isIndirect {

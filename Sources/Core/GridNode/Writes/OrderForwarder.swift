@@ -38,11 +38,16 @@ struct OrderForwarder: ~Copyable {
         let ownership: Ownership
         let node: UInt16
         let request: PeerRequest.Key
+        let dispatch: Dispatch
+        let isLegacy: Bool
+    }
+
+    /// When an attempt was sent, and until when it may be carried out.
+    struct Dispatch: Sendable {
         let stamp: HybridTimestamp
         let deadline: HybridTimestamp
         /// When the clocks have passed the deadline.
         let deadlineAt: Instant
-        let isLegacy: Bool
     }
 
     enum Attempt: Sendable {
@@ -111,6 +116,22 @@ struct OrderForwarder: ~Copyable {
         return send(order, choice, route, over: &rpc, at: now)
     }
 
+    /// Looks after an order that was sent in a bundle; returns the request under which its answer is expected.
+    mutating func adopt(
+        _ order: consuming Order, sentTo node: UInt16, in ownership: Ownership, _ dispatch: Dispatch,
+        over rpc: inout PeerRPC, at now: Moment
+    ) -> PeerRequest.Key {
+        order.history.target = ownership.table.members[Int(node)].id
+        let key = attempts.insert(.abandoned(PeerRequest.Key(rawValue: 0), answer: nil))
+        let request = rpc.reserve(.write(.order(key)), at: now)
+        attempts[key] = .sent(
+            Sent(
+                order: order, ownership: ownership, node: node, request: request, dispatch: dispatch,
+                isLegacy: false))
+        timetable.add(key, at: now.instant)
+        return request
+    }
+
     /// Tries again soon after an answer that is no decision, or passes it on to the peer that is to do so.
     mutating func retry(_ order: consuming Order, after answer: OrderAnswer, at now: Moment) -> OrderStep? {
         let isPassedUp = if case .peer = order.client { true } else { false }
@@ -173,10 +194,11 @@ struct OrderForwarder: ~Copyable {
         guard var order = doubting(sent) else { return timeOut(sent.order) }
         guard order.decision.isUpdate, !sent.isLegacy else { return pause(order, at: now) }
         // Until its deadline the attempt may yet be carried out, and would undo what comes after the next one.
-        order.history.expiredDeadline = sent.deadline
+        order.history.expiredDeadline = sent.dispatch.deadline
         if order.isForUser, !order.terms.insists { order.history.cutOff = order.history.target }
         timetable.add(
-            attempts.insert(.pausing(order)), at: min(max(sent.deadlineAt, now.instant), order.endsAt))
+            attempts.insert(.pausing(order)),
+            at: min(max(sent.dispatch.deadlineAt, now.instant), order.endsAt))
         return nil
     }
 
@@ -251,9 +273,10 @@ struct OrderForwarder: ~Copyable {
         timetable.add(key, at: min(now.instant + configuration.probeDelay, order.endsAt))
         attempts[key] = .sent(
             Sent(
-                order: order, ownership: ownership, node: choice.node, request: request, stamp: stamp,
-                deadline: terms.deadline,
-                deadlineAt: now.instant + allowance, isLegacy: isLegacy))
+                order: order, ownership: ownership, node: choice.node, request: request,
+                dispatch: Dispatch(
+                    stamp: stamp, deadline: terms.deadline, deadlineAt: now.instant + allowance),
+                isLegacy: isLegacy))
         return nil
     }
 
@@ -285,14 +308,18 @@ struct OrderForwarder: ~Copyable {
             rpc.take(sent.request)
             return timeOut(sent.order)
         }
+        // A node that has said good-bye could learn neither the answer nor who decides instead.
+        if sent.order.isForUser, !replica.acceptsRequests {
+            replica.recentWrites.noteOverdue(until: sent.order.endsAt)
+        }
         let (address, route) = (
             sent.ownership.addresses[Int(sent.node)], OrderRoute(of: sent.order, in: replica.ownership)
         )
-        if rpc.isSilent(address, at: now), sent.deadlineAt <= now.instant,
+        if rpc.isSilent(address, at: now), sent.dispatch.deadlineAt <= now.instant,
             sent.order.decision.isPlainRead || route.choose(over: rpc, at: now) != nil,
             var order = doubting(sent)
         {
-            order.history.expiredDeadline = sent.deadline
+            order.history.expiredDeadline = sent.dispatch.deadline
             if order.history.doubt != nil, sent.order.history.doubt == nil {
                 attempts[key] = .abandoned(sent.request, answer: nil)
                 order.history.abandoned = key
@@ -319,7 +346,8 @@ struct OrderForwarder: ~Copyable {
         guard !sent.isLegacy, sent.node == sent.ownership.ordering.primary(of: order.slot),
             order.history.doubt(inheriting: order.terms)?.suspect ?? suspect == suspect
         else { return nil }
-        order.history.doubt = order.history.doubt ?? OrderTerms.Doubt(suspect: suspect, since: sent.stamp)
+        order.history.doubt =
+            order.history.doubt ?? OrderTerms.Doubt(suspect: suspect, since: sent.dispatch.stamp)
         // The answer to an earlier attempt would end the doubt, and says nothing about this one.
         return order.history.abandoned == nil ? order : nil
     }

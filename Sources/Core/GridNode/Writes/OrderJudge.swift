@@ -150,28 +150,18 @@ struct OrderJudge: Sendable {
     func decide(
         _ update: EntryUpdate, at wall: WallTime, if isPermitted: Permission = { _ in true }
     ) throws(OperationFailure) -> Ruling? {
-        let slot = KeySlot(of: update.key.span)
-        var decision = UpdateDecision(
-            update: update, at: wall, maximumValueByteCount: store.configuration.maximumValueByteCount)
-        var isRefused = false
-        let newValue = decision.newValue
-        do throws(StoreError) {
-            _ = try store.update(
-                forKey: update.key.span, in: slot, at: wall, newValue: newValue.span,
-                readsValue: update.readsValue
-            ) { held, value in
-                isRefused = !isPermitted(held == nil && !update.isBlind && store.hasEvicted(near: slot))
-                return isRefused
-                    ? .none : decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
-            }
-        } catch {
-            throw OperationFailure(error)
-        }
-        guard !isRefused else { return nil }
+        let operand = update.operand
+        let decision = try LocalJudge(replica).make(
+            update.rule, operand: operand.span, forKey: update.key.span,
+            store.fingerprint(of: update.key.span), at: wall,
+            if: isPermitted)
+        guard let decision else { return nil }
         let answer = CacheAnswer.updated(decision.result)
         return Ruling(
             answer: answer,
-            writes: decision.written.map { [write(of: update.key, $0, step: 0, answer)] } ?? [])
+            writes: decision.written.map {
+                [write(of: update.key, $0, delta: decision.delta, step: 0, answer)]
+            } ?? [])
     }
 
     /// Carries out a transaction with no other write in between; returns `nil`, having done nothing, when that is not permitted.
@@ -212,13 +202,15 @@ struct OrderJudge: Sendable {
         return Ruling(answer: .decided(answers), writes: writes)
     }
 
-    private func write(of key: [UInt8], _ version: Version, step: Int, _ answer: CacheAnswer) -> DecidedWrite
-    {
+    private func write(
+        of key: [UInt8], _ version: Version, delta: ValueDelta? = nil, step: Int, _ answer: CacheAnswer
+    ) -> DecidedWrite {
         // The tombstone of a key that had no value changes nothing that a client has seen.
         let isVisible = if case .updated(let result) = answer { result.isApplied } else { false }
         let slot = KeySlot(of: key.span)
         replica.commit(version, ofKey: key.span, in: slot, isVisible: isVisible)
-        let write = replica.acceptedWrite(ofKey: key.span, version: version, in: slot, carried: nil)
+        var write = replica.acceptedWrite(ofKey: key.span, version: version, in: slot, carried: nil)
+        write.delta = delta
         return DecidedWrite(step: step, key: key, write: write)
     }
 }

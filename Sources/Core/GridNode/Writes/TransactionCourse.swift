@@ -37,7 +37,7 @@ struct TransactionCourse {
         transaction.requirements.map { ShardedStore.PlannedUpdate(key: $0.key, readsValue: false) }
             + transaction.steps.map { step in
                 ShardedStore.PlannedUpdate(
-                    key: step.key, newValue: step.newValue, readsValue: step.readsValue)
+                    key: step.key, newValue: step.operand, readsValue: step.readsValue)
             }
     }
 
@@ -88,7 +88,8 @@ struct TransactionCourse {
             return (.found(entry), .none)
         case .update(let update):
             var decision = UpdateDecision(
-                update: update, at: wall, maximumValueByteCount: maximumValueByteCount)
+                update.rule, operandByteCount: update.operand.count, at: wall,
+                maximumValueByteCount: maximumValueByteCount)
             let change = decision.decide(held: held, value: value, stamp: stamp)
             return (.updated(decision.result), change)
         }
@@ -106,29 +107,13 @@ struct TransactionCourse {
 }
 
 extension SlotTransaction.Step {
-    /// What the step stores, if it says so itself.
-    fileprivate var newValue: [UInt8] {
-        guard case .update(let update) = self, case .store(let value) = update.value else { return [] }
-        return value
-    }
+    fileprivate var operand: [UInt8] { if case .update(let update) = self { update.operand } else { [] } }
 
     /// Whether the answer may contain a value.
     fileprivate var tellsValue: Bool {
         switch self {
         case .read: true
         case .update(let update): update.reportsPrevious
-        }
-    }
-}
-
-extension CacheAnswer {
-    /// How many bytes of values the answer contains.
-    var valueByteCount: Int {
-        switch self {
-        case .found(let entry): entry.value.count
-        case .updated(let result): result.previous?.value.count ?? 0
-        case .decided(let answers): answers?.reduce(0) { $0 + $1.valueByteCount } ?? 0
-        case .missing, .failed: 0
         }
     }
 }

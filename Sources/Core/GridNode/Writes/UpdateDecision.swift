@@ -4,37 +4,40 @@ package import GridReplication
 package import GridStore
 package import GridVersioning
 
-/// Decides an ``EntryUpdate`` against the entry that a replica holds.
+/// Decides an update against the entry that a replica holds.
 package struct UpdateDecision {
-    private let update: EntryUpdate
+    private let rule: UpdateRule
+    private let operandByteCount: Int
     private let wall: WallTime
     private let maximumValueByteCount: Int
-    /// What the update stores, if it says so itself.
-    package let newValue: [UInt8]
     /// What the caller is told.
     package private(set) var result = UpdateResult()
     /// The version that was stored, also when the caller is told that nothing was deleted.
     private(set) var written: Version?
+    /// How that version differs from the one before, if that is little.
+    private(set) var delta: ValueDelta?
 
-    package init(update: EntryUpdate, at wall: WallTime, maximumValueByteCount: Int) {
-        self.update = update
+    package init(_ rule: UpdateRule, operandByteCount: Int, at wall: WallTime, maximumValueByteCount: Int) {
+        self.rule = rule
+        self.operandByteCount = operandByteCount
         self.wall = wall
         self.maximumValueByteCount = maximumValueByteCount
-        newValue = if case .store(let value) = update.value { value } else { [] }
     }
 
-    /// Looks at what is held and says what becomes of it; `stamp` is called once, and only for a change.
+    /// Looks at what is held and says what becomes of it, with the operand as the new value.
+    ///
+    /// `stamp` is called once, and only for a change.
     package mutating func decide(held: EntryMetadata?, value: Span<UInt8>?, stamp: () -> Version)
         -> EntryChange
     {
-        if update.reportsPrevious, let held, let value {
+        if rule.reportsPrevious, let held, let value {
             result.previous = FoundEntry(
                 value: [UInt8](copying: value), version: held.version, expiry: held.expiry)
         }
         let live = value == nil ? nil : held
         let expiry = newExpiry(replacing: live)
         guard isConditionMet(by: live, newExpiry: expiry) else {
-            guard update.condition == .ifPresent, update.value == .delete,
+            guard case .ifPresent = rule.condition, case .delete = rule.action,
                 !PlantedDefect.skippedTombstone.isPlanted
             else { return .none }
             // A member that is out of reach may hold the key.
@@ -42,29 +45,71 @@ package struct UpdateDecision {
             written = version
             return .delete(version: version)
         }
-        let hasPassed = expiry.map { $0 <= wall } ?? false
-        switch update.value {
+        let change = change(of: live, value, to: expiry, stamp)
+        guard let written, let expiry, expiry <= wall else { return change }
+        delta = nil
+        return .delete(version: written)
+    }
+
+    private mutating func change(
+        of live: EntryMetadata?, _ value: Span<UInt8>?, to expiry: WallTime?, _ stamp: () -> Version
+    ) -> EntryChange {
+        let byteCount = live?.valueByteCount(storedByteCount: value?.count ?? 0) ?? 0
+        switch rule.action {
         case .store:
-            let version = apply(stamp)
-            return hasPassed ? .delete(version: version) : .store(version: version, expiry: expiry)
+            return .store(version: apply(stamp), expiry: expiry)
         case .keep:
-            guard live != nil else { return .none }
-            let version = apply(stamp)
-            return hasPassed ? .delete(version: version) : .changeExpiry(version: version, expiry: expiry)
+            guard let live else { return .none }
+            delta = ValueDelta(base: live.version, range: 0..<0, byteCount: byteCount)
+            return .changeExpiry(version: apply(stamp), expiry: expiry)
         case .delete:
             return .delete(version: apply(stamp))
-        case .edit(let edit):
-            let (edited, outcome) = edit.apply(to: value, maximumByteCount: maximumValueByteCount)
-            result.edit = outcome
-            guard let edited else { return .none }
-            let version = apply(stamp)
-            return hasPassed
-                ? .delete(version: version) : .rewrite(edited, version: version, expiry: expiry)
+        case .add(let difference):
+            var number: Int64? = 0
+            if let value { number = Int64(decimal: value) }
+            guard let number else { return leave(.notAnInteger) }
+            let (sum, overflows) = number.addingReportingOverflow(difference)
+            guard !overflows else { return leave(.overflow) }
+            result.edit = .number(sum)
+            return .number(sum, version: apply(stamp), expiry: expiry)
+        case .addDecimal(let difference):
+            var sum: DecimalNumber? = difference
+            if let value {
+                guard let number = DecimalNumber(value) else { return leave(.notADecimal) }
+                sum = number.adding(difference)
+            }
+            guard let sum else { return leave(.decimalOverflow) }
+            result.edit = .decimal(sum)
+            return .rewrite(Array(sum.description.utf8), version: apply(stamp), expiry: expiry)
+        case .append:
+            return splice(at: byteCount, of: live, byteCount: byteCount, expiry, stamp)
+        case .overwrite(let offset):
+            guard operandByteCount > 0 else { return leave(.number(Int64(byteCount))) }
+            return splice(at: offset, of: live, byteCount: byteCount, expiry, stamp)
         }
     }
 
+    private mutating func splice(
+        at offset: Int, of live: EntryMetadata?, byteCount: Int, _ expiry: WallTime?, _ stamp: () -> Version
+    ) -> EntryChange {
+        let (end, overflows) = offset.addingReportingOverflow(operandByteCount)
+        let total = max(byteCount, overflows ? .max : end)
+        guard total <= maximumValueByteCount else { return leave(.tooLong(byteCount: total)) }
+        result.edit = .number(Int64(total))
+        delta = live.flatMap {
+            ValueDelta(base: $0.version, range: min(offset, byteCount)..<end, byteCount: total)
+        }
+        return .splice(offset: offset, version: apply(stamp), expiry: expiry)
+    }
+
+    /// An edit changes nothing.
+    private mutating func leave(_ outcome: ValueEdit.Outcome) -> EntryChange {
+        result.edit = outcome
+        return .none
+    }
+
     private func isConditionMet(by live: EntryMetadata?, newExpiry: WallTime?) -> Bool {
-        switch update.condition {
+        switch rule.condition {
         case .always: return true
         case .ifPresent: return live != nil
         case .ifAbsent: return live == nil
@@ -91,7 +136,7 @@ package struct UpdateDecision {
     }
 
     private func newExpiry(replacing live: EntryMetadata?) -> WallTime? {
-        switch update.expiry {
+        switch rule.expiry {
         case .never: nil
         case .at(let time): time
         case .keep: live?.expiry

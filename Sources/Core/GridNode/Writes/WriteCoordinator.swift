@@ -174,6 +174,23 @@ struct WriteCoordinator: ~Copyable {
         return true
     }
 
+    /// Takes over an order that was sent in a bundle; returns the request under which its answer is expected.
+    mutating func adopt(
+        _ order: consuming Order, sentTo node: UInt16, in ownership: Ownership,
+        _ dispatch: OrderForwarder.Dispatch, over rpc: inout PeerRPC, at now: Moment
+    ) -> PeerRequest.Key {
+        forwarder.adopt(order, sentTo: node, in: ownership, dispatch, over: &rpc, at: now)
+    }
+
+    /// The answer to such an order has come with its bundle.
+    mutating func receive(
+        _ answer: OrderAnswer, clock: HybridTimestamp, to request: PeerRequest.Key, over rpc: inout PeerRPC,
+        at now: Moment
+    ) {
+        guard case .write(.order(let key)) = rpc.take(request)?.purpose else { return }
+        proceed(forwarder.receive(answer, clock: clock, for: key, over: &rpc, at: now), over: &rpc, at: now)
+    }
+
     /// A question will not be answered; `wasSent` tells whether it may have been acted on all the same.
     mutating func fail(_ question: Question, wasSent: Bool, over rpc: inout PeerRPC, at now: Moment) {
         let step =

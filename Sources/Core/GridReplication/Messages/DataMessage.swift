@@ -74,13 +74,19 @@ package enum DataKind {
     package static let discard: UInt8 = 64
     /// The answer to that, without content.
     package static let discardAnswer: UInt8 = 65
+    /// Reads and updates of single keys, which the receiver answers at once or declines.
+    package static let bundle: UInt8 = 66
+    /// The answers to those, in their order.
+    package static let bundleAnswer: UInt8 = 67
+    /// A batch like ``replicate``, with a list of keys and their ``ValueDelta`` before its entries; answered by ``replicated``.
+    package static let replicateWithDeltas: UInt8 = 68
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
 
     /// Whether a kind is an answer that this version knows.
     package static func isAnswer(_ kind: UInt8) -> Bool {
-        !isRequest(kind) && (replicated...discardAnswer).contains(kind)
+        !isRequest(kind) && (replicated...bundleAnswer).contains(kind)
             && kind != news && kind != replicateIndirectly && kind != trace
     }
 }
@@ -153,9 +159,11 @@ package enum ReplicationReceipt: UInt8, Hashable, Sendable, CaseIterable {
     case unreachable = 3
     /// No entries that old are taken from a sender of another lineage; the same batch may be welcome later.
     case tooOld = 4
+    /// A delta does not apply to what the owner holds: it needs the whole value.
+    case lacksBase = 5
 
     /// Whether the owner may take the same a little later: clocks may agree again, and trust comes back.
-    package var isForNow: Bool { self == .clockTooFarAhead || self == .tooOld }
+    package var isForNow: Bool { self == .clockTooFarAhead || self == .tooOld || self == .lacksBase }
 }
 
 /// What one replica knows about a key.

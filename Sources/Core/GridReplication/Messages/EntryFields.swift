@@ -60,6 +60,12 @@ extension WireReader {
         body(key, metadata, stored)
     }
 
+    /// Borrows the bytes that follow the metadata of an entry.
+    @_lifetime(copy self)
+    package mutating func readStoredBytes() throws(WireError) -> Span<UInt8> {
+        try readCountedBytes("value", maximum: maximumStoredByteCount)
+    }
+
     /// Reads everything of an entry but its key.
     @_lifetime(self: copy self)
     package mutating func readStoredForm() throws(WireError) -> StoredForm {
@@ -69,7 +75,7 @@ extension WireReader {
     }
 
     @_lifetime(self: copy self)
-    private mutating func readMetadata() throws(WireError) -> EntryMetadata {
+    package mutating func readMetadata() throws(WireError) -> EntryMetadata {
         let timestamp = HybridTimestamp(packed: try readUInt64())
         let version = Version(timestamp: timestamp, origin: OriginTag(rawValue: try readUInt32()))
         let flags = try readUInt8()

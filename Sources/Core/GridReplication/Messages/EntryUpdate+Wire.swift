@@ -5,10 +5,16 @@ package import GridWire
 
 extension WireWriter {
     package mutating func write(_ update: EntryUpdate) {
+        let operand = update.operand
         writeCountedBytes(update.key.span)
-        write(update.condition)
-        write(UInt8(update.reportsPrevious ? 1 : 0))
-        switch update.expiry {
+        write(update.rule, operand: operand.span)
+    }
+
+    /// Writes everything of an update but its key.
+    package mutating func write(_ rule: UpdateRule, operand: Span<UInt8>) {
+        write(rule.condition)
+        write(UInt8(rule.reportsPrevious ? 1 : 0))
+        switch rule.expiry {
         case .never: write(UInt8(0))
         case .keep: write(UInt8(1))
         case .at(let time):
@@ -18,26 +24,22 @@ extension WireWriter {
             write(UInt8(3))
             write(time.milliseconds)
         }
-        switch update.value {
+        switch rule.action {
         case .keep: write(UInt8(0))
         case .delete: write(UInt8(1))
-        case .store(let value):
-            write(UInt8(2))
-            writeCountedBytes(value.span)
-        case .edit(.add(let difference)):
+        case .store: write(UInt8(2))
+        case .add(let difference):
             write(UInt8(3))
             write(UInt64(bitPattern: difference))
-        case .edit(.append(let bytes)):
-            write(UInt8(4))
-            writeCountedBytes(bytes.span)
-        case .edit(.overwrite(let bytes, let offset)):
+        case .append: write(UInt8(4))
+        case .overwrite(let offset):
             write(UInt8(5))
             writeCount(offset)
-            writeCountedBytes(bytes.span)
-        case .edit(.addDecimal(let difference)):
+        case .addDecimal(let difference):
             write(UInt8(6))
             write(difference)
         }
+        if rule.hasOperand { writeCountedBytes(operand) }
     }
 
     private mutating func write(_ condition: EntryUpdate.Condition) {
@@ -59,13 +61,25 @@ extension WireReader {
     @_lifetime(self: copy self)
     package mutating func readEntryUpdate() throws(WireError) -> EntryUpdate {
         let key = try readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
+        let rule = try readUpdateRule()
+        return EntryUpdate(
+            key: [UInt8](copying: key), rule, operand: [UInt8](copying: try readOperand(of: rule)))
+    }
+
+    /// Reads what follows the key of an update, up to its operand.
+    @_lifetime(self: copy self)
+    package mutating func readUpdateRule() throws(WireError) -> UpdateRule {
         let condition = try readCondition()
         let reportsPrevious = try readUInt8() != 0
         let expiry = try readExpiryChange()
-        let value = try readValueChange()
-        return EntryUpdate(
-            key: [UInt8](copying: key), condition: condition, value: value, expiry: expiry,
-            reportsPrevious: reportsPrevious)
+        return UpdateRule(
+            try readAction(), condition: condition, expiry: expiry, reportsPrevious: reportsPrevious)
+    }
+
+    @_lifetime(copy self)
+    package mutating func readOperand(of rule: UpdateRule) throws(WireError) -> Span<UInt8> {
+        guard rule.hasOperand else { return try readBytes(0) }
+        return try readCountedBytes("value", maximum: Int(UInt32.max))
     }
 
     @_lifetime(self: copy self)
@@ -99,24 +113,17 @@ extension WireReader {
     }
 
     @_lifetime(self: copy self)
-    private mutating func readValueChange() throws(WireError) -> EntryUpdate.ValueChange {
+    private mutating func readAction() throws(WireError) -> UpdateRule.Action {
         let tag = try readUInt8()
         switch tag {
         case 0: return .keep
         case 1: return .delete
-        case 2: return .store(try readValueBytes())
-        case 3: return .edit(.add(Int64(bitPattern: try readUInt64())))
-        case 4: return .edit(.append(try readValueBytes()))
-        case 5:
-            let offset = try readCount(of: "offset", maximum: Int(UInt32.max))
-            return .edit(.overwrite(try readValueBytes(), offset: offset))
-        case 6: return .edit(.addDecimal(try readDecimalNumber()))
+        case 2: return .store
+        case 3: return .add(Int64(bitPattern: try readUInt64()))
+        case 4: return .append
+        case 5: return .overwrite(offset: try readCount(of: "offset", maximum: Int(UInt32.max)))
+        case 6: return .addDecimal(try readDecimalNumber())
         default: throw .invalidValue(field: "update value", value: UInt64(tag))
         }
-    }
-
-    @_lifetime(self: copy self)
-    private mutating func readValueBytes() throws(WireError) -> [UInt8] {
-        [UInt8](copying: try readCountedBytes("value", maximum: Int(UInt32.max)))
     }
 }

@@ -8,6 +8,8 @@ package import GridWire
 package struct BatchContent: Hashable, Sendable {
     /// How many keys were taken that had waited one by one.
     package fileprivate(set) var keyCount = 0
+    /// How many of them went as deltas, whose counted list then comes first.
+    package fileprivate(set) var deltaCount = 0
     package fileprivate(set) var remarks = BatchRemarks()
 }
 
@@ -30,6 +32,8 @@ struct BatchComposer {
     private(set) var oldestChange: HybridTimestamp?
 
     private let byteLimit: Int
+    private let allowsDeltas: Bool
+    private var deltas = WireWriter()
     private var entries = WireWriter()
     private var entryCount = 0
     private var stepCount = 0
@@ -39,7 +43,8 @@ struct BatchComposer {
     /// One bucket of the index at a time: a batch of large entries must not outgrow what the owner accepts.
     private static let entriesPerScanStep = 1
 
-    init(byteLimit: Int) {
+    init(byteLimit: Int, allowsDeltas: Bool) {
+        self.allowsDeltas = allowsDeltas
         self.byteLimit = byteLimit
     }
 
@@ -47,7 +52,8 @@ struct BatchComposer {
     private(set) var shortSlots = SlotSet()
 
     var isFull: Bool {
-        scan != nil || entries.bytes.count >= byteLimit || stepCount >= Self.maximumStepCount
+        scan != nil || entries.bytes.count + deltas.bytes.count >= byteLimit
+            || stepCount >= Self.maximumStepCount
     }
 
     /// Adds the entries of `item`; what does not fit of a slot is left in ``scan``.
@@ -55,13 +61,22 @@ struct BatchComposer {
         isEmpty = false
         stepCount += 1
         switch item {
-        case .held(let key, let slot, let version, let isRepetition):
+        case .held(let key, let slot, let version, let delta, let isRepetition):
             let sent: Version? = store.withStoredEntry(forKey: key.span, in: slot) { metadata, stored in
-                entries.writeEntry(key: key.span, metadata: metadata, stored: stored)
+                if allowsDeltas, let delta, metadata.version == version,
+                    delta.canBeTaken(from: metadata, storedByteCount: stored.count)
+                {
+                    deltas.writeCountedBytes(key.span)
+                    deltas.write(delta, of: metadata, stored: stored)
+                    content.deltaCount += 1
+                } else {
+                    entries.writeEntry(key: key.span, metadata: metadata, stored: stored)
+                    entryCount += 1
+                }
                 if !isRepetition { noteChange(metadata.version) }
                 return metadata.version
             }
-            if sent != nil { entryCount += 1 } else { content.remarks.gaps.insert(slot) }
+            if sent == nil { content.remarks.gaps.insert(slot) }
             if sent == nil, let version, !store.isFlushed(version, ofKey: key.span) {
                 // The change is gone from here, and the owner must not go on serving what it replaced.
                 entries.writeEntry(
@@ -114,6 +129,10 @@ struct BatchComposer {
     }
 
     func write(settledSlots: SlotSet, into writer: inout WireWriter) {
+        if content.deltaCount > 0 {
+            writer.writeCount(content.deltaCount)
+            writer.writeBytes(deltas.bytes.span)
+        }
         writer.writeCount(entryCount)
         writer.writeBytes(entries.bytes.span)
         writer.write(settledSlots)
@@ -133,7 +152,7 @@ extension WireWriter {
 
 extension WireReader {
     /// How many entries one batch may announce.
-    private static var maximumBatchCount: Int { 1 << 20 }
+    package static var maximumBatchCount: Int { 1 << 20 }
 
     /// Reads a batch: hands its entries to `body` one by one and returns the slots that are complete with it.
     @_lifetime(self: copy self)

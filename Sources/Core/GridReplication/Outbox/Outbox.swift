@@ -66,14 +66,16 @@ package final class Outbox: Sendable {
 
     /// Remembers that the entry of `key`, which this node holds, has changed, or in a repetition that the owner may lack it.
     ///
-    /// If the entry of `version` is evicted before it is sent, the owner is told to drop what is older.
+    /// If the entry of `version` is evicted before it is sent, the owner is told to drop what is older. A `delta` is sent once, in place of the value; a retry sends all of it.
     package func enqueue(
-        _ key: [UInt8], in slot: KeySlot, version: Version? = nil, isRepetition: Bool = false
+        _ key: [UInt8], in slot: KeySlot, version: Version? = nil, delta: ValueDelta? = nil,
+        isRepetition: Bool = false
     ) -> Admission {
         state.withLock {
             $0.enqueue(
                 key,
-                OutboxState.Waiting(slot: slot, isHeld: true, version: version, isRepetition: isRepetition))
+                OutboxState.Waiting(
+                    slot: slot, isHeld: true, version: version, delta: delta, isRepetition: isRepetition))
         }
     }
 
@@ -205,9 +207,10 @@ package final class Outbox: Sendable {
     /// - Returns: what is in the batch, or `nil` when there was nothing to send; nothing is written then.
     package func writeBatch(
         _ batch: UInt64, from store: ShardedStore, byteLimit: Int, includesSlots: Bool = true,
+        allowsDeltas: Bool = false,
         into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
     ) -> BatchContent? {
-        var composer = BatchComposer(byteLimit: byteLimit)
+        var composer = BatchComposer(byteLimit: byteLimit, allowsDeltas: allowsDeltas)
         while !composer.isFull,
             let item = state.withLock({ $0.takeNext(into: batch, includingSlots: includesSlots) })
         {

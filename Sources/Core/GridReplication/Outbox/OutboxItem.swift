@@ -5,7 +5,7 @@ import GridVersioning
 /// One thing to send.
 enum OutboxItem: Hashable, Sendable {
     /// The entry that the store holds under a key.
-    case held(key: [UInt8], KeySlot, Version?, isRepetition: Bool)
+    case held(key: [UInt8], KeySlot, Version?, ValueDelta?, isRepetition: Bool)
     /// An entry that this node does not own.
     case carried(key: [UInt8], KeySlot, StoredForm, isRepetition: Bool)
     /// What the owner lacks of a slot.

@@ -16,6 +16,8 @@ struct OutboxState: Sendable {
         var isHeld = false
         /// The latest version that was stored for it, if that is known.
         var version: Version?
+        /// How that version differs from one that the owner was sent before, if that is little.
+        var delta: ValueDelta?
         /// The newest entry that the store does not hold.
         var carried: StoredForm?
         /// Whether the owner only gets all of it again, so that its age says nothing about how far the owner lags behind.
@@ -24,6 +26,13 @@ struct OutboxState: Sendable {
         var number: UInt64 = 0
 
         mutating func formJoin(_ other: Waiting) {
+            if let first = delta, let next = other.delta, next.base == version {
+                delta = first.followed(by: next)
+            } else if let next = delta, let first = other.delta, next.base == other.version {
+                delta = first.followed(by: next)
+            } else {
+                delta = nil
+            }
             isHeld = isHeld || other.isHeld
             if let latest = other.version { version = max(version ?? latest, latest) }
             isRepetition = isRepetition && other.isRepetition
@@ -151,7 +160,7 @@ struct OutboxState: Sendable {
             || flights.contains { flight in
                 flight.items.contains { item in
                     switch item {
-                    case .held(let sent, _, _, _), .carried(let sent, _, _, _): sent == key
+                    case .held(let sent, _, _, _, _), .carried(let sent, _, _, _): sent == key
                     case .slot, .complete, .gaps: false
                     }
                 }
@@ -187,7 +196,7 @@ struct OutboxState: Sendable {
             if isFull, current == nil { return overflow(into: added.slot) }
         }
         var joined = current ?? added
-        joined.formJoin(added)
+        if current != nil { joined.formJoin(added) }
         let growth = joined.carriedByteCount(forKey: key) - (current?.carriedByteCount(forKey: key) ?? 0)
         guard growth <= 0 || carriedByteCount + growth <= limits.carriedByteCount else { return .full }
         replace(current, by: joined, forKey: key)
@@ -338,7 +347,8 @@ struct OutboxState: Sendable {
             takenNumber = waiting.number
             let isRepetition = waiting.isRepetition
             guard let form = waiting.carried else {
-                return .held(key: key, waiting.slot, waiting.version, isRepetition: isRepetition)
+                return .held(
+                    key: key, waiting.slot, waiting.version, waiting.delta, isRepetition: isRepetition)
             }
             if waiting.isHeld {
                 let rest = Waiting(
@@ -434,7 +444,7 @@ struct OutboxState: Sendable {
 
     private mutating func putBack(_ item: OutboxItem) {
         switch item {
-        case .held(let key, let slot, let version, let isRepetition):
+        case .held(let key, let slot, let version, _, let isRepetition):
             _ = enqueue(key, Waiting(slot: slot, isHeld: true, version: version, isRepetition: isRepetition))
         case .carried(let key, let slot, let form, let isRepetition):
             carryOn(key, in: slot, form, isRepetition: isRepetition)

@@ -1,4 +1,6 @@
+private import GridCollections
 package import GridDeterminism
+package import GridStore
 package import GridVersioning
 
 /// What a caller asks of the cluster about one key, or about keys of one slot.
@@ -118,19 +120,8 @@ package struct EntryUpdate: Hashable, Sendable {
         self.reportsPrevious = reportsPrevious
     }
 
-    /// Whether what is to be done, or reported, depends on the current value itself.
-    package var readsValue: Bool {
-        if case .edit = value { true } else { reportsPrevious }
-    }
-
     /// Whether the change can be made without looking at the current entry.
-    package var isBlind: Bool {
-        guard condition == .always, !reportsPrevious else { return false }
-        return switch (value, expiry) {
-        case (.keep, _), (.edit, _), (_, .keep), (_, .keepOrBegin): false
-        case (.store, .never), (.store, .at), (.delete, .never), (.delete, .at): true
-        }
-    }
+    package var isBlind: Bool { rule.isBlind }
 }
 
 /// The cluster's answer to a ``CacheRequest``.
@@ -157,12 +148,20 @@ package struct FoundEntry: Hashable, Sendable {
     package var expiry: WallTime?
     /// Whether it was deleted or has expired, and only its version is remembered; a plain read is never told of such an entry.
     package var isRemoved: Bool
+    /// The length of the whole value, if ``value`` is only the part that was asked for.
+    package var wholeByteCount: Int?
 
     package init(value: [UInt8], version: Version, expiry: WallTime?, isRemoved: Bool = false) {
         self.value = value
         self.version = version
         self.expiry = expiry
         self.isRemoved = isRemoved
+    }
+
+    /// Copies a part of a value, or all of it.
+    package init(_ part: Span<UInt8>, of outline: EntryOutline) {
+        self.init(value: [UInt8](copying: part), version: outline.version, expiry: outline.expiry)
+        if part.count < outline.byteCount { wholeByteCount = outline.byteCount }
     }
 }
 
@@ -183,5 +182,17 @@ package struct UpdateResult: Hashable, Sendable {
         self.version = version
         self.previous = previous
         self.edit = edit
+    }
+}
+
+extension CacheAnswer {
+    /// How many bytes of values the answer contains.
+    package var valueByteCount: Int {
+        switch self {
+        case .found(let entry): entry.value.count
+        case .updated(let result): result.previous?.value.count ?? 0
+        case .decided(let answers): answers?.reduce(0) { $0 + $1.valueByteCount } ?? 0
+        case .missing, .failed: 0
+        }
     }
 }

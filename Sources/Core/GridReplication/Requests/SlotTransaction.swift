@@ -45,7 +45,7 @@ package struct SlotTransaction: Hashable, Sendable {
         package var readsValue: Bool {
             switch self {
             case .read: true
-            case .update(let update): update.readsValue
+            case .update(let update): update.rule.readsValue
             }
         }
 

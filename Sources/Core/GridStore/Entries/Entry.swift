@@ -18,10 +18,12 @@ import Synchronization
 ///       28+k      4   uncompressed length, only when compressed
 ///                 v   value as stored
 ///
-/// Nothing but the marks changes once the index refers to the entry. A free place keeps the number of the next free one in
+/// Nothing but the marks changes while the index refers to the entry. A free place keeps the number of the next free one in
 /// its first two bytes. Integers are in machine order.
 @safe struct Entry {
     static let headerByteCount = 28
+    /// From this size on it costs less to wait for readers and change an entry in place than to copy it.
+    static let largeByteCount = 64 << 10
 
     /// What a shard notes about an entry.
     struct Marks: OptionSet {
@@ -218,6 +220,17 @@ import Synchronization
     /// Gives the entry a new version and expiry, and leaves its bytes.
     func writeVersion(_ version: Version, expiry: WallTime?) {
         writeVersion(version, expiry: expiry, keyByteCount: keyByteCount)
+    }
+
+    /// Puts bytes over a raw value from `offset` on, with zeros in a gap; the place must be large enough.
+    func splice(_ bytes: Span<UInt8>, at offset: Int) {
+        let count = storedByteCount
+        // The caller has compared the new length with the place.
+        unsafe (base + valueOffset + count).initializeMemory(
+            as: UInt8.self, repeating: 0, count: max(0, offset - count))
+        unsafe copy(bytes, toByteOffset: valueOffset + offset)
+        unsafe base.storeBytes(
+            of: UInt32(max(count, offset + bytes.count)), toByteOffset: 20, as: UInt32.self)
     }
 
     /// Copies the entry to another place of the same size, where it has only the given marks.

@@ -1,7 +1,7 @@
 package import GridDeterminism
 package import GridVersioning
 
-/// What a caller of ``ShardedStore/update(forKey:in:at:newValue:decide:)`` decided.
+/// What a caller of ``ShardedStore/update(forKey:_:at:newValue:readsValue:compresses:decide:)`` decided.
 package enum EntryChange: Hashable, Sendable {
     /// Leave the entry as it is.
     case none
@@ -9,6 +9,10 @@ package enum EntryChange: Hashable, Sendable {
     case store(version: Version, expiry: WallTime?)
     /// Store this value, which was made from the old one; it is not compressed, because others wait meanwhile.
     case rewrite([UInt8], version: Version, expiry: WallTime?)
+    /// Store the decimal digits of this number.
+    case number(Int64, version: Version, expiry: WallTime?)
+    /// Put the new value over that of the live entry from this offset on; zeros fill a gap. The result is not compressed.
+    case splice(offset: Int, version: Version, expiry: WallTime?)
     /// Keep the value of the live entry under a new version and expiry. Without a live entry nothing happens.
     case changeExpiry(version: Version, expiry: WallTime?)
     /// Write a tombstone.
@@ -19,7 +23,7 @@ package enum EntryChange: Hashable, Sendable {
         of held: Entry?, _ dictionary: LZ4Dictionary, readsValue: Bool, at now: WallTime,
         _ decide: ShardedStore.EntryDecision
     ) {
-        guard let held, held.isLive(at: now), readsValue else {
+        guard let held, held.isLive(at: now), readsValue || held.isRawValue else {
             self = decide(held?.metadata, held?.isLive(at: now) == true ? Span() : nil)
             return
         }

@@ -44,6 +44,11 @@ package struct EntryMetadata: Hashable, Sendable {
         return metadata
     }
 
+    /// The length of the value, of which `storedByteCount` bytes are stored if it is not compressed.
+    package func valueByteCount(storedByteCount: Int) -> Int {
+        if case .lz4(let byteCount) = encoding { byteCount } else { storedByteCount }
+    }
+
     /// Whether a value with this metadata may be served at `now`.
     package func isLive(at now: WallTime) -> Bool {
         guard !isTombstone else { return false }

@@ -61,6 +61,27 @@ extension Entry {
                 dictionary: dictionary))
     }
 
+    /// Calls `body` with a part of the value; returns whether much more than that had to be expanded.
+    func visit(_ part: ValuePart, _ dictionary: LZ4Dictionary, _ body: (Span<UInt8>, EntryOutline) -> Void)
+        -> Bool
+    {
+        let outline = EntryOutline(
+            version: version, expiry: metadata.expiry, byteCount: uncompressedByteCount)
+        let range = part.range(inByteCount: outline.byteCount)
+        guard isCompressed, !range.isEmpty else {
+            // As above.
+            body(unsafe storedBytes.span.extracting(range), outline)
+            return false
+        }
+        unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: range.upperBound) { room in
+            let target = unsafe UnsafeMutableBufferPointer(rebasing: room[..<range.upperBound])
+            // It fills the target.
+            _ = unsafe expandValue(dictionary, into: target)
+            body(unsafe UnsafeBufferPointer(target).span.extracting(range), outline)
+        }
+        return range.lowerBound > max(Self.largeByteCount, 8 * range.count)
+    }
+
     /// A copy of the value, not compressed.
     func valueCopy(_ dictionary: LZ4Dictionary) -> [UInt8] {
         // As above; the array copies the bytes.

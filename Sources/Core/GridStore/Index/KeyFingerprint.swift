@@ -7,7 +7,7 @@ package struct KeyFingerprint: Sendable {
     /// Which bits of a tag come from the slot.
     static var slotMask: UInt8 { 0xF0 }
 
-    let hash: UInt64
+    package let hash: UInt64
     package let slot: KeySlot
 
     /// Fills a place for which there is no key yet.

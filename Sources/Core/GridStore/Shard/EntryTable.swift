@@ -110,9 +110,10 @@ struct EntryTable: ~Copyable {
         count(entry, at: place)
     }
 
-    /// Changes an entry that is too large to be held twice, after every reader has left it.
+    /// Changes a large entry where it lies, after every reader has left it.
     mutating func changeInPlace(
-        _ location: HashIndex.Location, _ fingerprint: KeyFingerprint, to metadata: EntryMetadata
+        _ location: HashIndex.Location, _ fingerprint: KeyFingerprint, to metadata: EntryMetadata,
+        _ edit: (Entry) -> Void = { _ in }
     ) {
         directory.beginHiding(fingerprint)
         defer { directory.endHiding() }
@@ -120,6 +121,8 @@ struct EntryTable: ~Copyable {
         shared.readers.waitForReaders(ofShard: number)
         uncount(location.entry, at: location.reference)
         location.entry.writeVersion(metadata.version, expiry: metadata.expiry)
+        edit(location.entry)
+        location.entry.noteUse()
         count(location.entry, at: location.reference)
         index.insert(location.reference, fingerprint)
     }

@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridVersioning
@@ -75,9 +76,10 @@ struct Shard: ~Copyable {
         return try merge(stored, metadata, forKey: key, fingerprint, at: now)
     }
 
-    /// Makes a change; `stored` is the new value as it is to be stored.
+    /// Makes a change; `stored` is what `newValue` is stored as, if it is stored as a whole.
     mutating func make(
-        _ change: EntryChange, ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ stored: Span<UInt8>,
+        _ change: EntryChange, ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ newValue: Span<UInt8>,
+        storedAs stored: Span<UInt8>,
         _ encoding: EntryMetadata.Encoding, at now: WallTime
     ) throws(StoreError) -> MergeOutcome? {
         switch change {
@@ -89,6 +91,14 @@ struct Shard: ~Copyable {
         case .rewrite(let value, let version, let expiry):
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: .raw)
             return try admit(value.span, metadata, forKey: key, fingerprint, at: now)
+        case .number(let number, let version, let expiry):
+            let digits = DecimalDigits(number)
+            return try admit(
+                digits.span, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint,
+                at: now)
+        case .splice(let offset, let version, let expiry):
+            let metadata = EntryMetadata(version: version, expiry: expiry)
+            return try splice(newValue, at: offset, metadata, forKey: key, fingerprint, at: now)
         case .changeExpiry(let version, let expiry):
             return try changeExpiry(to: expiry, version: version, forKey: key, fingerprint, at: now)
         case .delete(let version):
@@ -96,14 +106,67 @@ struct Shard: ~Copyable {
         }
     }
 
+    private func liveLocation(of key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime)
+        -> HashIndex.Location?
+    {
+        guard let location = table.directory.find(key, fingerprint), !table.isFlushed(location.entry),
+            location.entry.isLive(at: now)
+        else { return nil }
+        return location
+    }
+
+    /// Puts `bytes` over the live value of `key`, or over an empty one.
+    ///
+    /// A large value that outgrows its place gets an eighth to spare, so that a series of appends copies each byte a few times only.
+    private mutating func splice(
+        _ bytes: Span<UInt8>, at offset: Int, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        let location = liveLocation(of: key, fingerprint, at: now)
+        if let location, location.entry.version >= metadata.version { return .superseded }
+        let valueByteCount = max(location?.entry.uncompressedByteCount ?? 0, offset + bytes.count)
+        guard valueByteCount <= table.settings.maximumValueByteCount else {
+            throw .valueTooLarge(
+                byteCount: valueByteCount, maximumByteCount: table.settings.maximumValueByteCount)
+        }
+        let byteCount = Entry.byteCount(
+            keyByteCount: key.count, storedByteCount: valueByteCount, encoding: .raw)
+        let isLarge =
+            byteCount >= Entry.largeByteCount
+            && valueByteCount + byteCount / 8 <= table.shared.keySpaces.maximumValueByteCount(forKey: key)
+        if let location, isLarge, location.entry.isRawValue,
+            byteCount <= table.arena.placeByteCount(of: location.reference)
+        {
+            table.changeInPlace(location, fingerprint, to: metadata) { $0.splice(bytes, at: offset) }
+            return .applied
+        }
+        var value = location?.entry.valueCopy(table.settings.dictionary) ?? []
+        value.splice(bytes, at: offset)
+        guard let location, isLarge, canHold(byteCount: byteCount + byteCount / 8) else {
+            return try admit(value.span, metadata, forKey: key, fingerprint, at: now)
+        }
+        try makeRoomAndWrite(
+            value.span, metadata, sparing: byteCount / 8, over: location, forKey: key, fingerprint, at: now)
+        return .applied
+    }
+
+    /// Stores the live value of `key` without compression, if there can be room for that.
+    mutating func expand(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime) {
+        guard let location = liveLocation(of: key, fingerprint, at: now), location.entry.isCompressed,
+            canHold(byteCount: Entry.headerByteCount + key.count + location.entry.uncompressedByteCount)
+        else { return }
+        let value = location.entry.valueCopy(table.settings.dictionary)
+        let metadata = EntryMetadata(version: location.entry.version, expiry: location.entry.metadata.expiry)
+        // Without room the entry stays as it is, or counts as evicted.
+        try? makeRoomAndWrite(value.span, metadata, over: location, forKey: key, fingerprint, at: now)
+    }
+
     /// Gives the live entry of `key` a new version and expiry; returns `nil` when there is no live entry.
     private mutating func changeExpiry(
         to expiry: WallTime?, version: Version, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
         at now: WallTime
     ) throws(StoreError) -> MergeOutcome? {
-        guard let location = table.directory.find(key, fingerprint), !table.isFlushed(location.entry),
-            location.entry.isLive(at: now)
-        else { return nil }
+        guard let location = liveLocation(of: key, fingerprint, at: now) else { return nil }
         let held = location.entry
         let incoming = EntryMetadata(version: version, expiry: expiry, encoding: held.metadata.encoding)
         // The value compared is the one held, which stays in place.
@@ -114,15 +177,16 @@ struct Shard: ~Copyable {
         case .greater: break
         }
         let byteCount = held.byteCount
-        guard byteCount <= table.hugeEntryByteCount else {
+        guard byteCount <= min(table.hugeEntryByteCount, Entry.largeByteCount) else {
             table.changeInPlace(location, fingerprint, to: incoming)
             return .applied
         }
-        guard let place = evictor.allocate(byteCount: byteCount, at: now, &table) else {
+        let free = table.freePlace(byteCount: byteCount)
+        guard let place = free ?? evictor.allocate(byteCount: byteCount, at: now, &table) else {
             throw .noRoom(neededByteCount: byteCount, limitInBytes: table.budget.limitInBytes)
         }
         // Making room may have moved the entry, or evicted it.
-        guard let location = table.directory.find(key, fingerprint) else {
+        guard let location = free == nil ? table.directory.find(key, fingerprint) : location else {
             table.free(place)
             return nil
         }
@@ -137,11 +201,13 @@ struct Shard: ~Copyable {
     /// Makes `stored` the entry of `key`, whose older entry is at `location`.
     @inline(never)
     private mutating func makeRoomAndWrite(
-        _ stored: Span<UInt8>, _ metadata: EntryMetadata, over location: HashIndex.Location?,
+        _ stored: Span<UInt8>, _ metadata: EntryMetadata, sparing spareByteCount: Int = 0,
+        over location: HashIndex.Location?,
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime
     ) throws(StoreError) {
         let byteCount = Entry.byteCount(
-            keyByteCount: key.count, storedByteCount: stored.count, encoding: metadata.encoding)
+            keyByteCount: key.count, storedByteCount: stored.count + spareByteCount,
+            encoding: metadata.encoding)
         // Nothing is evicted for what does not fit.
         guard byteCount <= table.hugeEntryByteCount || canHold(byteCount: byteCount) else {
             table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)

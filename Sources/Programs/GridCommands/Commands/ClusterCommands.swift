@@ -1,4 +1,4 @@
-private import GridIdentity
+import GridIdentity
 private import GridNode
 import GridPlacement
 
@@ -49,14 +49,19 @@ extension CommandTable {
     /// It is done once for each placement, so nodes that disagree cannot send a client to and fro. Writes are forwarded as always:
     /// one that is sent again could overtake those behind it.
     func redirection(of request: RESPRequest, _ client: inout ClientState) -> CommandOutcome? {
+        guard let (slot, placement) = redirectedSlot(of: request, client) else { return nil }
+        client.placementOfRedirection = placement
+        return .administer(.describeCluster(as: .redirection(slot)))
+    }
+
+    /// The slot that the client is to be sent elsewhere for, and the placement by which.
+    func redirectedSlot(of request: RESPRequest, _ client: borrowing ClientState) -> (KeySlot, UInt64)? {
         guard let command = specification(of: request), command.flags.contains(.readsOnly),
             !client.reply.isMuted,
             let index = command.keys.indices(in: request).min(), let replica = client.facilities.replica
         else { return nil }
         let (slot, placement) = (KeySlot(of: request.span(at: index)), replica.ownership.table.fingerprint)
-        guard !replica.owns(slot), client.placementOfRedirection != placement else { return nil }
-        client.placementOfRedirection = placement
-        return .administer(.describeCluster(as: .redirection(slot)))
+        return !replica.owns(slot) && client.placementOfRedirection != placement ? (slot, placement) : nil
     }
 
     static func tellKeySlot(

@@ -45,21 +45,36 @@ final class CommandSpecification: Sendable {
     let topics: CommandTopics
     let keys: KeyPositions
     let handler: CommandHandler?
+    let keyedHandler: KeyedHandler?
     let subcommands: [CommandSpecification]
 
     init(
         _ name: String, arity: Int, _ flags: CommandFlags = [], _ topics: CommandTopics = [],
-        keys: KeyPositions = .none, subcommands: [CommandSpecification] = [], _ handler: CommandHandler? = nil
+        keys: KeyPositions = .none, subcommands: [CommandSpecification] = [], keyed: KeyedHandler? = nil,
+        _ handler: CommandHandler? = nil
     ) {
         precondition(arity != 0, "\(name) has at least its name as an argument")
-        precondition(handler != nil || !subcommands.isEmpty, "\(name) does nothing")
+        precondition(handler != nil || keyed != nil || !subcommands.isEmpty, "\(name) does nothing")
         self.name = name
         self.arity = arity
         self.flags = flags
         self.topics = topics
         self.keys = keys
-        self.handler = handler
+        keyedHandler = keyed
+        self.handler = keyed.map { Self.handler(of: $0, orElse: handler) } ?? handler
         self.subcommands = subcommands
+    }
+
+    private static func handler(of keyed: @escaping KeyedHandler, orElse other: CommandHandler?)
+        -> CommandHandler
+    {
+        { request, client throws(CommandError) in
+            if let command = try keyed(request, client) { return command.outcome(of: request, for: client) }
+            guard let other else {
+                preconditionFailure("\(request.text(at: 0)) has no handler for this request")
+            }
+            return try other(request, &client)
+        }
     }
 
     /// Whether the command takes so many arguments, its names included.

@@ -74,46 +74,47 @@ extension CommandTable {
     ]
 
     private static let stringCommands: [CommandSpecification] = [
-        .init("get", arity: 2, [.readsOnly, .isFast], .string, keys: .one, get),
-        .init("getdel", arity: 2, [.writes, .isFast], .string, keys: .one, getAndDelete),
-        .init("getex", arity: -2, [.writes, .isFast], .string, keys: .one, getAndExpire),
-        .init("getset", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, getAndSet),
-        .init("mget", arity: -2, [.readsOnly, .isFast], .string, keys: .all, getMany),
-        .init("mset", arity: -3, [.writes, .needsMemory], .string, keys: .alternate, setMany),
+        .init("get", arity: 2, [.readsOnly, .isFast], .string, keys: .one, keyed: get),
+        .init("getdel", arity: 2, [.writes, .isFast], .string, keys: .one, keyed: getAndDelete),
+        .init("getex", arity: -2, [.writes, .isFast], .string, keys: .one, keyed: getAndExpire),
+        .init("getset", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, keyed: getAndSet),
+        .init("mget", arity: -2, [.readsOnly, .isFast], .string, keys: .all, keyed: getMany),
+        .init("mset", arity: -3, [.writes, .needsMemory], .string, keys: .alternate, keyed: setMany),
         .init("msetnx", arity: -3, [.writes, .needsMemory], .string, keys: .alternate, setManyIfAbsent),
-        .init("psetex", arity: 4, [.writes, .needsMemory], .string, keys: .one, setWithMilliseconds),
-        .init("set", arity: -3, [.writes, .needsMemory], .string, keys: .one, set),
-        .init("setex", arity: 4, [.writes, .needsMemory], .string, keys: .one, setWithSeconds),
-        .init("setnx", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, setIfAbsent),
-        .init("strlen", arity: 2, [.readsOnly, .isFast], .string, keys: .one, countValueBytes),
+        .init("psetex", arity: 4, [.writes, .needsMemory], .string, keys: .one, keyed: setWithMilliseconds),
+        .init("set", arity: -3, [.writes, .needsMemory], .string, keys: .one, keyed: set, setIfEqual),
+        .init("setex", arity: 4, [.writes, .needsMemory], .string, keys: .one, keyed: setWithSeconds),
+        .init("setnx", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, keyed: setIfAbsent),
+        .init("strlen", arity: 2, [.readsOnly, .isFast], .string, keys: .one, keyed: countValueBytes),
     ]
 
     private static let editingCommands: [CommandSpecification] = [
-        .init("append", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, append),
-        .init("decr", arity: 2, [.writes, .needsMemory, .isFast], .string, keys: .one, decrement),
-        .init("decrby", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, decrementBy),
-        .init("getrange", arity: 4, .readsOnly, .string, keys: .one, getRange),
-        .init("incr", arity: 2, [.writes, .needsMemory, .isFast], .string, keys: .one, increment),
-        .init("incrby", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, incrementBy),
+        .init("append", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, keyed: append),
+        .init("decr", arity: 2, [.writes, .needsMemory, .isFast], .string, keys: .one, keyed: decrement),
+        .init("decrby", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, keyed: decrementBy),
+        .init("getrange", arity: 4, .readsOnly, .string, keys: .one, keyed: getRange),
+        .init("incr", arity: 2, [.writes, .needsMemory, .isFast], .string, keys: .one, keyed: increment),
+        .init("incrby", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, keyed: incrementBy),
         .init(
-            "incrbyfloat", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, incrementByDecimal
+            "incrbyfloat", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one,
+            keyed: incrementByDecimal
         ),
-        .init("setrange", arity: 4, [.writes, .needsMemory], .string, keys: .one, overwriteRange),
-        .init("substr", arity: 4, .readsOnly, .string, keys: .one, getRange),
+        .init("setrange", arity: 4, [.writes, .needsMemory], .string, keys: .one, keyed: overwriteRange),
+        .init("substr", arity: 4, .readsOnly, .string, keys: .one, keyed: getRange),
     ]
 
     private static let keyCommands: [CommandSpecification] = [
         .init("copy", arity: -3, [.writes, .needsMemory], .keyspace, keys: .two, copy),
-        .init("del", arity: -2, .writes, .keyspace, keys: .all, delete),
-        .init("exists", arity: -2, [.readsOnly, .isFast], .keyspace, keys: .all, countExisting),
+        .init("del", arity: -2, .writes, .keyspace, keys: .all, keyed: delete),
+        .init("exists", arity: -2, [.readsOnly, .isFast], .keyspace, keys: .all, keyed: countExisting),
         .init("memory", arity: -2, subcommands: memorySubcommands),
         .init("move", arity: 3, [.writes, .isFast], .keyspace, keys: .one, move),
         .init("object", arity: -2, subcommands: objectSubcommands),
         .init("rename", arity: 3, .writes, .keyspace, keys: .two, rename),
         .init("renamenx", arity: 3, [.writes, .isFast], .keyspace, keys: .two, renameIfAbsent),
-        .init("touch", arity: -2, [.readsOnly, .isFast], .keyspace, keys: .all, countExisting),
-        .init("type", arity: 2, [.readsOnly, .isFast], .keyspace, keys: .one, typeOfValue),
-        .init("unlink", arity: -2, [.writes, .isFast], .keyspace, keys: .all, delete),
+        .init("touch", arity: -2, [.readsOnly, .isFast], .keyspace, keys: .all, keyed: countExisting),
+        .init("type", arity: 2, [.readsOnly, .isFast], .keyspace, keys: .one, keyed: typeOfValue),
+        .init("unlink", arity: -2, [.writes, .isFast], .keyspace, keys: .all, keyed: delete),
     ]
 
     private static let memorySubcommands: [CommandSpecification] = [
@@ -137,16 +138,19 @@ extension CommandTable {
     ]
 
     private static let expiryCommands: [CommandSpecification] = [
-        .init("expire", arity: -3, [.writes, .isFast], .keyspace, keys: .one, expire),
-        .init("expireat", arity: -3, [.writes, .isFast], .keyspace, keys: .one, expireAt),
-        .init("expiretime", arity: 2, [.readsOnly, .isFast], .keyspace, keys: .one, expireTime),
-        .init("persist", arity: 2, [.writes, .isFast], .keyspace, keys: .one, persist),
-        .init("pexpire", arity: -3, [.writes, .isFast], .keyspace, keys: .one, expireInMilliseconds),
-        .init("pexpireat", arity: -3, [.writes, .isFast], .keyspace, keys: .one, expireAtMilliseconds),
+        .init("expire", arity: -3, [.writes, .isFast], .keyspace, keys: .one, keyed: expire),
+        .init("expireat", arity: -3, [.writes, .isFast], .keyspace, keys: .one, keyed: expireAt),
+        .init("expiretime", arity: 2, [.readsOnly, .isFast], .keyspace, keys: .one, keyed: expireTime),
+        .init("persist", arity: 2, [.writes, .isFast], .keyspace, keys: .one, keyed: persist),
+        .init("pexpire", arity: -3, [.writes, .isFast], .keyspace, keys: .one, keyed: expireInMilliseconds),
         .init(
-            "pexpiretime", arity: 2, [.readsOnly, .isFast], .keyspace, keys: .one, expireTimeInMilliseconds),
-        .init("pttl", arity: 2, [.readsOnly, .isFast], .keyspace, keys: .one, timeToLiveInMilliseconds),
-        .init("ttl", arity: 2, [.readsOnly, .isFast], .keyspace, keys: .one, timeToLive),
+            "pexpireat", arity: -3, [.writes, .isFast], .keyspace, keys: .one, keyed: expireAtMilliseconds),
+        .init(
+            "pexpiretime", arity: 2, [.readsOnly, .isFast], .keyspace, keys: .one,
+            keyed: expireTimeInMilliseconds),
+        .init(
+            "pttl", arity: 2, [.readsOnly, .isFast], .keyspace, keys: .one, keyed: timeToLiveInMilliseconds),
+        .init("ttl", arity: 2, [.readsOnly, .isFast], .keyspace, keys: .one, keyed: timeToLive),
     ]
 
     private static let serverCommands: [CommandSpecification] = [

@@ -50,6 +50,14 @@ package struct CommandTable: Sendable {
         }
     }
 
+    /// The command that `request` asks for, if that has a ``KeyedHandler`` and takes so many arguments.
+    func keyedCommand(of request: borrowing RESPRequest) -> (CommandSpecification, CommandPlace)? {
+        guard let index = index(of: request.span(at: 0)) else { return nil }
+        let command = commands[index]
+        guard command.keyedHandler != nil, command.accepts(argumentCount: request.count) else { return nil }
+        return (command, CommandPlace(row: index))
+    }
+
     /// Where the command is that `request` asks for.
     func place(of request: RESPRequest) -> CommandPlace { place(of: specification(of: request)) }
 

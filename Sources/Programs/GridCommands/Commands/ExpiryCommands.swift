@@ -1,45 +1,43 @@
 private import GridDeterminism
-private import GridReplication
+import GridReplication
 
 // Commands that tell and change when entries expire.
 extension CommandTable {
     static func expire(
-        _ request: RESPRequest, _ client: inout ClientState
-    ) throws(CommandError) -> CommandOutcome {
-        try changeExpiry(request, client, unit: .seconds, after: client.now)
+        _ request: RESPRequest, _ client: borrowing ClientState
+    ) throws(CommandError) -> KeyedCommand {
+        try changeExpiry(request, unit: .seconds, after: client.now)
     }
 
     static func expireInMilliseconds(
-        _ request: RESPRequest, _ client: inout ClientState
-    ) throws(CommandError) -> CommandOutcome {
-        try changeExpiry(request, client, unit: .milliseconds, after: client.now)
+        _ request: RESPRequest, _ client: borrowing ClientState
+    ) throws(CommandError) -> KeyedCommand {
+        try changeExpiry(request, unit: .milliseconds, after: client.now)
     }
 
     static func expireAt(
-        _ request: RESPRequest, _ client: inout ClientState
-    ) throws(CommandError) -> CommandOutcome {
-        try changeExpiry(request, client, unit: .seconds, after: nil)
+        _ request: RESPRequest, _ client: borrowing ClientState
+    ) throws(CommandError) -> KeyedCommand {
+        try changeExpiry(request, unit: .seconds, after: nil)
     }
 
     static func expireAtMilliseconds(
-        _ request: RESPRequest, _ client: inout ClientState
-    ) throws(CommandError) -> CommandOutcome {
-        try changeExpiry(request, client, unit: .milliseconds, after: nil)
+        _ request: RESPRequest, _ client: borrowing ClientState
+    ) throws(CommandError) -> KeyedCommand {
+        try changeExpiry(request, unit: .milliseconds, after: nil)
     }
 
     /// Sets the expiry of a key that exists, or deletes it when the time has passed; both are told as 1.
     private static func changeExpiry(
-        _ request: RESPRequest, _ client: ClientState, unit: TimeUnit, after start: WallTime?
-    ) throws(CommandError) -> CommandOutcome {
+        _ request: RESPRequest, unit: TimeUnit, after start: WallTime?
+    ) throws(CommandError) -> KeyedCommand {
         let condition = try expiryCondition(request)
         guard let amount = request.integer(at: 2) else { throw .notAnInteger }
         guard let milliseconds = request.expiryMilliseconds(amount, unit: unit, after: start) else {
             throw .invalidExpiry(in: request)
         }
         let expiry = WallTime(milliseconds: UInt64(max(0, milliseconds)))
-        let update = EntryUpdate(
-            key: request.bytes(at: 1), condition: condition, value: .keep, expiry: .at(expiry))
-        return .perform(client.change(update), then: .isApplied)
+        return .change(UpdateRule(.keep, condition: condition, expiry: .at(expiry)), then: .isApplied)
     }
 
     /// Reads `[NX | XX] [GT | LT]`: no expiry yet, an expiry already, an earlier one, a later one or none.
@@ -75,35 +73,28 @@ extension CommandTable {
     }
 
     /// Removes the expiry, the configured default included.
-    static func persist(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        let update = EntryUpdate(
-            key: request.bytes(at: 1), condition: .ifExpiry(.present), value: .keep, expiry: .never)
-        return .perform(client.change(update), then: .isApplied)
+    static func persist(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
+        .change(UpdateRule(.keep, condition: .ifExpiry(.present)), then: .isApplied)
     }
 
-    static func timeToLive(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        tellExpiry(request, client, ExpiryReply(unit: .seconds, now: client.now))
+    static func timeToLive(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
+        .read(then: .expiry(ExpiryReply(unit: .seconds, now: client.now)))
     }
 
-    static func timeToLiveInMilliseconds(_ request: RESPRequest, _ client: inout ClientState)
-        -> CommandOutcome
+    static func timeToLiveInMilliseconds(_ request: RESPRequest, _ client: borrowing ClientState)
+        -> KeyedCommand
     {
-        tellExpiry(request, client, ExpiryReply(unit: .milliseconds, now: client.now))
+        .read(then: .expiry(ExpiryReply(unit: .milliseconds, now: client.now)))
     }
 
-    static func expireTime(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        tellExpiry(request, client, ExpiryReply(unit: .seconds, now: nil))
+    static func expireTime(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
+        .read(then: .expiry(ExpiryReply(unit: .seconds, now: nil)))
     }
 
-    static func expireTimeInMilliseconds(_ request: RESPRequest, _ client: inout ClientState)
-        -> CommandOutcome
+    static func expireTimeInMilliseconds(_ request: RESPRequest, _ client: borrowing ClientState)
+        -> KeyedCommand
     {
-        tellExpiry(request, client, ExpiryReply(unit: .milliseconds, now: nil))
+        .read(then: .expiry(ExpiryReply(unit: .milliseconds, now: nil)))
     }
 
-    private static func tellExpiry(_ request: RESPRequest, _ client: ClientState, _ form: ExpiryReply)
-        -> CommandOutcome
-    {
-        .perform(client.read(request.bytes(at: 1)), then: .expiry(form))
-    }
 }

@@ -19,9 +19,10 @@ extension CommandTable {
     private static func evaluate(
         _ request: RESPRequest, _ client: inout ClientState, isReadOnly: Bool
     ) throws(CommandError) -> CommandOutcome {
-        let script = Script(request.bytes(at: 1))
-        let call = try ScriptCall(script, request, isReadOnly: isReadOnly)
-        client.facilities.scripts.insert(script)
+        let text = request.bytes(at: 1)
+        let known = client.facilities.scripts.script(withText: text)
+        let call = try ScriptCall(known ?? Script(text), request, isReadOnly: isReadOnly)
+        if known == nil { client.facilities.scripts.insert(call.script) }
         return try call.begin(&client)
     }
 
@@ -104,14 +105,14 @@ extension ScriptCall {
     }
 
     fileprivate func begin(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
-        let named = Array(Set(keys.map(client.keySpace.name)))
+        var named = keys.map(client.keySpace.name)
+        if named.count > 1 { named = Array(Set(named)) }
         return try Rehearsal(of: named) { workspace, client throws(CommandError) in
             var trial = client
             trial.reply.version = .two
             let monitor = client.facilities.monitor
             var (monitored, byteCount) = ([RESPRequest](), 0)
-            let outcome = run(for: &client) { arguments in
-                let request = RESPRequest(arguments: arguments)
+            let outcome = run(for: &client) { request in
                 byteCount += request.byteCount
                 if monitor.isWatched, byteCount <= CommandMonitor.maximumScriptedByteCount {
                     monitored.append(request)

@@ -1,32 +1,36 @@
-private import GridReplication
+import GridReplication
 
 // Commands that read and store values.
 extension CommandTable {
-    static func get(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        .perform(client.read(request.bytes(at: 1)), then: .value)
+    static func get(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
+        .read(then: .value)
     }
 
-    static func getMany(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        .performAll((1..<request.count).map { client.read(request.bytes(at: $0)) }, then: .values)
+    static func getMany(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
+        .each(nil, then: .values)
     }
 
-    static func countValueBytes(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        .perform(client.read(request.bytes(at: 1)), then: .valueByteCount)
+    static func countValueBytes(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
+        .read(then: .valueByteCount)
     }
 
     /// `SET key value [NX | XX | IFEQ value] [GET] [EX seconds | PX milliseconds | EXAT time | PXAT time | KEEPTTL]`.
-    static func set(
-        _ request: RESPRequest, _ client: inout ClientState
-    ) throws(CommandError) -> CommandOutcome {
+    static func set(_ request: RESPRequest, _ client: borrowing ClientState) throws(CommandError)
+        -> KeyedCommand?
+    {
+        let options = try StringOptions(request, from: 3, for: .set, at: client.now)
+        guard options.expectedValue == nil else { return nil }
+        return .change(options.rule(for: client), operandAt: 2, then: options.reply)
+    }
+
+    /// `SET` with `IFEQ`, which has to read first.
+    static func setIfEqual(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
+        -> CommandOutcome
+    {
         let options = try StringOptions(request, from: 3, for: .set, at: client.now)
         let update = EntryUpdate(
-            key: request.bytes(at: 1), condition: options.condition, value: .store(request.bytes(at: 2)),
-            expiry: options.expiry ?? client.defaultExpiry, reportsPrevious: options.returnsPrevious)
-        let condition: PendingReply = options.condition == .always ? .okay : .okayOrNull
-        let reply = options.returnsPrevious ? .previousValue : condition
-        guard let expected = options.expectedValue else {
-            return .perform(client.change(update), then: reply)
-        }
+            key: request.bytes(at: 1), options.rule(for: client), operand: request.bytes(at: 2))
+        let (expected, reply) = (options.expectedValue, options.reply)
         return try Rehearsal.ofOneCommand([update.key], &client) { client in
             .proceed([.orderedRead(key: update.key)]) { answers, client in
                 if answers[0].entry?.value == expected { return .perform(client.change(update), then: reply) }
@@ -41,47 +45,39 @@ extension CommandTable {
     }
 
     static func setWithSeconds(
-        _ request: RESPRequest, _ client: inout ClientState
-    ) throws(CommandError) -> CommandOutcome {
+        _ request: RESPRequest, _ client: borrowing ClientState
+    ) throws(CommandError) -> KeyedCommand {
         try setExpiring(request, client, unit: .seconds)
     }
 
     static func setWithMilliseconds(
-        _ request: RESPRequest, _ client: inout ClientState
-    ) throws(CommandError) -> CommandOutcome {
+        _ request: RESPRequest, _ client: borrowing ClientState
+    ) throws(CommandError) -> KeyedCommand {
         try setExpiring(request, client, unit: .milliseconds)
     }
 
     private static func setExpiring(
-        _ request: RESPRequest, _ client: ClientState, unit: TimeUnit
-    ) throws(CommandError) -> CommandOutcome {
+        _ request: RESPRequest, _ client: borrowing ClientState, unit: TimeUnit
+    ) throws(CommandError) -> KeyedCommand {
         let expiry = try request.positiveExpiry(at: 2, unit: unit, after: client.now)
-        let update = EntryUpdate(
-            key: request.bytes(at: 1), value: .store(request.bytes(at: 3)), expiry: .at(expiry))
-        return .perform(client.change(update), then: .okay)
+        return .change(UpdateRule(.store, expiry: .at(expiry)), operandAt: 3, then: .okay)
     }
 
-    static func setIfAbsent(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        let update = EntryUpdate(
-            key: request.bytes(at: 1), condition: .ifAbsent, value: .store(request.bytes(at: 2)),
-            expiry: client.defaultExpiry)
-        return .perform(client.change(update), then: .isApplied)
+    static func setIfAbsent(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
+        .change(
+            UpdateRule(.store, condition: .ifAbsent, expiry: client.defaultExpiry), operandAt: 2,
+            then: .isApplied)
     }
 
     /// `MSET key value …`: the keys are written side by side, not as one.
-    ///
-    /// When a key is named twice only its last value is written, because the order of writes side by side is open.
-    static func setMany(
-        _ request: RESPRequest, _ client: inout ClientState
-    ) throws(CommandError) -> CommandOutcome {
-        let expiry = client.defaultExpiry
-        let requests = try latestPairs(of: request).map { pair in
-            client.change(EntryUpdate(key: pair.key, value: .store(pair.value), expiry: expiry))
-        }
-        return .performAll(requests, then: .okay)
+    static func setMany(_ request: RESPRequest, _ client: borrowing ClientState) throws(CommandError)
+        -> KeyedCommand
+    {
+        guard request.count % 2 == 1 else { throw .wrongArgumentCount(of: "mset") }
+        return .each(UpdateRule(.store, expiry: client.defaultExpiry), then: .okay)
     }
 
-    /// The keys and values of `MSET` and `MSETNX`, each key with the last value that is given to it.
+    /// The keys and values of `MSETNX`, each key with the last value that is given to it.
     static func latestPairs(
         of request: RESPRequest
     ) throws(CommandError) -> [(key: [UInt8], value: [UInt8])] {
@@ -97,31 +93,40 @@ extension CommandTable {
         return pairs.reversed()
     }
 
-    static func getAndSet(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        let update = EntryUpdate(
-            key: request.bytes(at: 1), value: .store(request.bytes(at: 2)), expiry: client.defaultExpiry,
-            reportsPrevious: true)
-        return .perform(client.change(update), then: .previousValue)
+    static func getAndSet(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
+        .change(
+            UpdateRule(.store, expiry: client.defaultExpiry, reportsPrevious: true), operandAt: 2,
+            then: .previousValue)
     }
 
-    static func getAndDelete(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        let update = EntryUpdate(
-            key: request.bytes(at: 1), condition: .ifPresent, value: .delete, reportsPrevious: true)
-        return .perform(client.change(update), then: .previousValue)
+    static func getAndDelete(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
+        .change(UpdateRule(.delete, condition: .ifPresent, reportsPrevious: true), then: .previousValue)
     }
 
     /// `GETEX key [EX seconds | PX milliseconds | EXAT time | PXAT time | PERSIST]`.
     ///
     /// A time that is not a number is an error here even without an entry, where Redis tells null.
     static func getAndExpire(
-        _ request: RESPRequest, _ client: inout ClientState
-    ) throws(CommandError) -> CommandOutcome {
+        _ request: RESPRequest, _ client: borrowing ClientState
+    ) throws(CommandError) -> KeyedCommand {
         let options = try StringOptions(request, from: 2, for: .getAndExpire, at: client.now)
-        let key = request.bytes(at: 1)
-        guard let expiry = options.expiry else { return .perform(client.read(key), then: .value) }
+        guard let expiry = options.expiry else { return .read(then: .value) }
         let condition: EntryUpdate.Condition = expiry == .never ? .ifExpiry(.present) : .ifPresent
-        let update = EntryUpdate(
-            key: key, condition: condition, value: .keep, expiry: expiry, reportsPrevious: true)
-        return .perform(client.change(update), then: .previousValue)
+        return .change(
+            UpdateRule(.keep, condition: condition, expiry: expiry, reportsPrevious: true),
+            then: .previousValue)
+    }
+}
+
+extension StringOptions {
+    /// What `SET` does with these options.
+    fileprivate func rule(for client: borrowing ClientState) -> UpdateRule {
+        let standard = client.defaultExpiry
+        return UpdateRule(
+            .store, condition: condition, expiry: expiry ?? standard, reportsPrevious: returnsPrevious)
+    }
+
+    fileprivate var reply: PendingReply {
+        returnsPrevious ? .previousValue : condition == .always ? .okay : .okayOrNull
     }
 }

@@ -4,7 +4,7 @@ private import Synchronization
 
 /// What the clients of one loop have asked, command by command, and which errors they got.
 ///
-/// Calls are counted and measured one by one. Only a plain `GET` or `SET` takes hardly longer than two looks at the clock, so these are
+/// Calls are counted and measured one by one. A ``KeyedCommand`` mostly takes hardly longer than two looks at the clock, so these are
 /// measured in samples: of those that begin in one millisecond the first is measured, and the others count as much.
 ///
 /// The thread of the loop counts; any thread may read.

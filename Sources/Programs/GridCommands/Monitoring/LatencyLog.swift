@@ -27,9 +27,9 @@ package final class LatencyLog: Sendable {
     }
 
     func note(_ duration: Duration, at now: WallTime) {
-        let milliseconds = Int64(duration / .milliseconds(1))
         let threshold = thresholdInMilliseconds
-        guard threshold > 0, milliseconds >= threshold else { return }
+        guard threshold > 0, duration >= .milliseconds(threshold) else { return }
+        let milliseconds = Int64(duration / .milliseconds(1))
         let second = Int64(now.milliseconds / 1_000)
         state.withLock { state in
             state.longest = max(state.longest, milliseconds)

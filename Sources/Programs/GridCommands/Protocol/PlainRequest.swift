@@ -49,6 +49,23 @@ struct PlainRequest {
             && readAside { $0.readSetWithSeconds(bytes, at: start) }
     }
 
+    /// Finds what follows the name of any short request at `position`, and moves that behind the request; returns whether it did.
+    static func findFirstArgument(in bytes: Span<UInt8>, at position: inout Int, into first: inout Range<Int>)
+        -> Bool
+    {
+        guard position >= 0, bytes.count &- position >= 16, bytes.word(at: position) == UInt8(ascii: "*")
+        else { return false }
+        let count = Int(bytes.word(at: position &+ 1) &- UInt8(ascii: "0"))
+        guard (2...9).contains(count) else { return false }
+        position &+= 4
+        var argument = 0..<0
+        for index in 0..<count {
+            guard bytes.readArgument(at: &position, into: &argument) else { return false }
+            if index == 1 { first = argument }
+        }
+        return true
+    }
+
     /// Goes on in a copy, so that a request that does not come here can stay in registers.
     @inline(__always)
     private mutating func readAside(_ read: (inout PlainRequest) -> Bool) -> Bool {

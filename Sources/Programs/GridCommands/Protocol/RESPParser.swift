@@ -101,6 +101,17 @@ package struct RESPParser: Sendable {
     /// Whether everything that was received has been read, to the end of a request.
     var isDrained: Bool { position == request.buffer.count && isBetweenRequests }
 
+    /// Where the request that was found is spelt so that it can be parsed again; a line of text is decoded in place, and so is not.
+    var spelling: (buffer: [UInt8], range: Range<Int>) {
+        guard request.buffer[request.start] != UInt8(ascii: "*") else {
+            return (request.buffer, request.start..<position)
+        }
+        var writer = RESPWriter()
+        writer.beginArray(count: request.count)
+        for index in 0..<request.count { writer.writeBulk(request.span(at: index)) }
+        return (writer.bytes, 0..<writer.byteCount)
+    }
+
     /// Passes over whole requests that somebody else has read, up to this byte.
     mutating func skip(to end: Int) {
         releaseRequest()

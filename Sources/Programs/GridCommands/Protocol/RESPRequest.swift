@@ -33,6 +33,7 @@ package struct RESPRequest: Sendable {
 
     /// Makes a request that no client has sent.
     init(arguments: [[UInt8]]) {
+
         for argument in arguments {
             ranges.append(ArgumentRange(offset: buffer.count, byteCount: argument.count))
             buffer += argument

@@ -65,7 +65,7 @@ package struct RESPWriter: Sendable {
     /// Adds what another writer wrote.
     mutating func append(_ other: RESPWriter) {
         buffer.append(contentsOf: other.buffer.bytes)
-        errors += other.errors
+        if other.hasErrors { errors += other.errors }
     }
 
     /// Adds a whole reply that was written elsewhere.
@@ -266,8 +266,9 @@ package struct RESPWriter: Sendable {
 
     private mutating func writeHeader(_ marker: Unicode.Scalar, _ number: Int64) {
         guard (0..<Int64(Self.shortLineLimit)).contains(number) else {
+            let digits = DecimalDigits(number)
             buffer.append(UInt8(ascii: marker))
-            buffer.append(contentsOf: String(number).utf8)
+            buffer.append(copying: digits.span)
             return endLine()
         }
         let (line, byteCount) = Self.shortLine(marker, UInt32(number))

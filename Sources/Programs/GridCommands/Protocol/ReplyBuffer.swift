@@ -37,6 +37,11 @@ struct ReplyBuffer: Sendable {
         }
     }
 
+    mutating func append(copying bytes: Span<UInt8>) {
+        // The bytes stay where they are during the call.
+        unsafe bytes.withUnsafeBufferPointer { unsafe append(contentsOf: $0) }
+    }
+
     /// Forgets all but the first bytes.
     mutating func truncate(to byteCount: Int) { count = min(count, byteCount) }
 
@@ -56,6 +61,7 @@ struct ReplyBuffer: Sendable {
     @inline(never)
     private mutating func grow(by byteCount: Int) {
         // An array and no `repeatElement`, which takes seconds for a large reply without the optimiser.
-        storage += [UInt8](repeating: 0, count: count + byteCount - storage.count + min(16 + count, 4_096))
+        let room = [UInt8](repeating: 0, count: count + byteCount - storage.count + min(48 + count, 4_096))
+        if storage.isEmpty { storage = room } else { storage += room }
     }
 }

@@ -20,12 +20,12 @@ struct ScriptCall: Sendable {
 
     /// Runs the script for `client`; `command` carries out one command and returns its reply in version 2 of the protocol, or
     /// `nil` to interrupt the script.
-    func run(for client: inout ClientState, command: (_ arguments: [[UInt8]]) -> [UInt8]?) -> Outcome {
+    func run(for client: inout ClientState, command: (RESPRequest) -> [UInt8]?) -> Outcome {
         withoutActuallyEscaping(command) { command in
             let caller = Caller(command)
             var reply = unsafe cgrid_lua_buffer()
             defer { unsafe cgrid_lua_free(&reply) }
-            let outcome = unsafe withTexts([script.code] + keys + arguments) { texts in
+            let outcome = unsafe withTexts { texts in
                 unsafe run(texts, &client, caller, &reply)
             }
             let bytes = unsafe reply.copy
@@ -55,7 +55,7 @@ struct ScriptCall: Sendable {
                         guard let context = unsafe context, let reply = unsafe reply else { return 0 }
                         let caller = unsafe Unmanaged<Caller>.fromOpaque(context).takeUnretainedValue()
                         let texts = unsafe UnsafeBufferPointer(start: arguments, count: count)
-                        guard let bytes = caller.command(unsafe texts.map { unsafe $0.copy }) else {
+                        guard let bytes = caller.command(unsafe RESPRequest(texts)) else {
                             return 0
                         }
                         return unsafe bytes.withUnsafeBytes {
@@ -69,34 +69,52 @@ struct ScriptCall: Sendable {
         }
     }
 
-    /// Calls `body` with the places of all these bytes.
-    private func withTexts(
-        _ contents: [[UInt8]], _ body: (UnsafeBufferPointer<cgrid_lua_text>) -> Int32
-    ) -> Int32 {
-        // One block for all of them, so that no array needs to be held in place on its own.
-        let bytes = Array(contents.joined())
-        return unsafe bytes.withUnsafeBufferPointer { buffer in
-            var offset = 0
-            let texts = unsafe contents.map { content in
-                defer { offset += content.count }
-                return unsafe cgrid_lua_text(
-                    bytes: buffer.baseAddress?.advanced(by: offset), count: content.count)
+    /// Calls `body` with the places of the script, its keys and its arguments.
+    private func withTexts(_ body: (UnsafeBufferPointer<cgrid_lua_text>) -> Int32) -> Int32 {
+        // One block for keys and arguments, so that no array needs to be held in place on its own.
+        var block = keys.first ?? []
+        for key in keys.dropFirst() { block += key }
+        for argument in arguments { block += argument }
+        let count = 1 + keys.count + arguments.count
+        return unsafe script.code.withUnsafeBufferPointer { code in
+            unsafe block.withUnsafeBufferPointer { bytes in
+                unsafe withUnsafeTemporaryAllocation(of: cgrid_lua_text.self, capacity: count) { texts in
+                    unsafe texts[0] = cgrid_lua_text(bytes: code.baseAddress, count: code.count)
+                    var offset = 0
+                    for index in 0..<count - 1 {
+                        let byteCount =
+                            index < keys.count ? keys[index].count : arguments[index - keys.count].count
+                        unsafe texts[1 + index] = cgrid_lua_text(
+                            bytes: bytes.baseAddress?.advanced(by: offset), count: byteCount)
+                        offset += byteCount
+                    }
+                    return unsafe body(UnsafeBufferPointer(rebasing: texts[..<count]))
+                }
             }
-            return unsafe texts.withUnsafeBufferPointer { unsafe body($0) }
         }
     }
 }
 
 /// What C hands back when a script wants a command.
 private final class Caller {
-    let command: ([[UInt8]]) -> [UInt8]?
+    let command: (RESPRequest) -> [UInt8]?
 
-    init(_ command: @escaping ([[UInt8]]) -> [UInt8]?) { self.command = command }
+    init(_ command: @escaping (RESPRequest) -> [UInt8]?) { self.command = command }
 }
 
-extension cgrid_lua_text {
+extension RESPRequest {
     /// Memory safety: the bytes are Lua's, which keeps them during the command.
-    fileprivate var copy: [UInt8] { unsafe Array(UnsafeBufferPointer(start: bytes, count: count)) }
+    fileprivate init(_ texts: UnsafeBufferPointer<cgrid_lua_text>) {
+        self.init()
+        buffer.reserveCapacity(unsafe texts.reduce(0) { unsafe $0 + $1.count })
+        ranges.reserveCapacity(texts.count)
+        for index in texts.indices {
+            let start = buffer.count
+            unsafe buffer.append(
+                contentsOf: UnsafeBufferPointer(start: texts[index].bytes, count: texts[index].count))
+            append(argument: start..<buffer.count)
+        }
+    }
 }
 
 extension cgrid_lua_buffer {

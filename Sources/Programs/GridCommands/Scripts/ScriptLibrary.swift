@@ -9,6 +9,8 @@ package final class ScriptLibrary: Sendable {
 
     private struct State {
         var scripts: [String: Script] = [:]
+        /// The same by their texts, which spares `EVAL` the digest.
+        var scriptsByText: [ScriptText: Script] = [:]
         /// The digests in the order in which the scripts came.
         var order: [String] = []
         var byteCount = 0
@@ -20,21 +22,37 @@ package final class ScriptLibrary: Sendable {
     func insert(_ script: Script) {
         state.withLock { state in
             guard state.scripts.updateValue(script, forKey: script.digest) == nil else { return }
+            state.scriptsByText[ScriptText(bytes: script.text)] = script
             state.order.append(script.digest)
             state.byteCount += script.text.count
             while state.order.count > Self.maximumCount || state.byteCount > Self.maximumByteCount {
                 let oldest = state.scripts.removeValue(forKey: state.order.removeFirst())
                 state.byteCount -= oldest?.text.count ?? 0
+                if let oldest { state.scriptsByText[ScriptText(bytes: oldest.text)] = nil }
             }
         }
     }
 
     /// The script with this digest, in any case of letters.
     func script(withDigest digest: String) -> Script? {
-        state.withLock { $0.scripts[digest.lowercased()] }
+        state.withLock { $0.scripts[digest] ?? $0.scripts[digest.lowercased()] }
+    }
+
+    func script(withText text: [UInt8]) -> Script? {
+        state.withLock { $0.scriptsByText[ScriptText(bytes: text)] }
     }
 
     package var count: Int { state.withLock { $0.scripts.count } }
 
     func removeAll() { state.withLock { $0 = State() } }
+}
+
+/// A text that is hashed in one step, where an array is byte by byte.
+private struct ScriptText: Hashable {
+    let bytes: [UInt8]
+
+    func hash(into hasher: inout Hasher) {
+        // The bytes stay where they are during the call.
+        unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+    }
 }

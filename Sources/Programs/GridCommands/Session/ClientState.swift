@@ -80,8 +80,12 @@ struct ClientState: Sendable {
 
     /// Whether the client has asked for nothing that changes what a command does or answers.
     @inline(__always)
-    var actsPlainly: Bool {
-        !isRestricted && keySpace == .zero && tracking.mode == nil && !transaction.isQueueing
+    var actsPlainly: Bool { !isRestricted && keySpace == .zero && actsDirectly }
+
+    /// Whether a command that it may use does nothing but read or change its keys, and reply.
+    @inline(__always)
+    var actsDirectly: Bool {
+        tracking.mode == nil && !transaction.isQueueing
             && subscriptions.isEmpty && configuration.dialect == .redis && mutedCommandCount == 0
     }
 

@@ -10,23 +10,46 @@ extension CommandSession {
     }
 
     /// Counts the errors that were written since the last time.
-    mutating func countErrors(isRejected: Bool) {
-        for error in client.reply.takeErrors() {
-            tally.countError(error.kind, of: error.command ?? client.latestCommand, isRejected: isRejected)
-        }
-    }
+    mutating func countErrors(isRejected: Bool) { tally.countErrors(of: &client, isRejected: isRejected) }
 
     /// Remembers the command that has ended, if it took long.
     mutating func noteDuration(at now: WallTime) {
         hasWaited = false
         guard now > client.now || client.facilities.slowLog.takesEverything else { return }
-        client.facilities.slowLog.note(client.transaction.current ?? parser.request, of: client, at: now)
-        client.facilities.latencies.note(now.elapsed(since: client.now), at: now)
+        client.noteDuration(of: client.transaction.current ?? parser.request, at: now)
     }
 
     /// For how long the client has asked nothing; zero while it waits for a reply or listens to channels.
     package func idleTime(at now: WallTime) -> Duration {
-        isWithinCommand || isPostponed || !client.subscriptions.isEmpty
+        isWithinCommand || isPostponed || !pipeline.isEmpty || !client.subscriptions.isEmpty
             ? .zero : now.elapsed(since: client.now)
+    }
+}
+
+extension CommandTally {
+    func countErrors(of client: inout ClientState, isRejected: Bool) {
+        for error in client.reply.takeErrors() {
+            countError(error.kind, of: error.command ?? client.latestCommand, isRejected: isRejected)
+        }
+    }
+}
+
+extension ClientState {
+    /// Remembers a command that began at ``now`` and has ended at `end`, if that is long.
+    func noteDuration(of request: RESPRequest, at end: WallTime) {
+        facilities.slowLog.note(request, of: self, at: end)
+        facilities.latencies.note(end.elapsed(since: now), at: end)
+    }
+
+    /// The same for a request as it was received, which is parsed again only if it is remembered.
+    func noteDuration(ofReceived bytes: Span<UInt8>, at end: WallTime) {
+        let (duration, threshold) = (end.elapsed(since: now), facilities.slowLog.thresholdInMicroseconds)
+        guard threshold >= 0, duration >= .microseconds(threshold) else {
+            return facilities.latencies.note(duration, at: end)
+        }
+        var parser = RESPParser(limits: configuration.limits)
+        parser.receive(bytes)
+        // It was parsed before.
+        if (try? parser.nextRequest()) == true { noteDuration(of: parser.request, at: end) }
     }
 }

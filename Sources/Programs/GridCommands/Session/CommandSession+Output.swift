@@ -3,6 +3,12 @@ extension CommandSession {
     /// How many bytes of replies wait to be taken.
     package var outputByteCount: Int { client.reply.byteCount }
 
+    /// Whether they had better wait for further ones that are about to follow.
+    package var gathersOutput: Bool {
+        // Mutating for the same reason as ``output``.
+        mutating get { pipeline.gathers(byteCount: client.reply.byteCount) }
+    }
+
     /// Takes the replies written so far.
     package mutating func takeOutput() -> [UInt8] { client.reply.take() }
 
@@ -13,5 +19,8 @@ extension CommandSession {
     }
 
     /// Forgets ``output``; its memory is used again.
-    package mutating func forgetOutput() { client.reply.forgetOutput() }
+    package mutating func forgetOutput() {
+        pipeline.noteOutputSent()
+        client.reply.forgetOutput()
+    }
 }

@@ -27,28 +27,13 @@ extension CommandSession {
 
     /// Answers the plain requests that the parser would find next; returns whether there were any.
     mutating func answerBufferedRequests(by replica: Replica, at now: WallTime) -> Bool {
-        guard parser.isBetweenRequests, !parser.isDrained else { return false }
+        guard pipeline.isEmpty, parser.isBetweenRequests, !parser.isDrained else { return false }
         // A second reference to the same memory, so that the session can change while the bytes are borrowed.
         let (buffer, start) = (parser.request.buffer, parser.position)
         let end = answerPlainRequests(
             in: buffer.span, from: start, upTo: plainByteCount, by: replica, at: now)
         if end > start { parser.skip(to: end) }
         return end > start
-    }
-
-    /// Answers the request that the parser holds if it is a `GET`, or a `SET` without options; returns whether it did.
-    ///
-    /// That is for those which are long, came in pieces or as a line of text.
-    mutating func answerParsedRequest(by replica: Replica, at now: WallTime) -> Bool {
-        let isRead = parser.request.count == 2 && parser.request.isKeyword("GET", at: 0)
-        guard isRead || parser.request.count == 3 && parser.request.isKeyword("SET", at: 0),
-            client.actsPlainly, client.facilities.supervision.isIdle
-        else { return false }
-        let parsed = parser.request
-        let request = PlainRequest(
-            command: isRead ? .get : .set, key: parsed.range(at: 1), value: parsed.range(at: parsed.count - 1)
-        )
-        return answerAlone(request, in: parsed.buffer.span, by: replica, at: now)
     }
 
     /// Returns where the first request begins that is not answered.
@@ -169,7 +154,7 @@ extension CommandSession {
     }
 
     @inline(__always)
-    private mutating func noteCalls(
+    mutating func noteCalls(
         _ count: Int, of place: CommandPlace, since start: Instant?, at now: WallTime
     ) {
         tally.countPlainCalls(count, of: place, since: start)

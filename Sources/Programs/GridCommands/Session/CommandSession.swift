@@ -3,6 +3,7 @@ package import GridDeterminism
 import GridIdentity
 package import GridNode
 package import GridReplication
+package import GridStore
 
 /// One client connection: bytes in, requests to the cache and replies out.
 ///
@@ -13,6 +14,7 @@ package import GridReplication
 ///         switch session.next(at: now) {
 ///         case .perform(let request): …; session.resume(with: answer)
 ///         case .performAll(let requests): …; session.resume(with: answers)
+///         case .dispatch(let request, let part, let ticket): begin it and go on; later session.resume(with: answer, for: ticket)
 ///         case .resubscribe(let changes): …
 ///         case .track(let keys): …
 ///         case .monitor: …
@@ -25,7 +27,8 @@ package import GridReplication
 ///         }
 ///     }
 ///
-/// One command is in progress at a time, so replies have the order of the requests. While a command waits for its
+/// Replies have the order of the requests. Commands on keys are under way together in a ``Pipeline``; any other waits until that is
+/// empty, and is then in progress alone. While a command waits for its
 /// answers, bytes may still be received; ``bufferedByteCount`` tells when to stop that.
 package struct CommandSession: ~Copyable {
     private enum Phase {
@@ -43,6 +46,8 @@ package struct CommandSession: ~Copyable {
     var parser: RESPParser
     var client: ClientState
     private var phase: Phase = .ready
+    var pipeline = Pipeline()
+    private var lookAhead = LookAhead()
     /// How long a plain request may be that is answered as it arrives; zero while anything else has to come first.
     private(set) var directByteCount = 0
     /// Whether the command in progress, or the last one, had to wait for an answer, and nobody has asked yet how long.
@@ -91,7 +96,7 @@ package struct CommandSession: ~Copyable {
     /// Whether the client has begun a request and not ended it.
     package var isWithinRequest: Bool { !isAwaitingAnswer && parser.isWithinRequest }
 
-    /// Whether the next request waits for the end of a pause.
+    /// Whether the next request waits for the end of a pause, or for the commands before it.
     package var isPostponed: Bool { parser.holdsRequest }
 
     /// Whether the client has yet to say who it is.
@@ -141,8 +146,22 @@ package struct CommandSession: ~Copyable {
             guard outputByteCount < client.configuration.outputHighWaterByteCount else {
                 return .deliverOutput
             }
+            if !pipeline.isEmpty {
+                if let (request, part, ticket) = pipeline.takeRequest() {
+                    return .dispatch(request, part: part, ticket: ticket)
+                }
+                if pipeline.hasReply {
+                    // A client that loses its connection finds another node; an error it may pass on to its user.
+                    if replica?.acceptsRequests == false, pipeline.isRefused {
+                        phase = .closing
+                    } else {
+                        pipeline.writeReply(to: &client, countingIn: tally, at: now)
+                    }
+                    continue
+                }
+            }
             if let outcome = followUp.take() {
-                if let step = carryOut(outcome) { return step }
+                if let step = carryOut(outcome, by: replica, at: now) { return step }
                 continue
             }
             guard !client.transaction.isExecuting else {
@@ -155,24 +174,52 @@ package struct CommandSession: ~Copyable {
                 continue
             }
             if let replica, answerBufferedRequests(by: replica, at: now) { continue }
+            if let replica { lookAhead.advance(parser, in: replica) }
             do throws(RESPProtocolError) {
                 guard try parser.nextRequest() else {
-                    if parser.isDrained { directByteCount = plainByteCount }
+                    if parser.isDrained, pipeline.isEmpty { directByteCount = plainByteCount }
+
+                    pipeline.endBurst()
                     return .needsInput
                 }
             } catch {
+                // The error comes up again.
+                guard pipeline.isEmpty else { return .needsInput }
                 client.latestCommand = CommandPlace()
                 client.write(CommandError(message: error.message))
                 phase = .closing
                 continue
             }
+
+            if let replica, beginKeyedCommand(by: replica, at: now) { continue }
+            guard pipeline.isEmpty else {
+                parser.holdRequest()
+                return .needsInput
+            }
             if client.facilities.pause.mayHold, let end = pauseEnd(at: now) {
                 parser.holdRequest()
                 return .postpone(until: end)
             }
-            if let replica, answerParsedRequest(by: replica, at: now) { continue }
-            if let step = beginCommand(at: now) { return step }
+            if let step = beginCommand(by: replica, at: now) { return step }
         }
+    }
+
+    /// Carries out the request that the parser holds at once or beside others; returns `false` when it has to go on its own.
+    private mutating func beginKeyedCommand(by replica: Replica, at now: WallTime) -> Bool {
+        client.now = now
+        guard let run = KeyedRun(parser, in: table, of: client, by: replica) else { return false }
+        let start = tally.startOfPlainCall(of: run.place, at: now)
+        if pipeline.isEmpty, run.replyAtOnce(to: &client, waking: &wokenOutboxes) {
+            noteCalls(1, of: run.place, since: start, at: now)
+            if client.reply.hasErrors { countErrors(isRejected: false) }
+            return true
+        }
+        guard run.join(&pipeline, from: parser, since: start, for: client, waking: &wokenOutboxes) else {
+            return false
+        }
+        commandCount += 1
+        client.latestCommand = run.place
+        return true
     }
 
     /// The limits of who has authenticated hold from the next request on.
@@ -182,7 +229,7 @@ package struct CommandSession: ~Copyable {
     }
 
     /// Begins the command that the parser holds; returns what it needs from outside, if anything.
-    private mutating func beginCommand(at now: WallTime) -> SessionStep? {
+    private mutating func beginCommand(by replica: Replica?, at now: WallTime) -> SessionStep? {
         commandCount += 1
         if client.isRestricted, isAnonymous { client.anonymousCommandCount += 1 }
         client.now = now
@@ -222,9 +269,9 @@ package struct CommandSession: ~Copyable {
             let keys = client.tracking.mode == nil ? [] : client.keysToTrack(of: parser.request)
             guard client.keySpace == .zero else {
                 let request = table.localized(parser.request, client.keySpace)
-                return carryOut(try handler(request, &client), tracking: keys)
+                return carryOut(try handler(request, &client), tracking: keys, by: replica, at: now)
             }
-            return carryOut(try handler(parser.request, &client), tracking: keys)
+            return carryOut(try handler(parser.request, &client), tracking: keys, by: replica, at: now)
         } catch {
             client.write(error)
             if callBeganAt == nil { countErrors(isRejected: true) }
@@ -248,10 +295,24 @@ package struct CommandSession: ~Copyable {
     }
 
     /// Has the keys tracked that a command reads, and then does what it needs.
-    private mutating func carryOut(_ outcome: CommandOutcome, tracking keys: [TrackedKey]) -> SessionStep? {
-        guard !keys.isEmpty else { return carryOut(outcome) }
+    private mutating func carryOut(
+        _ outcome: CommandOutcome, tracking keys: [TrackedKey], by replica: Replica?, at now: WallTime
+    ) -> SessionStep? {
+        guard !keys.isEmpty else { return carryOut(outcome, by: replica, at: now) }
         followUp = outcome
         return .track(keys)
+    }
+
+    /// Does what a command needs; a single request that this node can answer takes nothing from outside.
+    private mutating func carryOut(_ outcome: CommandOutcome, by replica: Replica?, at now: WallTime)
+        -> SessionStep?
+    {
+        guard case .proceed(let requests, let continuation) = outcome, requests.count == 1, let replica,
+            !client.transaction.isExecuting, client.facilities.supervision.isIdle,
+            let answer = LocalJudge(replica).answer(requests[0], at: now, waking: &wokenOutboxes)
+        else { return carryOut(outcome) }
+        goOn(continuation, after: [answer], isUpdate: requests[0].isUpdate)
+        return nil
     }
 
     /// Does what a command needs; returns what that takes from outside, if anything.
@@ -318,15 +379,18 @@ package struct CommandSession: ~Copyable {
         client.write(reply, answer)
     }
 
-    /// Writes the reply of the command in progress, a read that found a live entry, without keeping its value.
-    ///
-    /// - Precondition: ``next(at:)`` returned ``SessionStep/perform(_:)`` with a read.
-    package mutating func resume(withValue value: Span<UInt8>, expiry: WallTime?) {
-        guard case .awaitingAnswer(let reply) = phase else {
-            preconditionFailure("no command waits for one answer")
+    /// Takes the answer to a ``SessionStep/dispatch(_:part:ticket:)``; returns whether to go on with ``next(at:using:)``.
+    package mutating func resume(with answer: consuming CacheAnswer, for ticket: Int) -> Bool {
+        pipeline.receive(answer, for: ticket)
+    }
+
+    /// What the command in progress needs of the values that it reads.
+    package var awaitedPart: ValuePart {
+        switch phase {
+        case .awaitingAnswer(let reply): reply.part
+        case .awaitingAnswers(let reply, _): reply.part
+        case .ready, .awaitingFollowUp, .awaitingSurvey, .awaitingAdministration, .closing, .aborted: .whole
         }
-        phase = .ready
-        reply.write(value: value, expiry: expiry, to: &client.reply)
     }
 
     /// Writes the reply of the command in progress, or goes on with it.

@@ -1,6 +1,7 @@
 private import GridCollections
 import GridDeterminism
 import GridReplication
+import GridStore
 
 /// How the answer of the cache becomes the reply of a command that made one request.
 enum PendingReply: Hashable, Sendable {
@@ -38,6 +39,15 @@ enum PendingReply: Hashable, Sendable {
         }
     }
 
+    /// What a read needs of the value.
+    var part: ValuePart {
+        switch self {
+        case .valuePart(let part): part
+        case .valueByteCount, .type, .expiry: .nothing
+        case .value, .okay, .okayOrNull, .previousValue, .isApplied, .edited: .whole
+        }
+    }
+
     /// Writes the reply.
     ///
     /// - Precondition: the answer is not a failure, and of the kind of the request.
@@ -47,9 +57,10 @@ enum PendingReply: Hashable, Sendable {
             writer.writeValue(of: answer.entry)
         case .valuePart(let part):
             let value = answer.entry?.value ?? []
-            writer.write(part, of: value.span)
+            let isCut = answer.entry?.wholeByteCount != nil
+            writer.writeBulk(isCut ? value.span : value.span.extracting(part.range(inByteCount: value.count)))
         case .valueByteCount:
-            writer.writeInteger(Int64(answer.entry?.value.count ?? 0))
+            writer.writeInteger(Int64(answer.entry.map { $0.wholeByteCount ?? $0.value.count } ?? 0))
         case .type:
             writer.writeSimpleString(answer.entry == nil ? "none" : "string")
         case .expiry(let form):
@@ -67,16 +78,15 @@ enum PendingReply: Hashable, Sendable {
         }
     }
 
-    /// Writes the reply of a read that found a live entry.
+    /// Writes the reply of a read that found a live entry, with the ``part`` of its value.
     ///
     /// - Precondition: the request is a read.
-    func write(value: Span<UInt8>, expiry: WallTime?, to writer: inout RESPWriter) {
+    func write(_ part: Span<UInt8>, of outline: EntryOutline, to writer: inout RESPWriter) {
         switch self {
-        case .value: writer.writeBulk(value)
-        case .valuePart(let part): writer.write(part, of: value)
-        case .valueByteCount: writer.writeInteger(Int64(value.count))
+        case .value, .valuePart: writer.writeBulk(part)
+        case .valueByteCount: writer.writeInteger(Int64(outline.byteCount))
         case .type: writer.writeSimpleString("string")
-        case .expiry(let form): writer.writeInteger(form.number(forExpiry: expiry))
+        case .expiry(let form): writer.writeInteger(form.number(forExpiry: outline.expiry))
         case .okay, .okayOrNull, .previousValue, .isApplied, .edited:
             preconditionFailure("an update is not answered by a value")
         }
@@ -101,6 +111,9 @@ enum CombinedReply: Hashable, Sendable {
         case .okay, .appliedCount: true
         }
     }
+
+    /// What reads need of the values.
+    var part: ValuePart { self == .foundCount ? .nothing : .whole }
 
     /// The error of a reply that would have more than `maximumByteCount` bytes of values, or `nil`.
     ///
@@ -164,10 +177,6 @@ enum TimeUnit: Int64, Hashable, Sendable {
 extension RESPWriter {
     fileprivate mutating func writeValue(of entry: FoundEntry?) {
         if let entry { writeBulk(entry.value) } else { writeNull() }
-    }
-
-    fileprivate mutating func write(_ part: ValuePart, of value: Span<UInt8>) {
-        writeBulk(value.extracting(part.range(inByteCount: value.count)))
     }
 
     fileprivate mutating func write(_ outcome: ValueEdit.Outcome?) {

@@ -1,6 +1,7 @@
 package import GridCollections
 package import GridDeterminism
 package import GridReplication
+package import GridStore
 
 /// What a ``CommandSession`` needs next.
 package enum SessionStep: Hashable, Sendable {
@@ -10,6 +11,8 @@ package enum SessionStep: Hashable, Sendable {
     case perform(CacheRequest)
     /// Carry out these requests, side by side, and resume with their answers in this order.
     case performAll([CacheRequest])
+    /// Begin this request and go on; resume with its answer and the ticket whenever that comes. Of a read only `part` is needed.
+    case dispatch(CacheRequest, part: ValuePart, ticket: Int)
     /// Ask the cluster this about all its keys, and resume with the result.
     case survey(ClusterSurvey)
     /// From now on give the client other messages; nothing is to be resumed.
@@ -24,7 +27,7 @@ package enum SessionStep: Hashable, Sendable {
     case postpone(until: WallTime)
     /// Send what was written; come back when the client has read it. Backpressure against clients that only write.
     case deliverOutput
-    /// Send what was written; come back when more bytes have arrived.
+    /// Send what was written; come back when more bytes have arrived, or an answer to what was dispatched.
     case needsInput
     /// Send what was written and close the connection.
     case close
@@ -35,7 +38,8 @@ package enum SessionStep: Hashable, Sendable {
     package var asksCluster: Bool {
         switch self {
         case .perform, .performAll, .survey: true
-        case .resubscribe, .track, .monitor, .administer, .postpone, .deliverOutput, .needsInput, .close,
+        case .dispatch, .resubscribe, .track, .monitor, .administer, .postpone, .deliverOutput, .needsInput,
+            .close,
             .abort:
             false
         }

@@ -41,11 +41,19 @@ struct Rehearsal: Sendable {
         return try rehearsal.begin(&client)
     }
 
+    /// Whether a read and a conditional update do, which cost less than transactions.
+    private var isOfOneKey: Bool { keys.count == 1 && watched.isEmpty }
+
     /// Gets the copies and carries out the commands.
     func begin(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         guard !keys.isEmpty else { return try carryOut(on: Workspace([], [], client), &client) }
         guard keys.count <= Self.maximumKeyCount else {
             throw CommandError("ERR at most \(Self.maximumKeyCount) keys are changed together")
+        }
+        if isOfOneKey {
+            return .proceed([.orderedRead(key: keys[0])]) { answers, client throws(CommandError) in
+                try carryOut(on: Workspace(keys, answers, client), &client)
+            }
         }
         guard client.canDecideTogether(keys) else { throw .severalSlots }
         let reading = SlotTransaction(requiring: watched, steps: keys.map { .read(key: $0) })
@@ -74,11 +82,22 @@ struct Rehearsal: Sendable {
             return try next.begin(&client)
         }
         let replies = trial.reply
-        guard let changes = workspace.changes(watching: watched) else {
+        if isOfOneKey, let update = workspace.singleChange {
+            try checkLength(of: update, client)
+            let concern = client.configuration.writeConcern
+            return .proceed([.update(update, concern: concern == .local ? .one : concern)]) {
+                answers, client throws(CommandError) in
+                guard answers[0].update.isApplied else { return try beginAgain(&client) }
+                client.reply.append(replies)
+                return .replied
+            }
+        }
+        guard !isOfOneKey, let changes = workspace.changes(watching: watched) else {
             client.reply.append(replies)
             return .replied
         }
-        try checkLengths(in: changes, client)
+        // An owner would leave out the one value that is too long, and make the other changes.
+        for case .update(let update) in changes.steps { try checkLength(of: update, client) }
         return .proceed([client.decide(changes)]) { answers, client throws(CommandError) in
             guard let results = answers[0].steps else { return try beginAgain(&client) }
             if let error = CommandError(failuresOf: results, isUpdate: true) { throw error }
@@ -87,15 +106,11 @@ struct Rehearsal: Sendable {
         }
     }
 
-    /// An owner would leave out the one value that is too long, and make the other changes.
-    private func checkLengths(in changes: SlotTransaction, _ client: ClientState) throws(CommandError) {
-        for case .update(let update) in changes.steps {
-            guard case .store(let value) = update.value else { continue }
-            do {
-                try client.facilities.replica?.check(valueByteCount: value.count, forKey: update.key)
-            } catch {
-                throw CommandError(error, isUpdate: true)
-            }
+    private func checkLength(of update: EntryUpdate, _ client: borrowing ClientState) throws(CommandError) {
+        do {
+            try client.facilities.replica?.check(valueByteCount: update.operand.count, forKey: update.key)
+        } catch {
+            throw CommandError(error, isUpdate: true)
         }
     }
 

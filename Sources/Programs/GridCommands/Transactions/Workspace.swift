@@ -1,3 +1,4 @@
+private import GridCollections
 import GridDeterminism
 import GridNode
 import GridReplication
@@ -21,7 +22,11 @@ struct Workspace: Sendable {
 
     private let now: WallTime
     private let maximumValueByteCount: Int
-    private var copies: [[UInt8]: Copy] = [:]
+    private let keys: [[UInt8]]
+    /// In the order of the keys.
+    private var copies: [Copy]
+    /// Where each key is; empty while they are so few that a search costs less.
+    private var indices: [[UInt8]: Int] = [:]
     private var changeCount: UInt64 = 0
     /// Keys that commands asked for without a copy being there.
     private(set) var missingKeys: Set<[UInt8]> = []
@@ -30,10 +35,12 @@ struct Workspace: Sendable {
     init(_ keys: [[UInt8]], _ answers: [CacheAnswer], _ client: ClientState) {
         now = client.now
         maximumValueByteCount = client.configuration.limits.maximumBulkByteCount
-        for (key, answer) in zip(keys, answers) {
-            copies[key] = Copy(original: answer.entry, current: answer.entry)
-        }
+        self.keys = keys
+        copies = answers.map { Copy(original: $0.entry, current: $0.entry) }
+        if keys.count > 8 { for index in keys.indices { indices[keys[index]] = index } }
     }
+
+    private func index(of key: [UInt8]) -> Int? { indices.isEmpty ? keys.firstIndex(of: key) : indices[key] }
 
     /// Answers as the cache would; `nil` when a copy is missing.
     mutating func answer(_ request: CacheRequest) -> CacheAnswer? {
@@ -43,7 +50,7 @@ struct Workspace: Sendable {
         case .update(let update, _):
             return apply(update)
         case .transaction(let transaction, _):
-            for key in transaction.keys where copies[key] == nil { missingKeys.insert(key) }
+            for key in transaction.keys where index(of: key) == nil { missingKeys.insert(key) }
             guard missingKeys.isEmpty else { return nil }
             let isPermitted = transaction.requirements.allSatisfy {
                 read($0.key)?.entry?.version == $0.version
@@ -60,34 +67,48 @@ struct Workspace: Sendable {
     }
 
     private mutating func read(_ key: [UInt8]) -> CacheAnswer? {
-        guard let copy = copies[key] else {
+        guard let index = index(of: key) else {
             missingKeys.insert(key)
             return nil
         }
-        if !copy.isChanged { copies[key]?.isRead = true }
-        return copy.current.map { .found($0) } ?? .missing
+        if !copies[index].isChanged { copies[index].isRead = true }
+        return copies[index].current.map { .found($0) } ?? .missing
     }
 
     private mutating func apply(_ update: EntryUpdate) -> CacheAnswer? {
-        guard var copy = copies[update.key] else {
+        guard let index = index(of: update.key) else {
             missingKeys.insert(update.key)
             return nil
         }
+        var copy = copies[index]
         if !copy.isChanged, !update.isBlind { copy.isRead = true }
         changeCount += 1
         // It differs from every other version here, and that is all that matters.
         let version = Version(timestamp: HybridTimestamp(packed: changeCount), origin: OriginTag(rawValue: 0))
-        var decision = UpdateDecision(update: update, at: now, maximumValueByteCount: maximumValueByteCount)
+        var decision = UpdateDecision(
+            update.rule, operandByteCount: update.operand.count, at: now,
+            maximumValueByteCount: maximumValueByteCount)
         let held = copy.current.map { EntryMetadata(version: $0.version, expiry: $0.expiry) }
         let change = decision.decide(held: held, value: copy.current?.value.span) { version }
-        copy.apply(change, newValue: decision.newValue)
-        copies[update.key] = copy
+        copy.apply(change, newValue: update.operand)
+        copies[index] = copy
         return .updated(decision.result)
+    }
+
+    /// What an owner has to do for a workspace of one key: an update that is not applied if somebody else has changed what was read.
+    var singleChange: EntryUpdate? {
+        guard var update = copies[0].change(ofKey: keys[0]) else { return nil }
+        if copies[0].isRead {
+            update.condition = copies[0].original.map { .ifVersion($0.version) } ?? .ifAbsent
+        }
+        return update
     }
 
     /// What an owner has to do so that everything is as it is here; `nil` when nothing has changed.
     func changes(watching watched: [SlotTransaction.Requirement]) -> SlotTransaction? {
-        let sorted = copies.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+        let sorted = zip(keys, copies).map { (key: $0, value: $1) }.sorted {
+            $0.key.lexicographicallyPrecedes($1.key)
+        }
         let steps = sorted.compactMap { key, copy in
             copy.change(ofKey: key).map { SlotTransaction.Step.update($0) }
         }
@@ -108,6 +129,13 @@ extension Workspace.Copy {
         case .store(let version, let expiry):
             current = FoundEntry(value: newValue, version: version, expiry: expiry)
         case .rewrite(let value, let version, let expiry):
+            current = FoundEntry(value: value, version: version, expiry: expiry)
+        case .number(let number, let version, let expiry):
+            let digits = DecimalDigits(number)
+            current = FoundEntry(value: [UInt8](copying: digits.span), version: version, expiry: expiry)
+        case .splice(let offset, let version, let expiry):
+            var value = current.take()?.value ?? []
+            value.splice(newValue.span, at: offset)
             current = FoundEntry(value: value, version: version, expiry: expiry)
         case .changeExpiry(let version, let expiry):
             current?.version = version

@@ -18,7 +18,7 @@ import GridTLS
 /// - one request or reply: the session's own limits.
 ///
 /// Confined to the thread of its loop. It lives as long as its stream is open.
-final class RESPConnection: @unchecked Sendable {
+final class RESPConnection: AnswerReceiver, @unchecked Sendable {
     // `@unchecked Sendable`: a reference may travel through the closures of administrative requests, but every use
     // happens on the loop's thread, as the stream checks.
     // What every request uses goes without checks for overlapping access: nothing that the session calls comes back here.
@@ -33,7 +33,9 @@ final class RESPConnection: @unchecked Sendable {
     private let onOccurrence: @Sendable (ServerOccurrence) -> Void
     private let inputHighWaterByteCount: Int
     @safe @exclusivity(unchecked) private var session: CommandSession
-    private var isAdvancing = false
+    @safe @exclusivity(unchecked) private var isAdvancing = false
+    /// Whether the session goes on at the end of this iteration.
+    @safe @exclusivity(unchecked) private var isDue = false
     @safe @exclusivity(unchecked) private var isAwaitingDrain = false
     private var isReadingPaused = false
     private var isClosed = false
@@ -193,6 +195,7 @@ final class RESPConnection: @unchecked Sendable {
             switch step {
             case .perform(let request): perform(request, at: now)
             case .performAll(let requests): performAll(requests, at: now)
+            case .dispatch(let request, let part, let ticket): dispatch(request, part, for: ticket, at: now)
             case .survey(let survey): perform(survey)
             case .resubscribe(let changes): resubscribe(changes)
             case .track(let keys): track(keys, at: now)
@@ -210,7 +213,7 @@ final class RESPConnection: @unchecked Sendable {
         guard !isClosed else { return }
         isAdvancing = false
         guard !endsAfterReply else { return end() }
-        deliverOutput()
+        if !session.gathersOutput { deliverOutput() }
         adjustReading()
         countCommands()
     }
@@ -239,22 +242,12 @@ final class RESPConnection: @unchecked Sendable {
 
     private func perform(_ request: CacheRequest, at now: WallTime) {
         administration.trackedKeys.note(request, at: now)
-        var answer: CacheAnswer?
-        if case .read(let key, .one, nil) = request {
-            // Many commands want only a part of a value, or none of it, so it is not copied.
-            let visit = replica.visitLocalEntry(forKey: key.span, at: now) {
-                session.resume(withValue: $0, expiry: $1.expiry)
-            }
-            guard visit != .visited else { return }
-            if visit == .missing { answer = .missing }
-        } else {
-            answer = administration.node.performLocally(request, at: now)
-        }
-        if let answer {
+        let part = session.awaitedPart
+        if let answer = administration.node.performLocally(request, part: part, at: now) {
             note(request, answer)
             return session.resume(with: answer)
         }
-        plane.perform(request) { [self] answer in
+        plane.perform(request, part: part) { [self] answer in
             note(request, answer)
             guard !isClosed else { return }
             guard !answer.isOfShutdown else { return end() }
@@ -263,10 +256,32 @@ final class RESPConnection: @unchecked Sendable {
         }
     }
 
+    private func dispatch(_ request: CacheRequest, _ part: ValuePart, for ticket: Int, at now: WallTime) {
+        guard administration.trackedKeys.hasPrefixes else {
+            return plane.perform(request, part: part, for: self, ticket: ticket)
+        }
+        administration.trackedKeys.note(request, at: now)
+        plane.perform(request, part: part) { [self] answer in
+            note(request, answer)
+            receive(answer, for: ticket)
+        }
+    }
+
+    /// Answers come in bundles, so the session goes on once at the end of the iteration.
+    func receive(_ answer: consuming CacheAnswer, for ticket: Int) {
+        guard !isClosed, session.resume(with: answer, for: ticket), !isAdvancing, !isDue else { return }
+        isDue = true
+        plane.loop.runAtIterationEnd { [self] in
+            isDue = false
+            if !isClosed { advance() }
+        }
+    }
+
     private func performAll(_ requests: [CacheRequest], at now: WallTime) {
         let node = administration.node
         for request in requests { administration.trackedKeys.note(request, at: now) }
-        RequestGroup.perform(requests, on: plane, of: node, at: now) { [self] answers in
+        RequestGroup.perform(requests, part: session.awaitedPart, on: plane, of: node, at: now) {
+            [self] answers in
             guard !isClosed else { return }
             guard !answers.contains(where: \.isOfShutdown) else { return end() }
             for (request, answer) in zip(requests, answers) { note(request, answer) }

@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridDriver
 import GridReplication
+import GridStore
 
 /// The requests of one command that names many keys, carried out side by side.
 ///
@@ -15,6 +16,8 @@ final class RequestGroup {
     private static let assumedValueByteCount = 128 << 10
 
     private let requests: [CacheRequest]
+    /// What is needed of the values that are read.
+    private let part: ValuePart
     private let plane: PlaneDriver
     private let node: NodeDriver
     private let wall: WallTime
@@ -31,10 +34,12 @@ final class RequestGroup {
     private var repetitions: [Int] = []
 
     private init(
-        _ requests: [CacheRequest], on plane: PlaneDriver, of node: NodeDriver, at wall: WallTime,
+        _ requests: [CacheRequest], part: ValuePart, on plane: PlaneDriver, of node: NodeDriver,
+        at wall: WallTime,
         _ completion: @escaping ([CacheAnswer]) -> Void
     ) {
         self.requests = requests
+        self.part = part
         self.plane = plane
         self.node = node
         self.wall = wall
@@ -44,10 +49,11 @@ final class RequestGroup {
 
     /// Carries out `requests`, and calls `completion` with their answers in the same order.
     static func perform(
-        _ requests: [CacheRequest], on plane: PlaneDriver, of node: NodeDriver, at wall: WallTime,
+        _ requests: [CacheRequest], part: ValuePart, on plane: PlaneDriver, of node: NodeDriver,
+        at wall: WallTime,
         _ completion: @escaping ([CacheAnswer]) -> Void
     ) {
-        RequestGroup(requests, on: plane, of: node, at: wall, completion).beginMore()
+        RequestGroup(requests, part: part, on: plane, of: node, at: wall, completion).beginMore()
     }
 
     private func beginMore() {
@@ -60,7 +66,7 @@ final class RequestGroup {
             guard begunCount < requests.count else { break }
             let index = begunCount
             begunCount += 1
-            if let answer = node.performLocally(requests[index], at: wall) {
+            if let answer = node.performLocally(requests[index], part: part, at: wall) {
                 receive(answer, at: index)
             } else {
                 ask(index, mayRepeat: !requests[index].isUpdate)
@@ -77,7 +83,7 @@ final class RequestGroup {
             requests[index].isUpdate
             ? requests[index].byteCount : longestByteCount ?? Self.assumedValueByteCount
         pendingByteCount += byteCount
-        plane.perform(requests[index]) { [self] answer in
+        plane.perform(requests[index], part: part) { [self] answer in
             pendingByteCount -= byteCount
             let answerByteCount = if case .found(let entry) = answer { entry.value.count } else { 0 }
             longestByteCount = max(longestByteCount ?? 0, answerByteCount)

@@ -18,9 +18,18 @@ extension EventLoop {
     }
 
     func endIteration() {
+        if !lastJobs.isEmpty { runLastJobs() }
         if !dueStreams.isEmpty { flushStreams() }
         // The wait may come next, and it takes time.
         readClockAgain()
+    }
+
+    private func runLastJobs() {
+        // A connection that goes on may begin requests, which are then sent in the same iteration.
+        for _ in 0..<2 {
+            for job in exchange(&lastJobs, with: []) { job() }
+        }
+        if !lastJobs.isEmpty, !isStopping { sendWakeUp() }
     }
 
     private func flushStreams() {
@@ -28,6 +37,6 @@ extension EventLoop {
         for stream in flushingStreams { stream.endIteration() }
         flushingStreams.removeAll(keepingCapacity: true)
         // Callbacks that just ran may have written again. The loop would wait before it came back to them.
-        if !dueStreams.isEmpty, !isStopping { sendWakeUp() }
+        if !dueStreams.isEmpty || !lastJobs.isEmpty, !isStopping { sendWakeUp() }
     }
 }

@@ -83,6 +83,7 @@ extension EventLoop {
         swap(&dueStreams, &flushingStreams)
         for stream in flushingStreams { stream.loopStops() }
         flushingStreams = []
+        lastJobs = []
         unsafe uv_walk(
             memory,
             { handle, _ in

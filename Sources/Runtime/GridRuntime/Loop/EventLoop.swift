@@ -53,6 +53,8 @@ internal import Synchronization
     /// The streams with something to do at the end of the iteration, and those whose turn it is.
     @safe @exclusivity(unchecked) var dueStreams: [any LoopStream] = []
     var flushingStreams: [any LoopStream] = []
+    /// What runs at the end of the iteration, before the streams send.
+    @safe @exclusivity(unchecked) var lastJobs: [() -> Void] = []
     /// Where all streams of the loop receive: one buffer, lent to `onRead` during the call.
     let readBuffer: UnsafeMutableRawBufferPointer
     /// Where encrypted streams of the loop decrypt what is in the other buffer; made for the first of them.
@@ -198,6 +200,12 @@ internal import Synchronization
     /// Stops the process, in debug builds, when the calling thread is not the loop's.
     func assertCurrent() {
         assert(isCurrent, "used outside the thread of loop \(name)")
+    }
+
+    /// Runs `job` at the end of this iteration; what it writes is sent with everything else.
+    package func runAtIterationEnd(_ job: @escaping () -> Void) {
+        assertCurrent()
+        lastJobs.append(job)
     }
 
     /// Has `stream` called at the end of this iteration.

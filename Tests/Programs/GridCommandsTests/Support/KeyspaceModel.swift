@@ -139,3 +139,46 @@ extension FoundEntry {
         return now < expiry
     }
 }
+
+extension ValueEdit {
+    /// Edits the value of a live entry, or what stands for it when there is none.
+    ///
+    /// - Returns: the new value, or `nil` when nothing is to be changed.
+    fileprivate func apply(
+        to value: Span<UInt8>?, maximumByteCount: Int
+    ) -> (value: [UInt8]?, outcome: Outcome) {
+        let byteCount = value?.count ?? 0
+        switch self {
+        case .add(let difference):
+            var number: Int64? = 0
+            if let value { number = Int64(decimal: value) }
+            guard let number else { return (nil, .notAnInteger) }
+            let (sum, overflows) = number.addingReportingOverflow(difference)
+            return overflows ? (nil, .overflow) : (Array("\(sum)".utf8), .number(sum))
+        case .addDecimal(let difference):
+            guard let value else { return (Array(difference.description.utf8), .decimal(difference)) }
+            guard let number = DecimalNumber(value) else { return (nil, .notADecimal) }
+            guard let sum = number.adding(difference) else { return (nil, .decimalOverflow) }
+            return (Array(sum.description.utf8), .decimal(sum))
+        case .append(let bytes):
+            return Self.put(bytes, at: byteCount, of: value, maximumByteCount)
+        case .overwrite(let bytes, let offset):
+            guard !bytes.isEmpty else { return (nil, .number(Int64(byteCount))) }
+            return Self.put(bytes, at: offset, of: value, maximumByteCount)
+        }
+    }
+
+    private static func put(
+        _ bytes: [UInt8], at offset: Int, of value: Span<UInt8>?, _ maximumByteCount: Int
+    ) -> (value: [UInt8]?, outcome: Outcome) {
+        let (end, overflows) = offset.addingReportingOverflow(bytes.count)
+        let byteCount = max(value?.count ?? 0, overflows ? .max : end)
+        guard byteCount <= maximumByteCount else { return (nil, .tooLong(byteCount: byteCount)) }
+        var result: [UInt8] = []
+        result.reserveCapacity(byteCount)
+        if let value { result.append(copying: value) }
+        if result.count < end { result += repeatElement(0, count: end - result.count) }
+        result.replaceSubrange(offset..<end, with: bytes)
+        return (result, .number(Int64(byteCount)))
+    }
+}

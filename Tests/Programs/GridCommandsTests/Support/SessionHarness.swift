@@ -32,6 +32,9 @@ final class SessionHarness {
     /// Answers every question about all keys.
     var surveyFailure: OperationFailure?
     var administrativeAnswer: AdministrativeAnswer?
+    /// Whether what is dispatched waits for ``answerDispatched(at:)``.
+    var holdsAnswers = false
+    private(set) var dispatched: [(request: CacheRequest, ticket: Int)] = []
 
     init(
         configuration: SessionConfiguration = SessionConfiguration(),
@@ -79,6 +82,12 @@ final class SessionHarness {
         return bytes
     }
 
+    /// Carries out one of the requests that are under way.
+    func answerDispatched(at index: Int) {
+        let (request, ticket) = dispatched.remove(at: index)
+        _ = session.resume(with: answer(request), for: ticket)
+    }
+
     /// Goes on after a time in which nothing has arrived; returns everything that the session answers.
     func wait(_ duration: Duration) -> String {
         now = now + duration
@@ -95,6 +104,10 @@ final class SessionHarness {
             case .performAll(let batch):
                 requests += batch
                 session.resume(with: batch.map { answer($0) as CacheAnswer })
+            case .dispatch(let request, _, let ticket):
+                requests.append(request)
+                dispatched.append((request, ticket))
+                if !holdsAnswers { answerDispatched(at: 0) }
             case .survey(let survey):
                 surveys.append(survey)
                 session.resume(

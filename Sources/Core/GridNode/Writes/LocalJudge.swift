@@ -1,0 +1,139 @@
+import GridCollections
+package import GridDeterminism
+import GridIdentity
+import GridPlacement
+package import GridReplication
+package import GridStore
+import GridVersioning
+
+/// Decides a request for one key at once, on the thread of whoever asks, if this node is sure of its copy and needs no other.
+///
+/// Key and operand are not copied on their way into the store. Where it returns `nil` it has done nothing, and a ``DataPlane``
+/// has to carry the request out.
+package struct LocalJudge: Sendable {
+    package let replica: Replica
+
+    package init(_ replica: Replica) { self.replica = replica }
+
+    // MARK: For users
+
+    /// Answers a request; of a read the caller needs only `part`.
+    ///
+    /// Outboxes whose flushers must be woken are added to `woken`.
+    package func answer(
+        _ request: CacheRequest, part: ValuePart = .whole, at wall: WallTime, waking woken: inout [Outbox]
+    ) -> CacheAnswer? {
+        switch request {
+        case .read(let key, .one, nil):
+            return replica.localAnswer(forKey: key.span, part: part, at: wall)
+        case .orderedRead(let key, watches: false):
+            guard replica.acceptsRequests, Replica.isValid(keyByteCount: key.count),
+                let held = held(key.span, in: KeySlot(of: key.span), isThorough: true, at: wall)
+            else { return nil }
+            return held.form.map { replica.answer(from: $0, ofKey: key.span, at: wall) } ?? .missing
+        case .update(let update, let concern):
+            let (key, operand) = (update.key, update.operand)
+            return answer(
+                update.rule, operand: operand.span, forKey: key.span, replica.fingerprint(of: key.span),
+                concern, at: wall,
+                waking: &woken)
+        case .read, .boundedRead, .orderedRead, .transaction:
+            return nil
+        }
+    }
+
+    /// Decides an update, makes it and puts it into the outboxes.
+    package func answer(
+        _ rule: UpdateRule, operand: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        _ concern: WriteConcern, at wall: WallTime, waking woken: inout [Outbox]
+    ) -> CacheAnswer? {
+        guard concern == .one || concern == .local, replica.acceptsRequests else { return nil }
+        do throws(OperationFailure) {
+            if rule.isBlind, concern == .local || PlantedDefect.unorderedWrite.isPlanted {
+                let update = EntryUpdate(key: [UInt8](copying: key), rule, operand: [UInt8](copying: operand))
+                guard let write = try replica.writeLocally(update, concern, at: wall) else { return nil }
+                woken += write.wokenOutboxes
+                return .updated(UpdateResult(version: write.version))
+            }
+            guard
+                let decision = try decide(
+                    rule, operand: operand, forKey: key, fingerprint, at: wall, waking: &woken)
+            else { return nil }
+            if rule.mayRemove { replica.recentWrites.noteRemoval() }
+            // The slot may have gone to somebody else just now, who then has to be read.
+            if !replica.owns(fingerprint.slot) { replica.recentWrites.note(fingerprint.slot, at: wall) }
+            return .updated(decision.result)
+        } catch {
+            return .failed(error)
+        }
+    }
+
+    // MARK: For users and peers
+
+    /// What the primary holds of a key; with `isThorough`, only if no other owner can hold more.
+    func held(_ key: Span<UInt8>, in slot: KeySlot, isThorough: Bool, at wall: WallTime) -> ReplicaAnswer? {
+        guard replica.primacy.confirmed.contains(slot) else { return nil }
+        let held = replica.answer(forKey: key, in: slot, readAt: wall)
+        if case .nothing(let isSettled) = held {
+            guard isThorough ? !replica.store.hasEvicted(near: slot) || replica.slots.isAlone : isSettled
+            else { return nil }
+        }
+        return replica.primacy.confirmed.contains(slot) ? held : nil
+    }
+
+    /// Decides an update of concern `one`, unless its answer would have to be held back.
+    func decide(
+        _ rule: UpdateRule, operand: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        at wall: WallTime, waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> UpdateDecision? {
+        let (slot, primacy) = (fingerprint.slot, replica.primacy)
+        guard primacy.confirmed.contains(slot), Replica.isValid(keyByteCount: key.count),
+            !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key),
+            replica.backPressure.percentage(in: slot, replica.ownership, at: wall) == 0
+        else { return nil }
+        let decision = try make(rule, operand: operand, forKey: key, fingerprint, at: wall) { lacksEntry in
+            primacy.confirmed.contains(slot) && (!primacy.mayBeHeld || rule.isBlind)
+                && (!lacksEntry || replica.slots.isAlone)
+        }
+        guard let version = decision?.written else { return decision }
+        // The tombstone of a key that had no value changes nothing that a client has seen.
+        replica.commit(version, ofKey: key, in: slot, isVisible: decision?.result.version != nil)
+        // Asked after the entry was stored: whoever joins later finds it there.
+        guard !replica.slots.isAlone else { return decision }
+        var write = replica.acceptedWrite(ofKey: key, version: version, in: slot, carried: nil)
+        write.delta = decision?.delta
+        let outboxes = try replica.replicate(write, key: [UInt8](copying: key), to: write.owners)
+        if !outboxes.isEmpty { woken += outboxes }
+        return decision
+    }
+
+    /// Decides an update within the lock of its shard and stores the result; returns `nil` when that is not permitted.
+    @inline(__always)
+    func make(
+        _ rule: UpdateRule, operand: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        at wall: WallTime, if isPermitted: OrderJudge.Permission
+    ) throws(OperationFailure) -> UpdateDecision? {
+        let store = replica.store
+        var decision = UpdateDecision(
+            rule, operandByteCount: operand.count, at: wall,
+            maximumValueByteCount: store.configuration.maximumValueByteCount)
+        var isRefused = false
+        do throws(StoreError) {
+            // An operand that is too long for an edit is an outcome, not a failure.
+            _ = try store.update(
+                forKey: key, fingerprint, at: wall,
+                newValue: rule.stores
+                    ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
+                readsValue: rule.readsValue, compresses: rule.stores
+            ) { held, value in
+                isRefused = !isPermitted(
+                    held == nil && !rule.isBlind && store.hasEvicted(near: fingerprint.slot))
+                return isRefused
+                    ? .none : decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
+            }
+        } catch {
+            throw OperationFailure(error)
+        }
+        return isRefused ? nil : decision
+    }
+}

@@ -1,0 +1,110 @@
+package import GridCollections
+
+/// An ``EntryUpdate`` without its key and its operand, the bytes that it brings along: those can stay where they were received.
+package struct UpdateRule: Hashable, Sendable {
+    /// What becomes of the value; see ``EntryUpdate/ValueChange`` and ``ValueEdit``.
+    package enum Action: Hashable, Sendable {
+        case store
+        case keep
+        case delete
+        case add(Int64)
+        case addDecimal(DecimalNumber)
+        case append
+        case overwrite(offset: Int)
+    }
+
+    package var action: Action
+    package var condition: EntryUpdate.Condition
+    package var expiry: EntryUpdate.ExpiryChange
+    package var reportsPrevious: Bool
+
+    package init(
+        _ action: Action, condition: EntryUpdate.Condition = .always,
+        expiry: EntryUpdate.ExpiryChange = .never,
+        reportsPrevious: Bool = false
+    ) {
+        self.action = action
+        self.condition = condition
+        self.expiry = expiry
+        self.reportsPrevious = reportsPrevious
+    }
+
+    /// Whether the operand becomes the value.
+    package var stores: Bool { if case .store = action { true } else { false } }
+
+    package var hasOperand: Bool {
+        switch action {
+        case .store, .append, .overwrite: true
+        case .keep, .delete, .add, .addDecimal: false
+        }
+    }
+
+    /// Whether what is to be done, or reported, depends on the bytes of the current value.
+    package var readsValue: Bool {
+        switch action {
+        case .add, .addDecimal: true
+        case .store, .keep, .delete, .append, .overwrite: reportsPrevious
+        }
+    }
+
+    /// Whether it may leave the key without a value.
+    package var mayRemove: Bool {
+        switch action {
+        case .keep, .delete: true
+        case .store, .add, .addDecimal, .append, .overwrite: false
+        }
+    }
+
+    /// Whether the change can be made without looking at the current entry.
+    package var isBlind: Bool {
+        guard case .always = condition, !reportsPrevious else { return false }
+        switch expiry {
+        case .keep, .keepOrBegin: return false
+        case .never, .at: break
+        }
+        return switch action {
+        case .store, .delete: true
+        case .keep, .add, .addDecimal, .append, .overwrite: false
+        }
+    }
+}
+
+extension EntryUpdate {
+    package init(key: [UInt8], _ rule: UpdateRule, operand: [UInt8]) {
+        let value: ValueChange =
+            switch rule.action {
+            case .store: .store(operand)
+            case .keep: .keep
+            case .delete: .delete
+            case .add(let difference): .edit(.add(difference))
+            case .addDecimal(let difference): .edit(.addDecimal(difference))
+            case .append: .edit(.append(operand))
+            case .overwrite(let offset): .edit(.overwrite(operand, offset: offset))
+            }
+        self.init(
+            key: key, condition: rule.condition, value: value, expiry: rule.expiry,
+            reportsPrevious: rule.reportsPrevious)
+    }
+
+    package var rule: UpdateRule {
+        let action: UpdateRule.Action =
+            switch value {
+            case .store: .store
+            case .keep: .keep
+            case .delete: .delete
+            case .edit(.add(let difference)): .add(difference)
+            case .edit(.addDecimal(let difference)): .addDecimal(difference)
+            case .edit(.append): .append
+            case .edit(.overwrite(_, let offset)): .overwrite(offset: offset)
+            }
+        return UpdateRule(action, condition: condition, expiry: expiry, reportsPrevious: reportsPrevious)
+    }
+
+    /// The bytes that the update brings along; empty for one that brings none.
+    package var operand: [UInt8] {
+        switch value {
+        case .store(let bytes), .edit(.append(let bytes)), .edit(.overwrite(let bytes, _)): bytes
+        case .keep, .delete, .edit(.add), .edit(.addDecimal): []
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package import GridDeterminism
+package import GridVersioning
+
+/// A part of a value as clients name it.
+package struct ValuePart: Hashable, Sendable {
+    /// The first byte; −1 is the last one of the value, and so on.
+    package let start: Int64
+    /// The last byte, which is included.
+    package let end: Int64
+
+    package static var whole: ValuePart { ValuePart(start: 0, end: -1) }
+    /// For whoever needs only the ``EntryOutline``.
+    package static var nothing: ValuePart { ValuePart(start: 1, end: 0) }
+
+    package init(start: Int64, end: Int64) {
+        self.start = start
+        self.end = end
+    }
+
+    /// Where the part lies in a value of that length; empty where there is nothing of it.
+    package func range(inByteCount byteCount: Int) -> Range<Int> {
+        let first = position(of: start, byteCount)
+        let last = min(position(of: end, byteCount), byteCount - 1)
+        // Two ends behind the last byte in the wrong order would name the first one otherwise.
+        guard first <= last, !(start < 0 && end < 0 && start > end) else { return 0..<0 }
+        return first..<last + 1
+    }
+
+    private func position(of index: Int64, _ byteCount: Int) -> Int {
+        let fromStart = index < 0 ? index.addingReportingOverflow(Int64(byteCount)).partialValue : index
+        return Int(max(0, fromStart))
+    }
+}
+
+/// What is known of a live entry without its value.
+package struct EntryOutline: Hashable, Sendable {
+    package let version: Version
+    package let expiry: WallTime?
+    /// The length of the whole value, not compressed.
+    package let byteCount: Int
+
+    package init(version: Version, expiry: WallTime?, byteCount: Int) {
+        self.version = version
+        self.expiry = expiry
+        self.byteCount = byteCount
+    }
+}

@@ -1,0 +1,22 @@
+/// The decimal spelling of an integer, without an allocation.
+package struct DecimalDigits: Sendable {
+    /// Filled from behind.
+    private var bytes = InlineArray<20, UInt8>(repeating: UInt8(ascii: "-"))
+    private var start = 0
+
+    package init(_ number: Int64) {
+        var (rest, first) = (number.magnitude, bytes.count)
+        var digits = bytes.mutableSpan
+        // A magnitude has at most nineteen digits, which leaves room for the sign.
+        repeat {
+            first &-= 1
+            unsafe digits[unchecked: first] = UInt8(ascii: "0") &+ UInt8(truncatingIfNeeded: rest % 10)
+            rest /= 10
+        } while rest > 0
+        start = number < 0 ? first &- 1 : first
+    }
+
+    package var span: Span<UInt8> {
+        @_lifetime(borrow self) borrowing get { bytes.span.extracting(droppingFirst: start) }
+    }
+}

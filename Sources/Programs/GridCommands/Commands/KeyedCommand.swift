@@ -1,0 +1,84 @@
+import GridReplication
+import GridStore
+
+/// Says what a request means without carrying anything out; `nil` when this request needs the command's ``CommandHandler``.
+typealias KeyedHandler =
+    @Sendable (_ request: RESPRequest, _ client: borrowing ClientState) throws(CommandError) -> KeyedCommand?
+
+/// What a command asks of the cache if it does the same to each of its keys, whatever it finds.
+///
+/// Keys and operands stay in the request. So it can be carried out where they lie, and beside other such commands.
+struct KeyedCommand: Sendable {
+    enum Reply: Sendable {
+        /// The first argument is the key.
+        case single(PendingReply)
+        /// All arguments are keys, each with its operand behind it if it has one.
+        case combined(CombinedReply)
+    }
+
+    /// `nil` for a read.
+    let rule: UpdateRule?
+    /// How far behind its key the operand lies; 0 without one.
+    let operandDistance: Int
+    let reply: Reply
+
+    static func read(then reply: PendingReply) -> KeyedCommand {
+        KeyedCommand(rule: nil, operandDistance: 0, reply: .single(reply))
+    }
+
+    static func change(_ rule: UpdateRule, operandAt index: Int = 1, then reply: PendingReply) -> KeyedCommand
+    {
+        KeyedCommand(rule: rule, operandDistance: index - 1, reply: .single(reply))
+    }
+
+    static func each(_ rule: UpdateRule?, then reply: CombinedReply) -> KeyedCommand {
+        KeyedCommand(rule: rule, operandDistance: rule?.hasOperand == true ? 1 : 0, reply: .combined(reply))
+    }
+
+    /// What a read needs of each value.
+    var part: ValuePart {
+        switch reply {
+        case .single(let reply): reply.part
+        case .combined(let reply): reply.part
+        }
+    }
+
+    func keyCount(in request: borrowing RESPRequest) -> Int {
+        if case .single = reply { 1 } else { (request.count - 1) / (1 + operandDistance) }
+    }
+
+    /// Which argument is the key with this number.
+    func index(ofKey number: Int) -> Int { 1 + number * (1 + operandDistance) }
+
+    /// Where the operand of the key at `index` lies in the buffer of the request.
+    func operand(ofKeyAt index: Int, in request: borrowing RESPRequest) -> Range<Int> {
+        operandDistance == 0 ? 0..<0 : request.range(at: index + operandDistance)
+    }
+
+    /// The request to the cache for the key at `index`, with bytes of its own.
+    func cacheRequest(
+        forKeyAt index: Int, in request: borrowing RESPRequest, of client: borrowing ClientState
+    ) -> CacheRequest {
+        guard let rule else { return client.read(request.bytes(at: index)) }
+        let operand = operandDistance == 0 ? [] : request.bytes(at: index + operandDistance)
+        return client.change(EntryUpdate(key: request.bytes(at: index), rule, operand: operand))
+    }
+
+    /// The same command as one that waits for its answers before anything else is done.
+    ///
+    /// Of a key that is stored twice only the last value is written, because the order of writes side by side is open.
+    func outcome(of request: RESPRequest, for client: borrowing ClientState) -> CommandOutcome {
+        switch reply {
+        case .single(let reply):
+            return .perform(cacheRequest(forKeyAt: 1, in: request, of: client), then: reply)
+        case .combined(let reply):
+            var requests: [CacheRequest] = []
+            var named: Set<[UInt8]> = []
+            for number in (0..<keyCount(in: request)).reversed() {
+                let next = cacheRequest(forKeyAt: index(ofKey: number), in: request, of: client)
+                if operandDistance == 0 || named.insert(next.key).inserted { requests.append(next) }
+            }
+            return .performAll(requests.reversed(), then: reply)
+        }
+    }
+}

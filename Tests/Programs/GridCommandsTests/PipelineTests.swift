@@ -1,0 +1,121 @@
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import Testing
+
+@testable import GridCommands
+@testable import GridNode
+
+/// What a session does whose node owns no key; the ``KeyspaceModel`` stands for the others.
+@Suite("Pipelined commands for other nodes")
+struct PipelineTests {
+    private let harness = SessionHarness()
+    private let replica = Replica(
+        node: NodeID(name: "entry", epoch: 1),
+        store: ShardedStore(
+            StoreConfiguration(
+                shardCount: 1, memoryLimitInBytes: 16 << 20, maximumValueByteCount: 1_024, hashSeed: 7)),
+        clock: HybridLogicalClock(maximumOffset: .milliseconds(500)))
+
+    init() {
+        harness.replica = replica
+        harness.holdsAnswers = true
+    }
+
+    @discardableResult
+    private func send(_ lines: [String]) -> String {
+        String(decoding: harness.send(lines.flatMap(SessionHarness.request)), as: UTF8.self)
+    }
+
+    private var keysUnderWay: [String] {
+        harness.dispatched.map { String(decoding: $0.request.key, as: UTF8.self) }
+    }
+
+    /// Answers everything, in the order that `choose` says; returns the replies.
+    private func drain(choosing choose: (Int) -> Int = { _ in 0 }) -> String {
+        var replies = ""
+        for _ in 0..<10_000 where !harness.dispatched.isEmpty {
+            harness.answerDispatched(at: choose(harness.dispatched.count))
+            replies += harness.wait(.zero)
+        }
+        return replies
+    }
+
+    @Test(
+        "Commands for different keys are under way together, and a change waits for what came before on its key"
+    )
+    func together() {
+        send(["GET a", "GET a", "SET b 1", "SET a 2", "GET b", "MGET c d"])
+
+        #expect(keysUnderWay == ["a", "a", "b", "c", "d"])
+    }
+
+    @Test("Any other command waits for all before it, and holds back all behind it")
+    func barrier() {
+        let early = send(["SET a 1", "PING", "GET b"])
+
+        #expect(early.isEmpty)
+        #expect(keysUnderWay == ["a"])
+        #expect(drain() == "+OK\r\n+PONG\r\n$-1\r\n")
+    }
+
+    @Test(
+        "In whatever order answers come, the replies are those of one command after the other",
+        arguments: 1...20 as ClosedRange<UInt64>)
+    func anyOrder(seed: UInt64) {
+        var random = SeededRandom(seed: seed)
+        let forms = [
+            "GET K", "SET K 7", "INCR K", "APPEND K 1", "DEL K L", "MGET K L K", "MSET K 1 L 2", "EXISTS K",
+            "STRLEN K", "GETRANGE K 1 2",
+            "EXPIRE K 100", "TTL K", "GETDEL K", "INCRBY K x", "SETNX K a", "PING", "RENAME K L",
+        ]
+        let lines = (0..<400).map { _ in
+            forms[random.next(below: forms.count - (seed.isMultiple(of: 2) ? 4 : 0))].split(separator: " ")
+                .map { $0 == "K" || $0 == "L" ? "{t}\(random.next(below: 12))" : String($0) }.joined(
+                    separator: " ")
+        }
+        let sequential = SessionHarness()
+
+        let replies = send(lines) + drain { random.next(below: $0) }
+
+        #expect(replies == lines.map(sequential.command).joined())
+    }
+
+    @Test("A failure is the reply of its own command alone")
+    func failure() {
+        harness.failures = [("b", .notReady)]
+
+        let replies = (send(["SET a 1", "GET b", "GET a"]) + drain { $0 - 1 }).split(separator: "\r\n")
+
+        #expect(replies.map { $0.prefix(1) } == ["+", "-", "$", "1"])
+    }
+
+    @Test("Few reads are under way while values are large")
+    func largeValues() {
+        let large = EntryUpdate(key: Array("large".utf8), value: .store(Array(repeating: 7, count: 1 << 20)))
+        _ = harness.keyspace.answer(.update(large, concern: .one), at: harness.now)
+        send(["GET large"])
+        _ = drain()
+
+        send(Array(repeating: "GET large", count: 100))
+
+        #expect(harness.dispatched.count == 4)
+        #expect(drain { $0 - 1 }.utf8.count == 100 * ((1 << 20) + 12))
+    }
+
+    @Test("A node that ceases to serve replies to what was done, and closes without a reply to the rest")
+    func shutdown() {
+        send(["INCR a", "INCR a"])
+        harness.answerDispatched(at: 0)
+        replica.refuseRequests()
+        harness.failures = [("a", .shuttingDown)]
+
+        let replies = harness.wait(.zero) + drain()
+
+        #expect(replies == ":1\r\n")
+        #expect(harness.isClosed)
+    }
+}
