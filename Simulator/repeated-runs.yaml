@@ -234,3 +234,12 @@ runs:
   - scenario: Simulator/regressions/random-73244.json
     seed: 73244
     cause: a poll took a deleted value back from a returned member after the tombstone had been evicted
+  - scenario: Simulator/regressions/random-75125.json
+    seed: 75125
+    cause: the model took a value for deleted that had expired only by the clock of one owner
+  - scenario: Simulator/regressions/random-80114.json
+    seed: 80114
+    cause: a tombstone that arrived late was collected before a former owner had offered the value
+  - scenario: Simulator/regressions/random-90412.json
+    seed: 90412
+    cause: a node left while an order of its user was overdue at a primary that left too
