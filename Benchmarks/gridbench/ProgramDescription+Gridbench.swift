@@ -11,7 +11,7 @@ extension ProgramDescription {
         ]
         program.commands = benchmarks
         program.allowsRepeatedOptions = true
-        program.exitStatus = "The exit status is 0, or 2 when the arguments are wrong."
+        program.exitStatus = "The exit status is 0, or 2 when the arguments are wrong or a measurement fails."
         return program
     }
 
@@ -21,6 +21,30 @@ extension ProgramDescription {
 
     private static func only(_ cases: String) -> CommandOption {
         CommandOption("--only", "TEXT", "Run only the \(cases) with TEXT in their name.")
+    }
+
+    /// The options that `shapes` and `growth` share.
+    private static func comparison(defaultLoads: String) -> [CommandOption] {
+        let loads = ComparedLoad.all.map(\.name).joined(separator: ", ")
+        return [
+            CommandOption(
+                "--loads", "NAME,...", "Any of \(loads); p is the pipeline depth (default: \(defaultLoads))."),
+            CommandOption("--clients", "NAME,...", "Any of plain and cluster (default: both)."),
+            CommandOption("--rounds", "N", "Number of rounds of each load (default: 3)."),
+            CommandOption(
+                "--requests", "N",
+                "Requests at full speed in each round (default: 50,000 to 600,000, by load)."),
+            CommandOption("--rate", "N", "Offered requests per second for the latencies (default: 10,000)."),
+            CommandOption(
+                "--paced-requests", "N",
+                "Requests at that rate in each round; 0 skips the latencies (default: 10,000)."),
+            valueSize,
+            CommandOption("--threads", "N", "I/O threads of each node (default: 0, one per core)."),
+            CommandOption("--gridcached", "FILE", "The node to measure (default: the one beside gridbench)."),
+            CommandOption(
+                "--peer", "FILE",
+                "The server to compare with (default: valkey-server in PATH, else redis-server)."),
+        ]
     }
 
     private static let benchmarks = [
@@ -68,8 +92,8 @@ extension ProgramDescription {
             "cluster",
             [
                 CommandOption("--seconds", "N", "Duration of each measurement (default: 3)."),
-                CommandOption("--only", "NAME", "Measure only rest, reads, spreading or writes."),
-            ], "Measure real members on loopback: idle cost, remote reads and replication lag."),
+                CommandOption("--only", "NAME", "Measure only rest, reads, sets, spreading or writes."),
+            ], "Measure real members on loopback: idle cost, remote reads, ordered sets and replication lag."),
         CommandDescription(
             "transport",
             [
@@ -88,6 +112,25 @@ extension ProgramDescription {
                 CommandOption("--ycsb", "", "Run the YCSB workloads A, B, C, D and F."),
                 CommandOption("--idle", "", "Measure what 10,000 idle connections take."),
             ], "Compare gridcached with redis-server and memcached under the same load of 50 clients."),
+        CommandDescription(
+            "shapes",
+            [
+                CommandOption(
+                    "--shapes", "NAME,...",
+                    "Any of single (1 node), copies (3 nodes, 3 copies) and forward (6 nodes, 2 copies) (default: all)."
+                ),
+                CommandOption("--keys", "N", "Number of keys (default: 200,000)."),
+            ] + comparison(defaultLoads: "all"),
+            "Compare clusters of gridcached with a Valkey primary and its replicas: CPU, throughput and latency."
+        ),
+        CommandDescription(
+            "growth",
+            [
+                CommandOption("--nodes", "N,...", "Numbers of nodes (default: 3,6,12,24)."),
+                CommandOption("--copies", "N", "Copies of each key (default: 2)."),
+                CommandOption("--keys", "N,...", "Numbers of keys (default: 1000000,10000000)."),
+            ] + comparison(defaultLoads: "set-p16,get-p16"),
+            "Make the comparison of 'shapes' for growing numbers of nodes and keys."),
         CommandDescription(
             "sessions", [rounds, only("loads")],
             "Time reads and writes of the clients of one node without the operating system."),

@@ -1,55 +1,47 @@
 import GridCommandLine
-import GridDeterminism
 
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
-
-/// Many clients of one server, all served by the calling thread.
+/// Many clients of one server or cluster, all served by the calling thread.
 ///
-/// Each sends a batch of requests at once, and the next one when all are answered.
+/// Each has one connection. It sends a batch of requests for its server at once, and the next one when all are answered.
 struct ClientLoad {
-    /// What came of it.
-    struct Result {
-        var requestCount = 0
-        var duration = Duration.zero
-        /// From when a batch was due until its last answer, in no order.
-        var latencies: [Duration] = []
-    }
+    private static let fillDepth = 100
+    /// How many keys the batches of a fill hold at a time.
+    private static let fillChunkKeyCount = 100_000
 
-    private let clients: [Client]
+    private let routing: Routing
     private let form: RequestForm
     private var workload: ClientWorkload
-    private var buffer = [UInt8](repeating: 0, count: 64 << 10)
+    private var connections: ClientConnections
 
-    /// A connection, and what it waits for.
-    private final class Client {
-        let socket: ClientSocket
-        var awaitedByteCount = 0
-        var dueAt = ContinuousClock.now
-
-        init(port: UInt16) throws(CommandProblem) { socket = try ClientSocket(port: port) }
+    /// Spreads the clients evenly over the servers, with at least one for each.
+    init(
+        clientCount: Int, routing: Routing, form: RequestForm, _ workload: ClientWorkload
+    ) throws(CommandProblem) {
+        self.routing = routing
+        self.form = form
+        self.workload = workload
+        connections = try ClientConnections(count: max(clientCount, routing.ports.count), to: routing.ports)
     }
 
     init(clientCount: Int, of server: ServerUnderTest, _ workload: ClientWorkload, valueByteCount: Int)
         throws(CommandProblem)
     {
-        form = RequestForm(server.kind.dialect, valueByteCount: valueByteCount)
-        self.workload = workload
-        var clients: [Client] = []
-        for _ in 0..<clientCount { clients.append(try Client(port: server.port)) }
-        self.clients = clients
+        let form = RequestForm(server.kind.dialect, valueByteCount: valueByteCount)
+        try self.init(clientCount: clientCount, routing: Routing(port: server.port), form: form, workload)
     }
 
     /// Writes every key once, so that all reads find something.
-    mutating func fill() throws(CommandProblem) {
-        for first in stride(from: 0, to: workload.keyCount, by: 100) {
-            let numbers = first..<min(first + 100, workload.keyCount)
-            clients[0].awaitedByteCount = numbers.count * form.byteCountOfReceipt
-            try clients[0].socket.send(numbers.flatMap(form.write))
-            while clients[0].awaitedByteCount > 0 { try receive(clients[0]) }
+    ///
+    /// It takes one connection to each server, so that their buffers add little to the memory of the entries.
+    func fill(with operation: ClientOperation = .set) throws(CommandProblem) {
+        var connections = try ClientConnections(count: routing.ports.count, to: routing.ports)
+        for first in stride(from: 0, to: workload.keyCount, by: Self.fillChunkKeyCount) {
+            var builder = BatchBuilder(depth: Self.fillDepth, routing: routing, form: form)
+            for key in first..<min(first + Self.fillChunkKeyCount, workload.keyCount) {
+                builder.add(key, for: operation)
+            }
+            let batches = builder.full + builder.partial
+            _ = try connections.exchange(batches, count: batches.count)
         }
     }
 
@@ -57,63 +49,26 @@ struct ClientLoad {
     ///
     /// A batch is due `interval` after the one before, and waits for a free client. Without an interval all send as fast as they can.
     mutating func run(
-        _ operation: ClientWorkload.Kind, depth: Int, batchCount: Int, every interval: Duration = .zero
-    ) throws(CommandProblem) -> Result {
-        // Made before, and enough of them to name about every key.
-        let batches = (0..<min(batchCount, 1_000 + workload.keyCount / depth)).map { _ in
-            batch(operation, depth: depth)
-        }
-        let start = ContinuousClock.now
-        var result = Result()
-        result.latencies.reserveCapacity(batchCount)
-        var idle = Array(clients.indices)
-        var polled = clients.map { pollfd(fd: $0.socket.descriptor, events: Int16(POLLIN), revents: 0) }
-        var sentCount = 0
-        while result.latencies.count < batchCount {
-            while let free = idle.last, sentCount < batchCount {
-                let now = ContinuousClock.now
-                let dueAt = interval == .zero ? now : start + interval * sentCount
-                guard dueAt <= now else { break }
-                idle.removeLast()
-                clients[free].dueAt = dueAt
-                let (bytes, answerByteCount) = batches[sentCount % batches.count]
-                clients[free].awaitedByteCount = answerByteCount
-                try clients[free].socket.send(bytes)
-                sentCount += 1
-            }
-            // While a batch is due soon, the thread must not sleep.
-            let patience: Int32 = interval == .zero || sentCount == batchCount ? 10_000 : 0
-            // The list outlives the call, and is as long as it says.
-            let count = unsafe poll(&polled, nfds_t(polled.count), patience)
-            if count == 0, patience > 0 {
-                throw CommandProblem(message: "the server has not answered for ten seconds")
-            }
-            for index in polled.indices where polled[index].revents != 0 {
-                try receive(clients[index])
-                guard clients[index].awaitedByteCount == 0 else { continue }
-                result.latencies.append(ContinuousClock.now - clients[index].dueAt)
-                idle.append(index)
-            }
-        }
-        result.duration = ContinuousClock.now - start
-        result.requestCount = batchCount * depth
-        return result
+        _ kind: ClientWorkload.Kind, depth: Int, batchCount: Int, every interval: Duration = .zero
+    ) throws(CommandProblem) -> ClientConnections.Result {
+        let batches = prepare(kind, depth: depth, batchCount: batchCount)
+        return try run(batches, count: batchCount, every: interval)
     }
 
-    private mutating func batch(_ operation: ClientWorkload.Kind, depth: Int) -> (
-        bytes: [UInt8], answerByteCount: Int
-    ) {
-        (0..<depth).reduce(into: (bytes: [], answerByteCount: 0)) { batch, _ in
-            let (key, isWrite) = workload.next(of: operation)
-            batch.bytes += isWrite ? form.write(key) : form.read(key)
-            batch.answerByteCount += isWrite ? form.byteCountOfReceipt : form.byteCountOfHit
+    /// Makes the batches for a run: at most `batchCount`, and enough of them to name about every key.
+    mutating func prepare(_ kind: ClientWorkload.Kind, depth: Int, batchCount: Int) -> [RequestBatch] {
+        var builder = BatchBuilder(depth: depth, routing: routing, form: form)
+        while builder.full.count < min(batchCount, 1_000 + workload.keyCount / depth) {
+            let (key, operation) = workload.next(of: kind)
+            builder.add(key, for: operation)
         }
+        return builder.full
     }
 
-    private mutating func receive(_ client: Client) throws(CommandProblem) {
-        client.awaitedByteCount -= try client.socket.receive(into: &buffer)
-        guard client.awaitedByteCount >= 0 else {
-            throw CommandProblem(message: "the server answers something else")
-        }
+    /// Runs prepared batches, in a cycle if they are fewer than `count`.
+    mutating func run(
+        _ batches: [RequestBatch], count: Int, every interval: Duration = .zero
+    ) throws(CommandProblem) -> ClientConnections.Result {
+        try connections.exchange(batches, count: count, every: interval)
     }
 }

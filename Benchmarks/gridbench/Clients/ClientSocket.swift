@@ -8,6 +8,9 @@ import GridCommandLine
 
 /// A connection to a server on loopback, which is closed with this value.
 struct ClientSocket: ~Copyable {
+    /// How long a server may stay silent, or take no bytes, before that is an error.
+    static let timeoutInSeconds = 10
+
     let descriptor: Int32
 
     init(port: UInt16) throws(CommandProblem) {
@@ -24,6 +27,11 @@ struct ClientSocket: ~Copyable {
         // Without it small requests may wait for each other; the value outlives the call.
         unsafe setsockopt(
             descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, &isOn, socklen_t(MemoryLayout<Int32>.size))
+        var timeout = timeval(tv_sec: Self.timeoutInSeconds, tv_usec: 0)
+        for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
+            // The value outlives the call.
+            unsafe setsockopt(descriptor, SOL_SOCKET, option, &timeout, socklen_t(MemoryLayout<timeval>.size))
+        }
     }
 
     deinit { close(descriptor) }
@@ -36,7 +44,7 @@ struct ClientSocket: ~Copyable {
             let count = unsafe bytes.withUnsafeBytes { bytes in
                 unsafe write(descriptor, bytes.baseAddress?.advanced(by: sentCount), bytes.count - sentCount)
             }
-            guard count > 0 else { throw CommandProblem(message: "the server closed a connection") }
+            guard count > 0 else { throw Self.brokenConnection }
             sentCount += count
         }
     }
@@ -45,7 +53,7 @@ struct ClientSocket: ~Copyable {
     func receive(into buffer: inout [UInt8]) throws(CommandProblem) -> Int {
         // The buffer outlives the call.
         let count = unsafe buffer.withUnsafeMutableBytes { unsafe read(descriptor, $0.baseAddress, $0.count) }
-        guard count > 0 else { throw CommandProblem(message: "the server closed a connection") }
+        guard count > 0 else { throw Self.brokenConnection }
         return count
     }
 
@@ -64,6 +72,9 @@ struct ClientSocket: ~Copyable {
         guard status == 0 else { throw CommandProblem(message: "the system has no free port") }
         return UInt16(bigEndian: address.sin_port)
     }
+
+    private static let brokenConnection = CommandProblem(
+        message: "the server closed a connection, or stalled for \(timeoutInSeconds) seconds")
 
     private static func open() -> Int32 { socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0) }
 

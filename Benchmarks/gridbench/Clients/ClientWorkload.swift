@@ -4,47 +4,62 @@ import GridSimulator
 ///
 /// Source: Cooper and others, "Benchmarking Cloud Serving Systems with YCSB" (SoCC 2010), for the mixtures.
 struct ClientWorkload {
-    enum Kind: String, CaseIterable {
-        case write = "SET"
-        case read = "GET"
+    enum Kind {
+        /// One operation on keys that are all equally popular.
+        case uniform(ClientOperation)
+        case ycsb(Mixture)
+
+        var name: String {
+            switch self {
+            case .uniform(let operation): operation.rawValue
+            case .ycsb(let mixture): mixture.rawValue
+            }
+        }
+    }
+
+    enum Mixture: String, CaseIterable {
         case updateHeavy = "YCSB A"
         case readMostly = "YCSB B"
         case readOnly = "YCSB C"
         case readLatest = "YCSB D"
         case readAndModify = "YCSB F"
-
-        /// Those in which all keys are equally popular.
-        static let uniform: [Kind] = [.write, .read]
     }
 
     let keyCount: Int
-    private let popularity: ZipfTable
-    private var chance = KeyedRandom(seed: 1).stream(.request)
+    private lazy var popularity = ZipfTable(count: keyCount, skewPartsPerMillion: 990_000)
+    private var chance: RandomStream
     /// The key that was written last in workload D; it goes round the same keys, so that every read is a hit.
     private var latest = 0
     /// The key that was read to be written next.
     private var modified: Int?
 
-    init(keyCount: Int) {
+    init(keyCount: Int, seed: UInt64 = 1) {
         self.keyCount = keyCount
-        popularity = ZipfTable(count: keyCount, skewPartsPerMillion: 990_000)
+        chance = KeyedRandom(seed: seed).stream(.request)
     }
 
-    mutating func next(of kind: Kind) -> (key: Int, isWrite: Bool) {
-        if let key = modified.take(), kind == .readAndModify { return (key, true) }
-        let key = Kind.uniform.contains(kind) ? chance.next(below: keyCount) : popularity.draw(&chance)
-        let roll = chance.next(below: 100)
+    mutating func next(of kind: Kind) -> (key: Int, operation: ClientOperation) {
         switch kind {
-        case .write, .read, .readOnly: return (key, kind == .write)
-        case .updateHeavy: return (key, roll < 50)
-        case .readMostly: return (key, roll < 5)
+        case .uniform(let operation): (chance.next(below: keyCount), operation)
+        case .ycsb(let mixture): next(of: mixture)
+        }
+    }
+
+    private mutating func next(of mixture: Mixture) -> (key: Int, operation: ClientOperation) {
+        if let key = modified.take(), mixture == .readAndModify { return (key, .set) }
+        let key = popularity.draw(&chance)
+        let roll = chance.next(below: 100)
+        switch mixture {
+        case .readOnly: return (key, .get)
+        case .updateHeavy: return (key, roll < 50 ? .set : .get)
+        case .readMostly: return (key, roll < 5 ? .set : .get)
         case .readLatest:
-            guard roll < 5 else { return ((latest + keyCount - key) % keyCount, false) }
+            guard roll < 5 else { return ((latest + keyCount - key) % keyCount, .get) }
             latest = (latest + 1) % keyCount
-            return (latest, true)
+            return (latest, .set)
         case .readAndModify:
             if roll < 50 { modified = key }
-            return (key, false)
+            return (key, .get)
         }
     }
 }

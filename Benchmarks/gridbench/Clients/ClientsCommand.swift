@@ -15,7 +15,7 @@ struct ClientsCommand {
     private var threadCount = 1
     private var workload = ClientWorkload(keyCount: 10_000)
     private var valueByteCount = 100
-    private var operations = ClientWorkload.Kind.uniform
+    private var operations: [ClientWorkload.Kind] = [.uniform(.set), .uniform(.get)]
     private var countsIdle = false
 
     init(_ arguments: ParsedCommand) throws(CommandProblem) {
@@ -27,7 +27,7 @@ struct ClientsCommand {
             workload = ClientWorkload(keyCount: count)
         }
         if arguments.contains("--ycsb") {
-            operations = ClientWorkload.Kind.allCases.filter { !ClientWorkload.Kind.uniform.contains($0) }
+            operations = ClientWorkload.Mixture.allCases.map { .ycsb($0) }
         }
         countsIdle = arguments.contains("--idle")
     }
@@ -97,9 +97,8 @@ struct ClientsCommand {
     private func time(_ line: inout Line, _ load: inout ClientLoad, rate: Double) throws {
         let interval = Duration.seconds(Double(line.depth) / rate)
         let result = try load.run(
-            line.operation, depth: line.depth, batchCount: batchCount / 2, every: interval)
-        let latencies = result.latencies.sorted()
-        line.latencies.append(latencies[latencies.count * 99 / 100].inSeconds * 1e6)
+            line.operation, depth: line.depth, batchCount: max(1, batchCount / 2), every: interval)
+        line.latencies.append(Latencies(result.latencies).microseconds(atPercentile: 99))
     }
 
     private func report(_ lines: [Line], serverCount: Int) {
@@ -111,7 +110,7 @@ struct ClientsCommand {
             let reference = lines[index - index % serverCount + 1]
             print(
                 Table.line(
-                    "\(line.operation.rawValue), \(line.depth) at once", line.kind.rawValue,
+                    "\(line.operation.name), \(line.depth) at once", line.kind.rawValue,
                     line.costs.median.rounded(to: 0),
                     zip(line.costs, reference.costs).map { $0 / $1 }.median.rounded(to: 2),
                     line.rates.median.rounded(to: 0), line.latencies.median.rounded(to: 0)))
@@ -131,12 +130,12 @@ struct ClientsCommand {
         print(Table.line("server", "connections", "bytes for each"))
         for kind in ServerKind.allCases {
             let server = try ServerUnderTest(kind, threadCount: threadCount)
-            var first = try ClientLoad(clientCount: 1, of: server, workload, valueByteCount: valueByteCount)
+            let first = try ClientLoad(clientCount: 1, of: server, workload, valueByteCount: valueByteCount)
             try first.fill()
             let before = server.residentByteCount
             var idle = try ClientLoad(
                 clientCount: Self.idleClientCount, of: server, workload, valueByteCount: valueByteCount)
-            _ = try idle.run(.read, depth: 1, batchCount: Self.idleClientCount)
+            _ = try idle.run(.uniform(.get), depth: 1, batchCount: Self.idleClientCount)
             let byteCount = (server.residentByteCount - before) / Self.idleClientCount
             print(Table.line(kind.rawValue, "\(Self.idleClientCount)", "\(byteCount)"))
         }

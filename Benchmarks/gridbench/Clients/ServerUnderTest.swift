@@ -13,11 +13,11 @@ enum ServerKind: String, CaseIterable {
     /// What makes it keep everything in memory, write nothing to disk, and serve as many clients as are wanted.
     ///
     /// Connections are served by `threadCount` threads, but those of `redis-server` by one.
-    func arguments(port: UInt16, threadCount: Int) -> [String] {
+    func arguments(port: UInt16, threadCount: Int, nodeName: String = "bench") -> [String] {
         switch self {
         case .gridcached:
             [
-                "--local-node-id", "bench", "--local-address", "127.0.0.1:0", "--http-bind-addr", "off",
+                "--local-node-id", nodeName, "--local-address", "127.0.0.1:0", "--http-bind-addr", "off",
                 "--resp-bind-addr",
                 "127.0.0.1:\(port)", "--io-threads", "\(threadCount)", "--resp-max-clients", "20000",
                 "--storage-max-memory-mb", "16384",
@@ -39,33 +39,42 @@ final class ServerUnderTest {
     let port: UInt16
     private let process = Process()
 
-    /// Returns when the server accepts connections.
-    init(_ kind: ServerKind, threadCount: Int) throws {
+    /// Starts a lone server from its usual place, and returns when it accepts connections.
+    convenience init(_ kind: ServerKind, threadCount: Int) throws {
+        try self.init(kind, path: Self.path(of: kind)) { kind.arguments(port: $0, threadCount: threadCount) }
+    }
+
+    /// Starts the program at `path` with the arguments for a free port, and returns when it accepts connections.
+    init(_ kind: ServerKind, path: String, arguments: (UInt16) -> [String]) throws(CommandProblem) {
         self.kind = kind
         port = try ClientSocket.freePort()
-        process.executableURL = URL(fileURLWithPath: try Self.path(of: kind))
-        process.arguments = kind.arguments(port: port, threadCount: threadCount)
+        process.executableURL = URL(fileURLWithPath: path)
+        process.arguments = arguments(port)
         process.standardInput = FileHandle.nullDevice
         process.standardOutput = FileHandle.nullDevice
         process.standardError = FileHandle.nullDevice
-        try process.run()
+        do { try process.run() } catch { throw CommandProblem(message: "\(path) does not start: \(error)") }
+        ChildProcesses.shared.insert(process.processIdentifier)
         for _ in 0..<600 {
             if (try? ClientSocket(port: port)) != nil { return }
             guard process.isRunning else { break }
             Thread.sleep(forTimeInterval: 0.1)
         }
         end()
-        throw CommandProblem(message: "\(kind.rawValue) does not accept connections")
+        throw CommandProblem(message: "\(path) does not accept connections")
     }
 
     deinit { end() }
 
-    /// Returns when the process is gone.
+    /// Kills the process, because a node that is asked to stop first hands its entries over.
     func end() {
+        ChildProcesses.shared.remove(process.processIdentifier)
         guard process.isRunning else { return }
-        process.terminate()
+        kill(process.processIdentifier, SIGKILL)
         process.waitUntilExit()
     }
+
+    var isRunning: Bool { process.isRunning }
 
     /// How long all its threads have kept processors busy, on its own account and in the system for it.
     var processorTime: Duration {
@@ -84,7 +93,7 @@ final class ServerUnderTest {
     }
 
     /// Our own program comes from the same build as this one.
-    private static func path(of kind: ServerKind) throws(CommandProblem) -> String {
+    static func path(of kind: ServerKind) throws(CommandProblem) -> String {
         let ownFolder = Bundle.main.bundleURL
         let folders = kind == .gridcached ? [ownFolder.path] : ["/usr/bin", "/usr/local/bin"]
         let paths = folders.map { "\($0)/\(kind.rawValue)" }

@@ -1,7 +1,6 @@
 import GridCommandLine
 import GridCommands
 import GridDeterminism
-import GridNode
 
 /// Prints what requests of clients take between reading their bytes and sending the replies, without sockets.
 ///
@@ -9,11 +8,13 @@ import GridNode
 struct SessionsCommand {
     private static let form = RequestForm(.redis)
     private static let keyCount = 10_000
-    /// How many requests a client sends at once, and which.
+    /// What a client sends, and how many requests at once.
     private struct Load {
         let name: String
-        let batches: [[UInt8]]
-        let requestCount: Int
+        let operation: ClientOperation
+        var requestCount = 16
+        /// Whether another member owns the keys; both members' work is counted.
+        var isForwarded = false
     }
 
     private static let batchCount = 1_024
@@ -21,44 +22,39 @@ struct SessionsCommand {
 
     private var roundCount = 5
     private var loads = [
-        load("GET, one at a time", of: 1) { form.read($0) },
-        load("GET, sixteen at a time", of: 16) { form.read($0) },
-        load("SET, one at a time", of: 1) { form.write($0) },
-        load("SET, sixteen at a time", of: 16) { form.write($0) },
+        Load(name: "GET, one at a time", operation: .get, requestCount: 1),
+        Load(name: "GET, sixteen at a time", operation: .get),
+        Load(name: "SET, one at a time", operation: .set, requestCount: 1),
+        Load(name: "SET, sixteen at a time", operation: .set),
+        Load(name: "INCR, sixteen at a time", operation: .increment),
+        Load(name: "EXPIRE, sixteen at a time", operation: .expire),
+        Load(name: "MGET of ten keys", operation: .getMany),
+        Load(name: "EVAL of an INCR", operation: .incrementByScript),
+        Load(name: "GET, forwarded", operation: .get, isForwarded: true),
+        Load(name: "SET, forwarded", operation: .set, isForwarded: true),
     ]
 
     init(_ arguments: ParsedCommand) throws(CommandProblem) {
         roundCount = try arguments.number("--rounds", in: Self.roundCounts) ?? roundCount
         for text in arguments.values(of: "--only") {
-            loads.removeAll { !$0.name.contains(text) }
+            // A whole name selects that load alone, although another may end with it.
+            let isWhole = loads.contains { $0.name == text }
+            loads.removeAll { isWhole ? $0.name != text : !$0.name.contains(text) }
             if loads.isEmpty { throw CommandProblem(message: "no load has '\(text)' in its name") }
         }
     }
 
-    private static func load(_ name: String, of requestCount: Int, _ request: (Int) -> [UInt8]) -> Load {
-        var random = SeededRandom(seed: 7)
-        let batches = (0..<batchCount).map { _ in
-            (0..<requestCount).flatMap { _ in
-                request(Int(random.next() % UInt64(Self.keyCount)))
-            }
-        }
-        return Load(name: name, batches: batches, requestCount: requestCount)
-    }
-
     /// The loads in turn, because a machine is not equally fast all the time.
     func run() throws(CommandProblem) {
-        let replica = try LoneNode().replica
-        var session = CommandSession(
-            connection: ClientConnection(
-                id: 1, remoteAddress: "127.0.0.1:1", localAddress: "127.0.0.1:2", openedAt: Self.now))
-        try Self.answer((0..<Self.keyCount).map(Self.form.write), in: &session, replica)
+        var clients: [(client: SessionClient, batches: [[UInt8]])] = []
+        for load in loads { clients.append(try Self.prepare(load)) }
         var times = [[Double]](repeating: [], count: loads.count)
         for _ in 0..<roundCount {
-            for (index, load) in loads.enumerated() {
+            for (index, (client, batches)) in clients.enumerated() {
                 let start = ProcessorTime.now
-                try Self.answer(load.batches, in: &session, replica)
+                for batch in batches { try client.send(batch) }
                 let time = (ProcessorTime.now - start).inSeconds * 1e9
-                times[index].append(time / Double(load.batches.count * load.requestCount))
+                times[index].append(time / Double(batches.count * loads[index].requestCount))
             }
         }
         for (load, times) in zip(loads, times) {
@@ -66,17 +62,25 @@ struct SessionsCommand {
         }
     }
 
-    private static let now = LoneNode.now
-
-    /// Has a session answer some batches, as the connection of a client does.
-    private static func answer(
-        _ batches: [[UInt8]], in session: inout CommandSession, _ replica: Replica
-    ) throws(CommandProblem) {
-        for batch in batches {
-            guard session.receive(batch.span, at: now, using: replica) else {
-                throw CommandProblem(message: "a request was not answered at once")
-            }
-            session.forgetOutput()
+    /// Stores the keys of a load, and makes what its client sends.
+    private static func prepare(_ load: Load) throws(CommandProblem) -> (SessionClient, [[UInt8]]) {
+        let client = try SessionClient(isForwarded: load.isForwarded)
+        let keys = Array(
+            (0..<4 * keyCount).lazy.map { RequestForm.key($0, for: load.operation) }
+                .filter { client.owns($0) != load.isForwarded }.prefix(keyCount))
+        for key in keys {
+            try client.send(form.request(load.operation.usesCounters ? .setCounter : .set, keys: [key]))
         }
+        client.forgetWrites()
+        var random = SeededRandom(seed: 7)
+        let batches = (0..<batchCount).map { _ in
+            (0..<load.requestCount).flatMap { _ in
+                let chosen = (0..<load.operation.keyCount).map { _ in
+                    keys[Int(random.next() % UInt64(keys.count))]
+                }
+                return form.request(load.operation, keys: chosen)
+            }
+        }
+        return (client, batches)
     }
 }

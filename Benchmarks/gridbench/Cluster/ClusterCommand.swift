@@ -1,11 +1,12 @@
 import GridCache
 import GridCommandLine
 
-/// Measures a cluster of real members: reads of what others own, and how soon a write has reached every owner.
+/// Measures a cluster of real members: reads and writes of what others own, and how soon a write has reached every owner.
 struct ClusterCommand {
     private enum Measure: String, CaseIterable {
         case rest
         case reads
+        case sets
         case spreading
         case writes
     }
@@ -34,10 +35,12 @@ struct ClusterCommand {
                 try await measureRest()
             case .reads:
                 print("reads of keys that another of three members owns, 100 bytes each")
-                print(Table.line("callers", "reads/s", "µs of processor"))
-                for callerCount in [1, 8, 64] {
-                    try await measureReads(in: cluster, callerCount: callerCount)
-                }
+                try await RemoteCalls(.get, through: cluster.members[0]).report(seconds: seconds)
+            case .sets:
+                print(
+                    "ordered sets of keys whose primary is another of three members, 100 bytes each, three copies"
+                )
+                try await RemoteCalls(.set, through: cluster.members[0]).report(seconds: seconds)
             case .spreading:
                 print("from the call of set until every owner of three serves the new value")
                 print(Table.line("median µs", "99 % µs", "worst µs"))
@@ -104,39 +107,6 @@ struct ClusterCommand {
             }
         }
         print(Table.line("\(writeCount)", "\(writeCount / seconds)", "\(copyCount)", "\(wrongCount)"))
-    }
-
-    private func measureReads(in cluster: LoopbackCluster, callerCount: Int) async throws(CommandProblem) {
-        let reader = cluster.members[0]
-        let value = [UInt8](repeating: 7, count: 100)
-        var keys: [String] = []
-        do {
-            for number in 0..<3_000 {
-                let key = "key-\(number)"
-                try await reader.set(key, to: value, concern: .all)
-                if case .elsewhere = reader.withLocalValue(forKey: key, { $0.count }) { keys.append(key) }
-            }
-        } catch {
-            throw CommandProblem(message: "the keys could not be written: \(error)")
-        }
-        let (clock, known) = (ContinuousClock(), keys)
-        let (start, end) = (ProcessorTime.now, clock.now + .seconds(seconds))
-        let readCount = await withTaskGroup(of: Int.self) { group in
-            for caller in 0..<callerCount {
-                group.addTask {
-                    var count = 0
-                    while count % 64 != 0 || clock.now < end {
-                        let key = known[(caller * 7_919 + count) % known.count]
-                        guard let found = try? await reader.get(key), found.count == 100 else { return count }
-                        count += 1
-                    }
-                    return count
-                }
-            }
-            return await group.reduce(0, +)
-        }
-        let cost = (ProcessorTime.now - start).inSeconds * 1e6 / Double(readCount)
-        print(Table.line("\(callerCount)", "\(readCount / seconds)", cost.rounded(to: 1)))
     }
 
     private func measureSpreading(in cluster: LoopbackCluster) async throws(CommandProblem) {

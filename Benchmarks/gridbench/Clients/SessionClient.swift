@@ -1,0 +1,78 @@
+import GridCommandLine
+import GridCommands
+import GridDeterminism
+import GridIdentity
+import GridNode
+import GridReplication
+
+/// Drives a session as the connection of a client does, at a node that is alone or at one of a ``PlanePair``.
+final class SessionClient {
+    /// More steps than any batch takes.
+    private static let maximumStepCount = 1_024
+
+    private let pair: PlanePair?
+    private let replica: Replica
+    // Nothing that the session calls comes back here, as in a connection.
+    @safe @exclusivity(unchecked) private var session: CommandSession
+    @safe @exclusivity(unchecked) private var now = LoneNode.now
+
+    init(isForwarded: Bool) throws(CommandProblem) {
+        pair = isForwarded ? try PlanePair() : nil
+        if let pair { replica = pair.replica } else { replica = try LoneNode().replica }
+        session = CommandSession(
+            connection: ClientConnection(
+                id: 1, remoteAddress: "127.0.0.1:1", localAddress: "127.0.0.1:2", openedAt: LoneNode.now),
+            facilities: ClientFacilities(replica: replica))
+    }
+
+    func owns(_ key: String) -> Bool {
+        let bytes = Array(key.utf8)
+        return replica.owns(KeySlot(of: bytes.span))
+    }
+
+    /// Lets so much time pass that reads are no longer bound to the primary by this client's writes.
+    func forgetWrites() {
+        now = now + .seconds(60)
+        pair?.now = Moment(instant: .zero, wall: now)
+    }
+
+    /// Sends some requests, and waits for their replies.
+    @inline(__always)
+    func send(_ batch: [UInt8]) throws(CommandProblem) {
+        if !session.receive(batch.span, at: now, using: replica) { try finish() }
+        guard Self.isReply(session.output) else {
+            throw CommandProblem(message: "a request got no reply, or an error")
+        }
+        session.forgetOutput()
+    }
+
+    private static func isReply(_ bytes: Span<UInt8>) -> Bool {
+        !bytes.isEmpty && bytes[0] != UInt8(ascii: "-")
+    }
+
+    private func finish() throws(CommandProblem) {
+        var pendingCount = 0
+        for _ in 0..<Self.maximumStepCount {
+            switch session.next(at: now, using: replica) {
+            case .dispatch(let request, let part, let ticket):
+                guard
+                    case .pending = pair?.begin(
+                        request, part: part, named: OperationID(rawValue: UInt64(ticket)))
+                else {
+                    throw CommandProblem(message: "a request was neither answered at once nor forwarded")
+                }
+                pendingCount += 1
+            case .needsInput:
+                guard pendingCount > 0 else { return }
+                pair?.exchange { completed in
+                    pendingCount -= 1
+                    _ = session.resume(with: completed.answer, for: Int(completed.operation.rawValue))
+                }
+            case .perform, .performAll, .survey, .resubscribe, .track, .monitor, .administer, .postpone,
+                .deliverOutput, .close, .abort:
+                throw CommandProblem(message: "a request took the slow path")
+            }
+        }
+        throw CommandProblem(message: "a request was not answered")
+    }
+}
