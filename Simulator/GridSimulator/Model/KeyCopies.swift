@@ -69,7 +69,8 @@ struct KeyCopies {
         let owners = owners(in: world)
         guard owners.allSatisfy({ metadata(at: $0).map { $0.version == newest } ?? mayBeEvicted }),
             // An owner whose clock is ahead may have swept the value already, and left a tombstone of the same version.
-            let holder = owners.first(where: { metadata(at: $0)?.isTombstone == false }) ?? owners.first(where: { metadata(at: $0) != nil })
+            let holder = owners.first(where: { metadata(at: $0)?.isTombstone == false })
+                ?? owners.first(where: { metadata(at: $0) != nil })
         else { return nil }
         let value = holder.replica.store.withStoredEntry(forKey: bytes.span, in: slot) { metadata, stored in
             world.inspector.value(of: metadata, stored).map { ModelValue(bytes: $0, expiry: metadata.expiry) }
