@@ -262,7 +262,8 @@ def one_hash_tag(trial: Trial) -> None:
 def resident_memory(trial: Trial) -> None:
     """Resident memory stays within its bound while value sizes shift, and through a join and a leave."""
     mebibytes = round(trial.vary(256))
-    trial.start(count=2, copies=2, flags=["--storage-max-memory-mb", str(mebibytes), "--leave-timeout", "30s"])
+    flags = ["--storage-max-memory-mb", str(mebibytes), "--leave-timeout", "30s"]
+    trial.start(count=2, copies=2, flags=flags)
     nodes = list(trial.cluster.nodes)
 
     def fill(size: int, share: float) -> None:
@@ -275,10 +276,10 @@ def resident_memory(trial: Trial) -> None:
     nodes.append(trial.join(NAMES[2]))
     fill(40_000, 2)
     trial.cluster.settle()
-    peak = nodes[0].peak_resident_bytes()
+    leaver_peak = nodes[0].peak_resident_bytes()
     trial.cluster.leave(nodes[0])
     trial.cluster.settle()
-    peak = max(peak, *(node.peak_resident_bytes() for node in nodes[1:])) / 2**20
+    peak = max(leaver_peak, *(node.peak_resident_bytes() for node in nodes[1:])) / 2**20
     bound = RESIDENT_SHARE * mebibytes + RESIDENT_CONSTANT_MEBIBYTES
     trial.figures.append(f"at most {peak:.0f} MiB resident with a limit of {mebibytes} MiB")
     trial.require(peak <= bound, f"that is more than {bound:.0f} MiB")

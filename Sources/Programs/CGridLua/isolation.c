@@ -3,18 +3,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Finds out whether a script can leave anything behind in its state. It cannot if it assigns to no global variable, and never gets
-// hold of a table that outlives it: a library may only be loaded into a register that the next instruction overwrites with one of
-// its fields, and those are functions and constants.
+// Finds out whether a script can leave anything behind in its state. It cannot
+// if it assigns to no global variable, and never gets hold of a table that
+// outlives it: a library may only be loaded into a register that the next
+// instruction overwrites with one of its fields, and those are functions and
+// constants.
 //
-// It reads what `lua_dump` of Lua 5.1 writes. Source: Kein-Hong Man, "A No-Frills Introduction to Lua 5.1 VM Instructions".
+// It reads what `lua_dump` of Lua 5.1 writes. Source: Kein-Hong Man, "A
+// No-Frills Introduction to Lua 5.1 VM Instructions".
 
 enum { GET_GLOBAL = 5, GET_TABLE = 6, SET_GLOBAL = 7 };
 
 // None of these leads to a table that another script sees.
 static const char *const harmless[] = {
-    "KEYS", "ARGV", "assert", "error", "ipairs", "next", "pairs", "pcall", "rawequal", "rawget", "rawset", "select",
-    "setmetatable", "tonumber", "tostring", "type", "unpack", "xpcall", NULL,
+    "KEYS",   "ARGV",   "assert",       "error",    "ipairs",   "next", "pairs",  "pcall",  "rawequal", "rawget",
+    "rawset", "select", "setmetatable", "tonumber", "tostring", "type", "unpack", "xpcall", NULL,
 };
 
 static const char *const libraries[] = {
@@ -88,7 +91,8 @@ static int is_body_isolated(cgrid_lua_text *rest) {
     return is_isolated;
 }
 
-// Takes a function with those inside it, which the compiler nests 200 deep at most.
+// Takes a function with those inside it, which the compiler nests 200 deep at
+// most.
 static int is_function_isolated(cgrid_lua_text *rest) {
     take_text(rest);
     take(rest, 2 * sizeof(int) + 4);
@@ -117,8 +121,8 @@ int is_isolated(lua_State *lua) {
     int is_dumped = !lua_dump(lua, append_dump, &dump);
     cgrid_lua_text rest = {dump.bytes, dump.count};
     const unsigned char *beginning = take(&rest, 12);
-    int result = is_dumped && beginning && !memcmp(beginning, header, sizeof header)
-        && is_function_isolated(&rest) && !rest.count;
+    int result = is_dumped && beginning && !memcmp(beginning, header, sizeof header) && is_function_isolated(&rest) &&
+                 !rest.count;
     cgrid_lua_free(&dump);
     return result;
 }

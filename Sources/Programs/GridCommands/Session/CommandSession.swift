@@ -178,7 +178,6 @@ package struct CommandSession: ~Copyable {
             do throws(RESPProtocolError) {
                 guard try parser.nextRequest() else {
                     if parser.isDrained, pipeline.isEmpty { directByteCount = plainByteCount }
-
                     pipeline.endBurst()
                     return .needsInput
                 }
