@@ -59,6 +59,8 @@ struct TakeoverTally: Sendable {
         guard dispute == nil, isPlacedAlike, placedAt <= delivered, leftovers != .inThisSlot,
             !hasLegacyWitness || slots.allSatisfy(replica.isSettled)
         else { return }
+        // A pipeline begins many polls at once, and only the first of them is to go through all slots.
+        guard !slots.allSatisfy(replica.primacy.confirmed.contains) else { return }
         let isForAll = isEverybody && leftovers == .nowhere && !hasLegacyWitness
         replica.primacy.confirm(
             SlotSet(isForAll ? ownership.primarySlots : slots.filter(ownership.isPrimary)), by: ownership,

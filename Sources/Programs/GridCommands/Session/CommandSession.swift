@@ -130,7 +130,8 @@ package struct CommandSession: ~Copyable {
 
     /// Goes on until something is needed from outside; `now` is the time of the commands that begin.
     ///
-    /// With a `replica` the values that this node owns are read and stored there at once; then its outboxes are to be woken.
+    /// With a `replica` the values that this node owns are read and stored there at once; the caller
+    /// then wakes its outboxes.
     ///
     /// - Precondition: no command waits for an answer.
     package mutating func next(at now: WallTime, using replica: Replica? = nil) -> SessionStep {
