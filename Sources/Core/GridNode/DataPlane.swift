@@ -82,7 +82,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     }
 
     /// Traps when a component contradicts itself.
-    package func checkInvariants() {
+    package mutating func checkInvariants() {
         sender.checkInvariants(over: rpc)
         queries.checkInvariants()
         precondition(

@@ -21,7 +21,7 @@ package enum BegunOperation: Hashable, Sendable {
 /// An operation that was answered.
 package struct CompletedOperation: Hashable, Sendable {
     package let operation: OperationID
-    package let answer: CacheAnswer
+    package var answer: CacheAnswer
 }
 
 /// Names one ``ClusterSurvey`` of a user for as long as it is under way.

@@ -11,29 +11,37 @@ extension ShardedStore {
         return shard(of: slot).withLock { _ in heldEntry(key, fingerprint)?.metadata }
     }
 
-    /// Calls `body` with the entry of `key` as it is replicated; returns `nil` when there is none.
+    /// Calls `body` with the entry of `key` as it is replicated; returns whether there is one.
     ///
     /// Tombstones and expired entries are included. With the time `readAt` the call counts as a read at that time, and a live
     /// entry as used.
     ///
     /// `body` runs within the shard's lock and must not call the store.
-    package func withStoredEntry<Result, Failure: Error>(
+    @discardableResult
+    package func visitStoredEntry(
         forKey key: Span<UInt8>, in slot: KeySlot, readAt now: WallTime? = nil,
-        _ body: (EntryMetadata, Span<UInt8>) throws(Failure) -> Result
-    ) throws(Failure) -> Result? {
+        _ body: (EntryMetadata, Span<UInt8>) -> Void
+    ) -> Bool {
         let fingerprint = settings.fingerprint(of: key, in: slot)
-        var result: Result?
-        try shard(of: slot).withLock { (shard) throws(Failure) in
+        return shard(of: slot).withLock { shard in
             let entry = heldEntry(key, fingerprint)
             if let now {
                 let outcome = ReadOutcome(reading: entry) { $0 <= now }
                 let hitCount = shard.count(outcome)
                 if outcome == .hit, HotKeys.isNoted(hitCount) { reader.noteHotKey(key, fingerprint) }
             }
-            result = try entry?.withStoredEntry(settings.dictionary) { (entry) throws(Failure) in
-                try entry.withPortableForm(body)
-            }
+            entry?.withStoredEntry(settings.dictionary) { $0.withPortableForm(body) }
+            return entry != nil
         }
+    }
+
+    /// The same with a result, or `nil` when there is no entry; being generic, it is slower.
+    package func withStoredEntry<Result>(
+        forKey key: Span<UInt8>, in slot: KeySlot, readAt now: WallTime? = nil,
+        _ body: (EntryMetadata, Span<UInt8>) -> Result
+    ) -> Result? {
+        var result: Result?
+        visitStoredEntry(forKey: key, in: slot, readAt: now) { result = body($0, $1) }
         return result
     }
 

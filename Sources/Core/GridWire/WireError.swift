@@ -2,6 +2,7 @@
 ///
 /// None of these changes the receiver's state. A byte stream in which one occurred cannot be resynchronised and
 /// is closed; of datagrams only the one is dropped.
+@usableFromInline
 package enum WireError: Error, Hashable, Sendable {
     /// The bytes end before the field does.
     case truncated(neededByteCount: Int, availableByteCount: Int)
@@ -20,10 +21,13 @@ package enum WireError: Error, Hashable, Sendable {
 }
 
 /// The name of a field in an error message, written as a literal, so that no received byte ends up in it.
+@usableFromInline
 package struct FieldName: Hashable, Sendable, ExpressibleByStringLiteral, CustomStringConvertible {
+    @usableFromInline
     package let description: String
 
     /// Names a field; a literal lies in the program's constants, so this allocates nothing.
+    @usableFromInline
     package init(stringLiteral value: String) {
         description = value
     }

@@ -2,9 +2,12 @@
 ///
 /// Integers are big-endian. Every read either advances past exactly its field or throws and leaves the reader
 /// unchanged.
+///
+/// Single bytes are inlinable, for the forwarded requests of `gridbench sessions`.
+@usableFromInline
 package struct WireReader: ~Escapable {
-    private let bytes: Span<UInt8>
-    private var offset = 0
+    @usableFromInline let bytes: Span<UInt8>
+    @usableFromInline var offset = 0
 
     @_lifetime(copy bytes)
     package init(_ bytes: Span<UInt8>) {
@@ -12,11 +15,18 @@ package struct WireReader: ~Escapable {
     }
 
     /// How many bytes have not been read.
+    @inlinable
     package var remainingByteCount: Int { bytes.count - offset }
 
+    /// Those bytes.
+    package var rest: Span<UInt8> {
+        @_lifetime(copy self) get { bytes.extracting(droppingFirst: offset) }
+    }
+
+    @inlinable
     @_lifetime(self: copy self)
     package mutating func readUInt8() throws(WireError) -> UInt8 {
-        try require(1)
+        if offset >= bytes.count { try require(1) }
         defer { offset += 1 }
         return bytes[offset]
     }
@@ -39,6 +49,7 @@ package struct WireReader: ~Escapable {
     /// Reads an unsigned integer in base 128, least significant group first (LEB128): one byte below 128.
     @_lifetime(self: copy self)
     package mutating func readVariableInteger() throws(WireError) -> UInt64 {
+        if offset < bytes.count, bytes[offset] < 0x80 { return UInt64(try readUInt8()) }
         var value: UInt64 = 0
         var shift: UInt64 = 0
         var position = offset
@@ -112,7 +123,8 @@ package struct WireReader: ~Escapable {
         guard remainingByteCount == 0 else { throw .trailingBytes(byteCount: remainingByteCount) }
     }
 
-    private func require(_ byteCount: Int) throws(WireError) {
+    @usableFromInline
+    func require(_ byteCount: Int) throws(WireError) {
         guard byteCount >= 0, remainingByteCount >= byteCount else {
             throw .truncated(neededByteCount: byteCount, availableByteCount: remainingByteCount)
         }

@@ -15,15 +15,18 @@ package struct OrderedKeyMap<Value: Sendable>: Sendable {
         var key: [UInt8]
         @usableFromInline
         var value: Value?
+        @usableFromInline
+        let hash: Int
 
         @inlinable
-        init(key: [UInt8], value: Value?) {
+        init(key: consuming [UInt8], value: consuming Value, hash: Int) {
             self.key = key
             self.value = value
+            self.hash = hash
         }
     }
 
-    /// Marks a place of the index that was never used since the last rebuild: probing ends there.
+    /// Marks a free place of the index at which probing ends.
     @inlinable
     static var unused: Int32 { -1 }
     /// Marks a place of the index whose entry was removed: probing goes on past it, and it may be used again.
@@ -53,7 +56,7 @@ package struct OrderedKeyMap<Value: Sendable>: Sendable {
     /// The value of `key`, or `nil`.
     @inlinable
     package subscript(key: [UInt8]) -> Value? {
-        guard let position = position(of: key) else { return nil }
+        guard let position = position(of: key, Self.hash(key)) else { return nil }
         return entries[position].value
     }
 
@@ -61,23 +64,31 @@ package struct OrderedKeyMap<Value: Sendable>: Sendable {
     @inlinable
     @discardableResult
     package mutating func updateValue(_ value: Value, forKey key: [UInt8]) -> Value? {
-        if let position = position(of: key) {
+        let hash = Self.hash(key)
+        if let position = position(of: key, hash) {
             let former = entries[position].value
             entries[position].value = value
             return former
         }
-        makeRoom()
-        entries.append(Entry(key: key, value: value))
-        insertIntoIndex(entries.count - 1)
+        append(Entry(key: key, value: value, hash: hash))
         return nil
+    }
+
+    /// Adds `key` unless it is there; returns whether it was added.
+    @inlinable
+    package mutating func insert(_ value: Value, forKey key: [UInt8]) -> Bool {
+        let hash = Self.hash(key)
+        guard position(of: key, hash) == nil else { return false }
+        append(Entry(key: key, value: value, hash: hash))
+        return true
     }
 
     /// Removes `key` and returns its value, or `nil` when it was not there.
     @inlinable
     @discardableResult
     package mutating func removeValue(forKey key: [UInt8]) -> Value? {
-        guard let position = position(of: key) else { return nil }
-        return takeEntry(at: position).value
+        guard let position = position(of: key, Self.hash(key)) else { return nil }
+        return takeEntry(at: position)?.value
     }
 
     /// The keys and their values in the order of insertion.
@@ -100,10 +111,7 @@ package struct OrderedKeyMap<Value: Sendable>: Sendable {
         if entries.isEmpty { return nil }
         while first < entries.count {
             defer { first += 1 }
-            guard entries[first].value != nil else { continue }
-            let entry = takeEntry(at: first)
-            guard let value = entry.value else { continue }
-            return (entry.key, value)
+            if let entry = takeEntry(at: first) { return entry }
         }
         removeAll()
         return nil
@@ -111,35 +119,52 @@ package struct OrderedKeyMap<Value: Sendable>: Sendable {
 
     @inlinable
     package mutating func removeAll() {
+        let wasEmpty = isEmpty
         entries.removeAll(keepingCapacity: entries.capacity <= 1_024)
-        index.removeAll(keepingCapacity: index.capacity <= 2_048)
+        // An index without entries has no marks either.
+        if !wasEmpty || index.count > 2_048 { index = [] }
         first = 0
         holeCount = 0
     }
 
     /// Removes an entry from the index and leaves a hole in the list until the next rebuild.
     @inlinable
-    mutating func takeEntry(at position: Int) -> Entry {
-        let entry = entries[position]
+    mutating func takeEntry(at position: Int) -> (key: [UInt8], value: Value)? {
+        guard let value = entries[position].value.take() else { return nil }
         let mask = index.count - 1
-        var probe = Self.hash(entry.key) & mask
-        while index[probe] != Int32(position) { probe = (probe + 1) & mask }
-        index[probe] = Self.removed
-        entries[position] = Entry(key: [], value: nil)
+        var probe = entries[position].hash & mask
+        var places = index.mutableSpan
+        while places[probe] != Int32(position) { probe = (probe + 1) & mask }
+        places[probe] = Self.removed
+        // No probe needs to pass the marks at the end of a run.
+        while places[probe] == Self.removed, places[(probe + 1) & mask] == Self.unused {
+            places[probe] = Self.unused
+            probe = (probe - 1) & mask
+        }
         holeCount += 1
-        return entry
+        var key: [UInt8] = []
+        swap(&key, &entries[position].key)
+        return (key, value)
     }
 
     @inlinable
-    func position(of key: [UInt8]) -> Int? {
+    func position(of key: [UInt8], _ hash: Int) -> Int? {
         guard !index.isEmpty else { return nil }
         let mask = index.count - 1
-        var probe = Self.hash(key) & mask
+        var probe = hash & mask
         while index[probe] != Self.unused {
-            if index[probe] >= 0, entries[Int(index[probe])].key == key { return Int(index[probe]) }
+            let position = Int(index[probe])
+            if position >= 0, entries[position].hash == hash, entries[position].key == key { return position }
             probe = (probe + 1) & mask
         }
         return nil
+    }
+
+    @inlinable
+    mutating func append(_ entry: consuming Entry) {
+        makeRoom()
+        entries.append(entry)
+        insertIntoIndex(entries.count - 1)
     }
 
     @inlinable
@@ -165,7 +190,7 @@ package struct OrderedKeyMap<Value: Sendable>: Sendable {
     @inlinable
     mutating func insertIntoIndex(_ position: Int) {
         let mask = index.count - 1
-        var probe = Self.hash(entries[position].key) & mask
+        var probe = entries[position].hash & mask
         while index[probe] >= 0 { probe = (probe + 1) & mask }
         index[probe] = Int32(position)
     }

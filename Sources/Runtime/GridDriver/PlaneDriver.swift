@@ -54,7 +54,11 @@ package final class PlaneDriver: @unchecked Sendable {
             if !effects.wokenOutboxes.isEmpty { onWoken(effects.wokenOutboxes) }
             if let dissenter = effects.dissenter { onDissent(dissenter) }
             if effects.hasOpenBundles { gather() }
-            for completed in effects.completed { complete(completed.operation, with: completed.answer) }
+            for index in effects.completed.indices {
+                complete(
+                    effects.completed[index].operation,
+                    with: exchange(&effects.completed[index].answer, with: .missing))
+            }
             for request in effects.traced { onTraced(request) }
             if !effects.messages.isEmpty { channels.pass(effects.messages) }
             for completed in effects.surveyed {
@@ -152,7 +156,7 @@ package final class PlaneDriver: @unchecked Sendable {
         }
     }
 
-    private func complete(_ operation: OperationID, with answer: CacheAnswer) {
+    private func complete(_ operation: OperationID, with answer: consuming CacheAnswer) {
         guard let waiter = waiting.remove(.init(rawValue: operation.rawValue)) else { return }
         waiter.receiver.receive(answer, for: waiter.ticket)
     }

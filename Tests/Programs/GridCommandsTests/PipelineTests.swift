@@ -12,6 +12,8 @@ import Testing
 /// What a session does whose node owns no key; the ``KeyspaceModel`` stands for the others.
 @Suite("Pipelined commands for other nodes")
 struct PipelineTests {
+    private static let increment = "return·redis.call('incr',KEYS[1])"
+
     private let harness = SessionHarness()
     private let replica = Replica(
         node: NodeID(name: "entry", epoch: 1),
@@ -70,7 +72,10 @@ struct PipelineTests {
         let forms = [
             "GET K", "SET K 7", "INCR K", "APPEND K 1", "DEL K L", "MGET K L K", "MSET K 1 L 2", "EXISTS K",
             "STRLEN K", "GETRANGE K 1 2",
-            "EXPIRE K 100", "TTL K", "GETDEL K", "INCRBY K x", "SETNX K a", "PING", "RENAME K L",
+            "EVAL \(Self.increment) 1 K", "EVAL \(Self.increment) 1 K", "EVAL \(Self.increment) 1 K",
+            "EVAL return·redis.call('get',KEYS[1]) 1 K", "EVAL return·redis.call('incr',ARGV[1]) 1 K L",
+            "EVAL \(Self.increment) 2 K", "EXPIRE K 100", "TTL K", "GETDEL K", "INCRBY K x", "SETNX K a",
+            "PING", "RENAME K L",
         ]
         let lines = (0..<400).map { _ in
             forms[random.next(below: forms.count - (seed.isMultiple(of: 2) ? 4 : 0))].split(separator: " ")
@@ -82,6 +87,53 @@ struct PipelineTests {
         let replies = send(lines) + drain { random.next(below: $0) }
 
         #expect(replies == lines.map(sequential.command).joined())
+    }
+
+    @Test("Scripts of different keys share one round of reads and one of changes")
+    func scripts() {
+        let replies = send(["a", "b", "c", "a"].map { "EVAL \(Self.increment) 1 \($0)" })
+
+        #expect(replies == ":1\r\n:1\r\n:1\r\n:2\r\n")
+        #expect(harness.requests.map(\.isUpdate) == [false, false, false, true, true, true, false, true])
+    }
+
+    @Test("A script sees what an earlier one did to a key that it had not declared")
+    func undeclaredKey() {
+        let replies = send([
+            "EVAL \(Self.increment) 1 {t}a", "EVAL return·redis.call('incrby','{t}c',10) 1 {t}b",
+            "EVAL \(Self.increment) 1 {t}c",
+        ])
+
+        #expect(replies == ":1\r\n:10\r\n:11\r\n")
+    }
+
+    @Test(
+        "A script whose key was changed meanwhile runs again, but not on other keys when later scripts have run",
+        arguments: [
+            ("return·redis.call('incr',KEYS[1])", ":8"),
+            ("return·redis.call('incr',redis.call('get',KEYS[1])·and·'{t}b'·or·KEYS[1])", "-BUSY"),
+        ])
+    func conflict(script: String, reply: String) {
+        let other = EntryUpdate(key: Array("{t}a".utf8), value: .store(Array("7".utf8)))
+        harness.interference = { [unowned harness] request in
+            guard request.isUpdate else { return }
+            harness.interference = nil
+            _ = harness.keyspace.answer(.update(other, concern: .one), at: harness.now)
+        }
+
+        let replies = send(["EVAL \(script) 1 {t}a", "EVAL \(Self.increment) 1 {t}b"]).split(
+            separator: "\r\n")
+
+        #expect(replies.map { $0.prefix { $0 != " " } } == [reply[...], ":1"])
+    }
+
+    @Test("A failure is the reply of its own script alone")
+    func scriptFailure() {
+        harness.failures = [("b", .notReady)]
+
+        let replies = send(["a", "b", "c"].map { "EVAL \(Self.increment) 1 \($0)" }).split(separator: "\r\n")
+
+        #expect(replies.map { $0.prefix(1) } == [":", "-", ":"])
     }
 
     @Test("A failure is the reply of its own command alone")

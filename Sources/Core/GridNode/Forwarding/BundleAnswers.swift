@@ -47,7 +47,8 @@ struct BundleAnswers {
             // What follows such a read must not see less.
             if errand.task == .readThoroughly, replica.owns(errand.slot) {
                 _ = replica.merge(
-                    key: errand.key.span, metadata: form.metadata, stored: form.bytes.span, at: wall)
+                    key: errand.key.span, in: errand.slot, metadata: form.metadata, stored: form.bytes.span,
+                    at: wall)
             }
             return .told(replica.answer(from: form, ofKey: errand.key.span, at: wall))
         case .part where !errand.isUpdate:
@@ -87,7 +88,8 @@ struct BundleAnswers {
             let stored = try reader.readStoredBytes()
             guard merges else { break }
             _ = replica.merge(
-                key: key.span, metadata: metadata, stored: copy == .asSent ? operand.span : stored, at: wall)
+                key: key.span, in: errand.slot, metadata: metadata,
+                stored: copy == .asSent ? operand.span : stored, at: wall)
         case .delta:
             try reader.readDelta { delta, metadata, bytes in
                 if merges {

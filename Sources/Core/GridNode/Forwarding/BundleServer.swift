@@ -81,13 +81,15 @@ struct BundleServer: ~Copyable {
             let operand = try reader.readOperand(of: rule)
             guard isWelcome, mayUpdate else { break }
             do throws(OperationFailure) {
-                let decision = try judge.decide(
-                    rule, operand: operand, forKey: key, fingerprint, at: wall, waking: &woken)
-                guard let decision else { break }
+                var decision = judge.decision(rule, operandByteCount: operand.count, at: wall)
+                guard try judge.decide(&decision, operand: operand, forKey: key, fingerprint, waking: &woken)
+                else { break }
                 begin(.updated(decision.result))
-                writeCopy(
-                    of: key, in: fingerprint.slot, task == .updateAndCopy ? decision : nil,
-                    isAsSent: rule.stores)
+                if task == .updateAndCopy, let version = decision.written {
+                    writeCopy(of: key, in: fingerprint.slot, version, decision.delta, isAsSent: rule.stores)
+                } else {
+                    answers.write(Errand.Copy.none.rawValue)
+                }
             } catch {
                 begin(.failed(error))
                 answers.write(Errand.Copy.none.rawValue)
@@ -121,14 +123,10 @@ struct BundleServer: ~Copyable {
             }
         }
         if isAnswered == nil {
-            isAnswered = replica.store.withStoredEntry(
-                forKey: key, in: slot, readAt: part == .whole ? wall : nil
-            ) { metadata, stored in
-                guard begin(.held, of: metadata.version, byteCount: stored.count, at: wall) else {
-                    return false
-                }
-                answers.writeStoredForm(metadata: metadata, stored: stored)
-                return true
+            replica.store.visitStoredEntry(forKey: key, in: slot, readAt: part == .whole ? wall : nil) {
+                metadata, stored in
+                isAnswered = begin(.held, of: metadata.version, byteCount: stored.count, at: wall)
+                if isAnswered == true { answers.writeStoredForm(metadata: metadata, stored: stored) }
             }
         }
         if isAnswered == nil {
@@ -164,12 +162,11 @@ struct BundleServer: ~Copyable {
 
     /// Writes what a decision has stored, as it is now.
     private mutating func writeCopy(
-        of key: Span<UInt8>, in slot: KeySlot, _ decision: UpdateDecision?, isAsSent: Bool
+        of key: Span<UInt8>, in slot: KeySlot, _ version: Version, _ delta: ValueDelta?, isAsSent: Bool
     ) {
-        guard let version = decision?.written else { return answers.write(Errand.Copy.none.rawValue) }
-        let isHeld: Void? = replica.store.withStoredEntry(forKey: key, in: slot) { metadata, stored in
+        let isHeld = replica.store.visitStoredEntry(forKey: key, in: slot) { metadata, stored in
             let isCurrent = metadata.version == version
-            if isCurrent, let delta = decision?.delta,
+            if isCurrent, let delta,
                 delta.canBeTaken(from: metadata, storedByteCount: stored.count)
             {
                 answers.write(Errand.Copy.delta.rawValue)
@@ -182,7 +179,7 @@ struct BundleServer: ~Copyable {
                 answers.writeStoredForm(metadata: metadata, stored: stored)
             }
         }
-        guard isHeld == nil else { return }
+        guard !isHeld else { return }
         // It was evicted at once, and the entry node must not go on serving what it replaced.
         answers.write(Errand.Copy.whole.rawValue)
         answers.writeStoredForm(metadata: .tombstone(version: version.predecessor), stored: Span())

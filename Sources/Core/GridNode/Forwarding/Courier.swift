@@ -48,6 +48,8 @@ struct Courier: ~Copyable {
     private let configuration: DataPlaneConfiguration
     /// The bundles that were not sent yet.
     private var open: [Bundle] = []
+    /// For how many errands a new bundle has room, by the one before.
+    private var usualCount = 8
     private var sent = GenerationalTable<Bundle>()
     private var timetable = Timetable<(key: Key, task: Task)>()
     /// How many errands are under way, those that others have taken over not included.
@@ -83,7 +85,7 @@ struct Courier: ~Copyable {
             if open.isEmpty { effects.hasOpenBundles = true }
             index = open.count
             open.append(Bundle(ownership: ownership, node: node, beganAt: now.instant))
-            open[index].errands.reserveCapacity(8)
+            open[index].errands.reserveCapacity(usualCount)
         }
         open[index].byteCount += byteCount
         open[index].errands.append(errand)
@@ -124,6 +126,7 @@ struct Courier: ~Copyable {
         let deadline = HybridTimestamp(wall: stamp.wall + allowance - .milliseconds(1), counter: 0)
         bundle.attempt = OrderForwarder.Dispatch(
             stamp: stamp, deadline: deadline, deadlineAt: now.instant + allowance)
+        usualCount = min(2 * bundle.errands.count, Errand.maximumCount)
         let key = sent.insert(bundle)
         let request = rpc.ask(address, kind: DataKind.bundle, purpose: .bundle(key), at: now) {
             [errands = bundle.errands] in
@@ -159,12 +162,13 @@ struct Courier: ~Copyable {
         timetable.skip { [sent] in !sent.contains($0.key) }
         reads.noteAnswer(of: bundle.node, in: bundle.ownership, after: now.instant.elapsed(since: sentAt))
         var answers = BundleAnswers(replica: replica)
-        for index in bundle.errands.indices {
+        let errands = bundle.errands
+        for index in errands.indices {
             let fate = bundle.fates.isEmpty ? .bundled : bundle.fates[index]
             let outcome: BundleAnswers.Outcome
             do throws(WireError) {
                 outcome = try answers.read(
-                    &reader, to: bundle.errands[index], isWanted: fate == .bundled, at: now.wall)
+                    &reader, to: errands.span[index], isWanted: fate == .bundled, at: now.wall)
             } catch {
                 fail(&bundle, from: index, wasSent: true, &reads, &writes, over: &rpc, at: now)
                 throw error
@@ -172,7 +176,7 @@ struct Courier: ~Copyable {
             switch (outcome, fate) {
             case (.told(let answer), .bundled):
                 count -= 1
-                rpc.complete(bundle.errands[index].id, with: answer)
+                rpc.complete(errands[index].id, with: answer)
             case (.declined, .bundled):
                 begin(bundle.errands[index], since: bundle.beganAt, &reads, &writes, over: &rpc, at: now)
             case (.unfinished(let answer), .bundled):

@@ -26,6 +26,8 @@ final class CopyHolders: Sendable {
         segments = InlineArray { _ in Locked([]) }
     }
 
+    var mayHaveAny: Bool { isUsed.load(ordering: .relaxed) }
+
     /// Somebody is about to get an answer and will keep it.
     func add(_ holder: Outbox, of hash: UInt64, at wall: WallTime) {
         isUsed.store(true, ordering: .relaxed)
@@ -39,7 +41,7 @@ final class CopyHolders: Sendable {
 
     /// A key has changed: removes and returns those who keep a copy.
     func take(of bytes: Span<UInt8>) -> (hash: UInt64, holders: [Outbox]) {
-        guard isUsed.load(ordering: .relaxed) else { return (0, []) }
+        guard mayHaveAny else { return (0, []) }
         let hash = HotCache.hash(of: bytes)
         return withKey(hash) { key in
             guard key.hash == hash else { return (hash, []) }

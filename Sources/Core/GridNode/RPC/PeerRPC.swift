@@ -93,7 +93,7 @@ struct PeerRPC: ~Copyable {
     }
 
     /// Answers a user.
-    mutating func complete(_ operation: OperationID, with answer: CacheAnswer) {
+    mutating func complete(_ operation: OperationID, with answer: consuming CacheAnswer) {
         if case .failed = answer { statistics.failedOperationCount += 1 }
         effects.completed.append(CompletedOperation(operation: operation, answer: answer))
     }

@@ -1,5 +1,5 @@
 package import GridDeterminism
-import GridIdentity
+package import GridIdentity
 package import GridReplication
 package import GridStore
 package import GridVersioning
@@ -37,12 +37,12 @@ extension Replica {
     ///
     /// Unless it `refillsEvicted`, an entry that may be older than an evicted one is dropped as if it had been evicted, too.
     package func merge(
-        key: Span<UInt8>, metadata: EntryMetadata, stored: Span<UInt8>, refillsEvicted: Bool = false,
-        at wall: WallTime
+        key: Span<UInt8>, in slot: KeySlot? = nil, metadata: EntryMetadata, stored: Span<UInt8>,
+        refillsEvicted: Bool = false, at wall: WallTime
     ) -> ReplicationReceipt {
         guard key.count > 0 else { return .refusedEntries }
         guard observe(metadata.version.timestamp, at: wall) else { return .clockTooFarAhead }
-        let slot = KeySlot(of: key)
+        let slot = slot ?? KeySlot(of: key)
         do throws(StoreError) {
             let outcome = try store.merge(
                 stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,

@@ -116,10 +116,10 @@ extension Replica {
     ) -> ReplicaAnswer {
         // Looked up before the store, for the same reason as above.
         let isSettled = isSettled(slot)
-        let form = store.withStoredEntry(forKey: key, in: slot, readAt: wall) { metadata, stored in
-            StoredForm(metadata: metadata, copying: stored)
+        var answer = ReplicaAnswer.nothing(isSettled: isSettled)
+        store.visitStoredEntry(forKey: key, in: slot, readAt: wall) { metadata, stored in
+            answer = .held(StoredForm(metadata: metadata, copying: stored))
         }
-        if let form { return .held(form) }
-        return .nothing(isSettled: isSettled)
+        return answer
     }
 }

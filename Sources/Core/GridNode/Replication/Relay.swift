@@ -37,7 +37,7 @@ struct Relay {
 
     /// Whether the sender is no owner, and holds the entry all the same: it passes on what another member has stamped.
     func comesFromLeftover(_ version: Version, in slot: KeySlot) -> Bool {
-        guard let sender, let senderIndex, !ownership.table.owns(senderIndex, slot) else { return false }
+        guard let senderIndex, !ownership.table.owns(senderIndex, slot), let sender else { return false }
         return version.origin != OriginTag(of: sender)
     }
 

@@ -41,14 +41,13 @@ struct ReplicationReceiver: ~Copyable {
             receipt = .lacksBase
         }
 
-        let slots = try reader.readBatch { key, metadata, stored in
+        let slots = try reader.readBatch(prefetchingIn: replica.store) { key, slot, metadata, stored in
             guard isClockAcceptable else { return }
 
             if replica.kinship.isOld(metadata.version, at: now.wall), !replica.kinship.trusts(marks) {
                 receipt = .tooOld
                 return
             }
-            let slot = KeySlot(of: key)
             if !replica.countsAsOwner(of: slot) { isOwner = false }
             if relay.comesFromLeftover(metadata.version, in: slot), replica.primacy.confirmed.contains(slot) {
                 // The next change of the key has to reach that copy, too.
@@ -57,9 +56,9 @@ struct ReplicationReceiver: ~Copyable {
             let isRelayed = relay.isNeeded(for: slot)
 
             let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
-            let outcome = replica.merge(key: key, metadata: metadata, stored: stored, at: now.wall)
+            let outcome = replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)
             if outcome.rawValue > receipt.rawValue { receipt = outcome }
-            if outcome == .merged {
+            if outcome == .merged, replica.copyHolders.mayHaveAny {
                 relayed += replica.tellCopyHolders(ofKey: key, version: metadata.version)
             }
             guard outcome == .merged, isRelayed else { return }

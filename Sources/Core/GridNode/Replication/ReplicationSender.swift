@@ -102,6 +102,11 @@ struct ReplicationSender: ~Copyable {
             flushes[index].patience.confirmed(after: now.instant.elapsed(since: sentAt))
             flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
             flushes[index].inFlightCount -= 1
+            // Otherwise every confirmation would send the one or two changes that came during its round trip.
+            let windowEnd = flushes[index].sentAt + configuration.batchWindow
+            if now.instant < windowEnd, outbox.holdsFewKeys {
+                return schedule(index, after: windowEnd.elapsed(since: now.instant), at: now)
+            }
             flush(index, over: &rpc, at: now)
         case .lacksBase:
             outbox.retry(batch.rawValue)
@@ -239,9 +244,11 @@ struct ReplicationSender: ~Copyable {
     /// Sends one batch; returns `nil` when nothing waits, and `false` when the owner cannot be reached.
     private mutating func sendBatch(at index: Int, over rpc: inout PeerRPC, at now: Moment) -> Bool? {
         let outbox = flushes[index].outbox
-        guard let address = recipient(at: index, over: rpc, at: now.instant) else {
-            return outbox.isEmpty ? nil : false
+        guard !outbox.isEmpty else {
+            flushes[index].hintCount = 0
+            return nil
         }
+        guard let address = recipient(at: index, over: rpc, at: now.instant) else { return false }
         let isIndirect = address != outbox.address
         var batch = WireWriter()
         let request = rpc.reserve(.batch(outbox, isIndirect: isIndirect), at: now)

@@ -84,7 +84,7 @@ extension Testimony {
                 ? .inThisSlot : replica.slots.isDrainingAny ? .elsewhere : .nowhere
         }
         let marks = replica.kinship.marks
-        replica.store.withStoredEntry(forKey: inquiry.key.span, in: slot) { metadata, stored in
+        replica.store.visitStoredEntry(forKey: inquiry.key.span, in: slot) { metadata, stored in
             testimony.holdsKey = true
             guard inquiry.wantsEntry, inquiry.known.map({ $0 < metadata.version }) ?? true else { return }
             testimony.entry = StoredForm(metadata: metadata, copying: stored)

@@ -55,10 +55,10 @@ package struct LocalJudge: Sendable {
                 woken += write.wokenOutboxes
                 return .updated(UpdateResult(version: write.version))
             }
-            guard
-                let decision = try decide(
-                    rule, operand: operand, forKey: key, fingerprint, at: wall, waking: &woken)
-            else { return nil }
+            var decision = decision(rule, operandByteCount: operand.count, at: wall)
+            guard try decide(&decision, operand: operand, forKey: key, fingerprint, waking: &woken) else {
+                return nil
+            }
             if rule.mayRemove { replica.recentWrites.noteRemoval() }
             // The slot may have gone to somebody else just now, who then has to be read.
             if !replica.owns(fingerprint.slot) { replica.recentWrites.note(fingerprint.slot, at: wall) }
@@ -81,43 +81,50 @@ package struct LocalJudge: Sendable {
         return replica.primacy.confirmed.contains(slot) ? held : nil
     }
 
-    /// Decides an update of concern `one`, unless its answer would have to be held back.
+    /// An update that is yet to be decided.
+    @inline(__always)
+    func decision(_ rule: UpdateRule, operandByteCount: Int, at wall: WallTime) -> UpdateDecision {
+        UpdateDecision(
+            rule, operandByteCount: operandByteCount, at: wall,
+            maximumValueByteCount: replica.store.configuration.maximumValueByteCount)
+    }
+
+    /// Decides an update of concern `one`; returns `false` when its answer would have to be held back.
     func decide(
-        _ rule: UpdateRule, operand: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
-        at wall: WallTime, waking woken: inout [Outbox]
-    ) throws(OperationFailure) -> UpdateDecision? {
-        let (slot, primacy) = (fingerprint.slot, replica.primacy)
+        _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint,
+        waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> Bool {
+        let (slot, primacy, rule) = (fingerprint.slot, replica.primacy, decision.rule)
         guard primacy.confirmed.contains(slot), Replica.isValid(keyByteCount: key.count),
             !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key),
-            replica.backPressure.percentage(in: slot, replica.ownership, at: wall) == 0
-        else { return nil }
-        let decision = try make(rule, operand: operand, forKey: key, fingerprint, at: wall) { lacksEntry in
+            replica.backPressure.percentage(in: slot, replica.ownership, at: decision.wall) == 0
+        else { return false }
+        let isMade = try make(&decision, operand: operand, forKey: key, fingerprint) { lacksEntry in
             primacy.confirmed.contains(slot) && (!primacy.mayBeHeld || rule.isBlind)
                 && (!lacksEntry || replica.slots.isAlone)
         }
-        guard let version = decision?.written else { return decision }
+        guard let version = decision.written else { return isMade }
         // The tombstone of a key that had no value changes nothing that a client has seen.
-        replica.commit(version, ofKey: key, in: slot, isVisible: decision?.result.version != nil)
+        replica.commit(version, ofKey: key, in: slot, isVisible: decision.result.version != nil)
         // Asked after the entry was stored: whoever joins later finds it there.
-        guard !replica.slots.isAlone else { return decision }
+        guard !replica.slots.isAlone else { return true }
         var write = replica.acceptedWrite(ofKey: key, version: version, in: slot, carried: nil)
-        write.delta = decision?.delta
+        write.delta = decision.delta
         let outboxes = try replica.replicate(write, key: [UInt8](copying: key), to: write.owners)
         if !outboxes.isEmpty { woken += outboxes }
-        return decision
+        return true
     }
 
-    /// Decides an update within the lock of its shard and stores the result; returns `nil` when that is not permitted.
+    /// Decides an update within the lock of its shard and stores the result; returns `false` when that is not permitted.
     @inline(__always)
     func make(
-        _ rule: UpdateRule, operand: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
-        at wall: WallTime, if isPermitted: OrderJudge.Permission
-    ) throws(OperationFailure) -> UpdateDecision? {
-        let store = replica.store
-        var decision = UpdateDecision(
-            rule, operandByteCount: operand.count, at: wall,
-            maximumValueByteCount: store.configuration.maximumValueByteCount)
-        var isRefused = false
+        _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint,
+        if isPermitted: OrderJudge.Permission
+    ) throws(OperationFailure) -> Bool {
+        let (store, rule, wall) = (replica.store, decision.rule, decision.wall)
+        var isMade = false
         do throws(StoreError) {
             // An operand that is too long for an edit is an outcome, not a failure.
             _ = try store.update(
@@ -126,14 +133,13 @@ package struct LocalJudge: Sendable {
                     ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
                 readsValue: rule.readsValue, compresses: rule.stores
             ) { held, value in
-                isRefused = !isPermitted(
-                    held == nil && !rule.isBlind && store.hasEvicted(near: fingerprint.slot))
-                return isRefused
-                    ? .none : decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
+                isMade = isPermitted(held == nil && !rule.isBlind && store.hasEvicted(near: fingerprint.slot))
+                return isMade
+                    ? decision.decide(held: held, value: value) { replica.nextVersion(at: wall) } : .none
             }
         } catch {
             throw OperationFailure(error)
         }
-        return isRefused ? nil : decision
+        return isMade
     }
 }

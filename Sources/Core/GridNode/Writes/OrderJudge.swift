@@ -151,11 +151,13 @@ struct OrderJudge: Sendable {
         _ update: EntryUpdate, at wall: WallTime, if isPermitted: Permission = { _ in true }
     ) throws(OperationFailure) -> Ruling? {
         let operand = update.operand
-        let decision = try LocalJudge(replica).make(
-            update.rule, operand: operand.span, forKey: update.key.span,
-            store.fingerprint(of: update.key.span), at: wall,
-            if: isPermitted)
-        guard let decision else { return nil }
+        let judge = LocalJudge(replica)
+        var decision = judge.decision(update.rule, operandByteCount: operand.count, at: wall)
+        let fingerprint = store.fingerprint(of: update.key.span)
+        guard
+            try judge.make(
+                &decision, operand: operand.span, forKey: update.key.span, fingerprint, if: isPermitted)
+        else { return nil }
         let answer = CacheAnswer.updated(decision.result)
         return Ruling(
             answer: answer,

@@ -6,9 +6,9 @@ package import GridVersioning
 
 /// Decides an update against the entry that a replica holds.
 package struct UpdateDecision {
-    private let rule: UpdateRule
+    let rule: UpdateRule
     private let operandByteCount: Int
-    private let wall: WallTime
+    let wall: WallTime
     private let maximumValueByteCount: Int
     /// What the caller is told.
     package private(set) var result = UpdateResult()

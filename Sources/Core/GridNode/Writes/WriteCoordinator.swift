@@ -51,7 +51,10 @@ struct WriteCoordinator: ~Copyable {
     var count: Int { forwarder.count + poll.count + confirmer.count + paced.count }
 
     var nextDeadline: Instant {
-        min(forwarder.nextDeadline, poll.nextDeadline, confirmer.nextDeadline, paced.next)
+        // Mutating, or each component would be copied to lend it.
+        mutating get {
+            min(min(forwarder.nextDeadline, poll.nextDeadline), min(confirmer.nextDeadline, paced.next))
+        }
     }
 
     /// Returns a read that any owner has to answer now.

@@ -49,17 +49,6 @@ extension WireWriter {
 }
 
 extension WireReader {
-    /// Reads an entry and hands it to `body`, borrowed.
-    @_lifetime(self: copy self)
-    package mutating func readEntry(
-        _ body: (_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>) -> Void
-    ) throws(WireError) {
-        let key = try readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
-        let metadata = try readMetadata()
-        let stored = try readCountedBytes("value", maximum: maximumStoredByteCount)
-        body(key, metadata, stored)
-    }
-
     /// Borrows the bytes that follow the metadata of an entry.
     @_lifetime(copy self)
     package mutating func readStoredBytes() throws(WireError) -> Span<UInt8> {

@@ -34,7 +34,7 @@ struct BatchComposer {
     private let byteLimit: Int
     private let allowsDeltas: Bool
     private var deltas = WireWriter()
-    private var entries = WireWriter()
+    private var entries: WireWriter
     private var entryCount = 0
     private var stepCount = 0
 
@@ -43,7 +43,8 @@ struct BatchComposer {
     /// One bucket of the index at a time: a batch of large entries must not outgrow what the owner accepts.
     private static let entriesPerScanStep = 1
 
-    init(byteLimit: Int, allowsDeltas: Bool) {
+    init(byteLimit: Int, allowsDeltas: Bool, itemCount: Int) {
+        entries = WireWriter(reservingByteCount: min(itemCount * 192, byteLimit))
         self.allowsDeltas = allowsDeltas
         self.byteLimit = byteLimit
     }
@@ -62,7 +63,7 @@ struct BatchComposer {
         stepCount += 1
         switch item {
         case .held(let key, let slot, let version, let delta, let isRepetition):
-            let sent: Version? = store.withStoredEntry(forKey: key.span, in: slot) { metadata, stored in
+            let isHeld = store.visitStoredEntry(forKey: key.span, in: slot) { metadata, stored in
                 if allowsDeltas, let delta, metadata.version == version,
                     delta.canBeTaken(from: metadata, storedByteCount: stored.count)
                 {
@@ -74,10 +75,9 @@ struct BatchComposer {
                     entryCount += 1
                 }
                 if !isRepetition { noteChange(metadata.version) }
-                return metadata.version
             }
-            if sent == nil { content.remarks.gaps.insert(slot) }
-            if sent == nil, let version, !store.isFlushed(version, ofKey: key.span) {
+            if !isHeld { content.remarks.gaps.insert(slot) }
+            if !isHeld, let version, !store.isFlushed(version, ofKey: key.span) {
                 // The change is gone from here, and the owner must not go on serving what it replaced.
                 entries.writeEntry(
                     key: key.span, metadata: .tombstone(version: version.predecessor), stored: Span())
@@ -159,8 +159,39 @@ extension WireReader {
     package mutating func readBatch(
         _ body: (_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>) -> Void
     ) throws(WireError) -> SlotSet {
-        let entryCount = try readCount(of: "batch entries", maximum: Self.maximumBatchCount)
-        for _ in 0..<entryCount { try readEntry(body) }
+        try readBatch(prefetchingIn: nil) { key, _, metadata, stored in body(key, metadata, stored) }
+    }
+
+    /// The same for entries that go into `store`, which fetches the ones that they replace sixteen at a time.
+    @_lifetime(self: copy self)
+    package mutating func readBatch(
+        prefetchingIn store: ShardedStore?,
+        _ body: (_ key: Span<UInt8>, KeySlot, _ metadata: EntryMetadata, _ stored: Span<UInt8>) -> Void
+    ) throws(WireError) -> SlotSet {
+        var entryCount = try readCount(of: "batch entries", maximum: Self.maximumBatchCount)
+        let bytes = rest
+        var entries = InlineArray<16, (key: Range<Int>, metadata: EntryMetadata, stored: Range<Int>)?>(
+            repeating: nil)
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        while entryCount > 0 {
+            let count = min(entryCount, entries.count)
+            for index in 0..<count {
+                let key = try readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
+                let (keyByteCount, fingerprint) = (key.count, store?.fingerprint(of: key))
+                let keyEnd = bytes.count - remainingByteCount
+                let metadata = try readMetadata()
+                let storedByteCount = try readStoredBytes().count
+                let end = bytes.count - remainingByteCount
+                entries[index] = (keyEnd - keyByteCount..<keyEnd, metadata, end - storedByteCount..<end)
+                if let fingerprint { fingerprints[index] = fingerprint }
+            }
+            if count > 1 { store?.prefetch(fingerprints.span.extracting(first: count)) }
+            for index in 0..<count {
+                guard let (key, metadata, stored) = entries[index] else { continue }
+                body(bytes.extracting(key), fingerprints[index].slot, metadata, bytes.extracting(stored))
+            }
+            entryCount -= count
+        }
         return try readSlotSet()
     }
 }

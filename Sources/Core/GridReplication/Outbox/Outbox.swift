@@ -210,7 +210,8 @@ package final class Outbox: Sendable {
         allowsDeltas: Bool = false,
         into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
     ) -> BatchContent? {
-        var composer = BatchComposer(byteLimit: byteLimit, allowsDeltas: allowsDeltas)
+        var composer = BatchComposer(
+            byteLimit: byteLimit, allowsDeltas: allowsDeltas, itemCount: state.withLock { $0.waitingCount })
         while !composer.isFull,
             let item = state.withLock({ $0.takeNext(into: batch, includingSlots: includesSlots) })
         {
@@ -336,6 +337,9 @@ package final class Outbox: Sendable {
     package var holdsOnlySlots: Bool {
         state.withLock { $0.holdsOnlySlots }
     }
+
+    /// Whether only changed keys wait, and so few that they may wait for more.
+    package var holdsFewKeys: Bool { state.withLock { $0.holdsFewKeys } }
 
     /// Whether enough entries wait that they should be sent at once.
     package var isOverThreshold: Bool {

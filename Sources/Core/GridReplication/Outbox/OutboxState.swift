@@ -121,6 +121,10 @@ struct OutboxState: Sendable {
 
     var holdsOnlySlots: Bool { keys.isEmpty && (scan != nil || deliveries.count > 0) }
 
+    var holdsFewKeys: Bool {
+        !keys.isEmpty && keys.count < limits.batchThreshold && waitingCount == keys.count
+    }
+
     var isAtRest: Bool { !isFlusherAwake && waitingCount == 0 && slots.count == 0 && flights.isEmpty }
 
     var statistics: OutboxStatistics {
@@ -184,7 +188,7 @@ struct OutboxState: Sendable {
     // MARK: Adding
 
     mutating func enqueue(_ key: [UInt8], _ added: Waiting) -> Outbox.Admission {
-        let current = keys[key]
+        var added = added
         if added.carried == nil {
             // It will be compared as it is then.
             guard !slots[.handOver].contains(added.slot) else {
@@ -193,8 +197,15 @@ struct OutboxState: Sendable {
             }
             let isFull =
                 keys.count >= limits.keyCount || keyByteCount + key.count > limits.keyByteCount
-            if isFull, current == nil { return overflow(into: added.slot) }
+            if isFull, keys[key] == nil { return overflow(into: added.slot) }
+            added.number = mark
+            if keys.insert(added, forKey: key) {
+                mark += 1
+                keyByteCount += key.count
+                return wake()
+            }
         }
+        let current = keys[key]
         var joined = current ?? added
         if current != nil { joined.formJoin(added) }
         let growth = joined.carriedByteCount(forKey: key) - (current?.carriedByteCount(forKey: key) ?? 0)
@@ -334,7 +345,10 @@ struct OutboxState: Sendable {
         if flights.last?.batch == batch {
             flights[flights.count - 1].items.append(item)
         } else {
-            flights.append(Flight(batch: batch, items: [item], firstNumber: takenNumber))
+            var items: [OutboxItem] = []
+            items.reserveCapacity(1 + min(keys.count, limits.batchThreshold * 2))
+            items.append(item)
+            flights.append(Flight(batch: batch, items: items, firstNumber: takenNumber))
         }
         return item
     }

@@ -58,6 +58,12 @@ package struct CommandTable: Sendable {
         return (command, CommandPlace(row: index))
     }
 
+    /// The same for `EVAL` and its variants.
+    func script(of request: borrowing RESPRequest) -> (CommandSpecification, CommandPlace)? {
+        guard let index = index(of: request.span(at: 0)), commands[index].keys.isCounted else { return nil }
+        return (commands[index], CommandPlace(row: index))
+    }
+
     /// Where the command is that `request` asks for.
     func place(of request: RESPRequest) -> CommandPlace { place(of: specification(of: request)) }
 

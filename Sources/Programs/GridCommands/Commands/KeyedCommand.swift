@@ -1,3 +1,4 @@
+import GridNode
 import GridReplication
 import GridStore
 
@@ -45,6 +46,15 @@ struct KeyedCommand: Sendable {
 
     func keyCount(in request: borrowing RESPRequest) -> Int {
         if case .single = reply { 1 } else { (request.count - 1) / (1 + operandDistance) }
+    }
+
+    /// Whether every key is one; otherwise the command has to be refused before it changes anything.
+    func hasValidKeys(in request: borrowing RESPRequest) -> Bool {
+        for number in 0..<keyCount(in: request)
+        where !Replica.isValid(keyByteCount: request.range(at: index(ofKey: number)).count) {
+            return false
+        }
+        return true
     }
 
     /// Which argument is the key with this number.

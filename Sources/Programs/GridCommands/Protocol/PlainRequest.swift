@@ -49,19 +49,21 @@ struct PlainRequest {
             && readAside { $0.readSetWithSeconds(bytes, at: start) }
     }
 
-    /// Finds what follows the name of any short request at `position`, and moves that behind the request; returns whether it did.
-    static func findFirstArgument(in bytes: Span<UInt8>, at position: inout Int, into first: inout Range<Int>)
+    /// Finds where any short request at `position` would have a key, and moves that behind the request; returns whether it did.
+    static func findLikelyKey(in bytes: Span<UInt8>, at position: inout Int, into key: inout Range<Int>)
         -> Bool
     {
         guard position >= 0, bytes.count &- position >= 16, bytes.word(at: position) == UInt8(ascii: "*")
         else { return false }
         let count = Int(bytes.word(at: position &+ 1) &- UInt8(ascii: "0"))
         guard (2...9).contains(count) else { return false }
+        // `EVAL` and `EVALSHA` have the script and a count first.
+        let keyIndex = (bytes.word(at: position &+ 8) as UInt32) & 0xDFDF_DFDF == 0x4C41_5645 ? 3 : 1
         position &+= 4
         var argument = 0..<0
         for index in 0..<count {
             guard bytes.readArgument(at: &position, into: &argument) else { return false }
-            if index == 1 { first = argument }
+            if index == keyIndex { key = argument }
         }
         return true
     }

@@ -27,8 +27,8 @@ package import GridStore
 ///         }
 ///     }
 ///
-/// Replies have the order of the requests. Commands on keys are under way together in a ``Pipeline``; any other waits until that is
-/// empty, and is then in progress alone. While a command waits for its
+/// Replies have the order of the requests. Commands on keys are under way together in a ``Pipeline``, and scripts in a
+/// ``ScriptGroup``; any other waits for those before it, and is then in progress alone. While a command waits for its
 /// answers, bytes may still be received; ``bufferedByteCount`` tells when to stop that.
 package struct CommandSession: ~Copyable {
     private enum Phase {
@@ -36,6 +36,7 @@ package struct CommandSession: ~Copyable {
         case awaitingAnswer(PendingReply)
         case awaitingAnswers(CombinedReply, count: Int)
         case awaitingFollowUp(CommandContinuation, isUpdate: Bool)
+        case awaitingScripts
         case awaitingSurvey(SurveyContinuation)
         case awaitingAdministration
         case closing
@@ -48,6 +49,7 @@ package struct CommandSession: ~Copyable {
     private var phase: Phase = .ready
     var pipeline = Pipeline()
     private var lookAhead = LookAhead()
+    private var scripts = ScriptGroup()
     /// How long a plain request may be that is answered as it arrives; zero while anything else has to come first.
     private(set) var directByteCount = 0
     /// Whether the command in progress, or the last one, had to wait for an answer, and nobody has asked yet how long.
@@ -108,20 +110,23 @@ package struct CommandSession: ~Copyable {
     /// Whether a command waits to be resumed; until then ``next(at:)`` must not be called.
     package var isAwaitingAnswer: Bool {
         switch phase {
-        case .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingSurvey, .awaitingAdministration:
+        case .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingScripts, .awaitingSurvey,
+            .awaitingAdministration:
             true
         case .ready, .closing, .aborted: false
         }
     }
 
     /// Whether a command has begun whose last reply is not written.
-    var isWithinCommand: Bool { isAwaitingAnswer || followUp != nil || client.transaction.isExecuting }
+    var isWithinCommand: Bool {
+        isAwaitingAnswer || followUp != nil || client.transaction.isExecuting || !scripts.isEmpty
+    }
 
     /// Adds bytes in the order in which they were received.
     package mutating func receive(_ bytes: Span<UInt8>) {
         switch phase {
         case .closing, .aborted: break
-        case .ready, .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingSurvey,
+        case .ready, .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingScripts, .awaitingSurvey,
             .awaitingAdministration:
             directByteCount = 0
             parser.receive(bytes)
@@ -161,6 +166,12 @@ package struct CommandSession: ~Copyable {
                     continue
                 }
             }
+            if !scripts.isEmpty {
+                let requests = scripts.advance(&client, countingIn: tally, at: now)
+                guard !requests.isEmpty else { continue }
+                phase = .awaitingScripts
+                return .performAll(requests)
+            }
             if let outcome = followUp.take() {
                 if let step = carryOut(outcome, by: replica, at: now) { return step }
                 continue
@@ -199,6 +210,11 @@ package struct CommandSession: ~Copyable {
             if client.facilities.pause.mayHold, let end = pauseEnd(at: now) {
                 parser.holdRequest()
                 return .postpone(until: end)
+            }
+            if let replica {
+                let count = scripts.gather(from: &parser, of: &client, by: replica, countingIn: tally)
+                commandCount += UInt64(count)
+                if count > 0 { continue }
             }
             if let step = beginCommand(by: replica, at: now) { return step }
         }
@@ -389,7 +405,9 @@ package struct CommandSession: ~Copyable {
         switch phase {
         case .awaitingAnswer(let reply): reply.part
         case .awaitingAnswers(let reply, _): reply.part
-        case .ready, .awaitingFollowUp, .awaitingSurvey, .awaitingAdministration, .closing, .aborted: .whole
+        case .ready, .awaitingFollowUp, .awaitingScripts, .awaitingSurvey, .awaitingAdministration, .closing,
+            .aborted:
+            .whole
         }
     }
 
@@ -407,6 +425,9 @@ package struct CommandSession: ~Copyable {
             phase = .ready
             guard !givesUpTransaction(after: answers[0]) else { return }
             goOn(continuation, after: answers, isUpdate: isUpdate)
+        case .awaitingScripts:
+            phase = .ready
+            scripts.receive(answers, &client)
         case .ready, .awaitingAnswer, .awaitingSurvey, .awaitingAdministration, .closing, .aborted:
             preconditionFailure("no command waits for answers")
         }

@@ -5,7 +5,7 @@ import GridReplication
 import GridStore
 
 /// Carries a ``KeyedCommand`` out as far as this node can by itself, on the bytes of its request, and leaves the rest to a ``Pipeline``.
-struct KeyedRun {
+struct KeyedRun: ~Copyable {
     let place: CommandPlace
     private let command: KeyedCommand
     private let request: RESPRequest
@@ -20,35 +20,20 @@ struct KeyedRun {
         _ parser: borrowing RESPParser, in table: borrowing CommandTable, of client: borrowing ClientState,
         by replica: Replica
     ) {
-        guard client.actsDirectly, client.facilities.supervision.isIdle, parser.request.refusal == nil,
-            replica.acceptsRequests,
-            let (specification, place) = table.keyedCommand(of: parser.request)
+        guard client.mayRunAhead(parser, at: replica),
+            let (specification, place) = table.keyedCommand(of: parser.request),
+            client.mayBeServedHere(parser, as: specification, in: table)
         else { return nil }
-        if client.isRestricted, (try? client.authorize(parser.request, as: specification)) == nil {
-            return nil
-        }
-        if client.followsRedirections, parser.isDrained,
-            table.redirectedSlot(of: parser.request, client) != nil
-        {
-            return nil
-        }
         let request =
             client.keySpace == .zero ? parser.request : table.localized(parser.request, client.keySpace)
         // The error comes up again, and is written then.
         guard let command = try? specification.keyedHandler?(request, client) else { return nil }
-        (self.place, self.command, self.request, judge, now) = (
-            place, command, request, LocalJudge(replica), client.now
-        )
-        guard hasValidKeys else { return nil }
-    }
-
-    /// Whether every key is one; otherwise the command has to be refused before it changes anything.
-    private var hasValidKeys: Bool {
-        for number in 0..<command.keyCount(in: request)
-        where !Replica.isValid(keyByteCount: request.range(at: command.index(ofKey: number)).count) {
-            return false
-        }
-        return true
+        guard command.hasValidKeys(in: request) else { return nil }
+        self.place = place
+        self.command = command
+        self.request = request
+        judge = LocalJudge(replica)
+        now = client.now
     }
 
     /// Whether this node owns every key.
@@ -171,10 +156,10 @@ struct KeyedRun {
     }
 
     /// Calls `body` for the keys in their order until it returns `false`; their look-ups wait for memory together.
-    @inline(__always)
     private func forEachKey(_ body: (_ index: Int, KeyFingerprint) -> Bool) -> Bool {
         let count = command.keyCount(in: request)
-        var fingerprints = InlineArray<16, KeyFingerprint> { _ in .placeholder }
+        guard count > 1 else { return body(1, replica.fingerprint(of: request.span(at: 1))) }
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
         for first in stride(from: 0, to: count, by: fingerprints.count) {
             let groupCount = min(count - first, fingerprints.count)
             for offset in 0..<groupCount {
@@ -188,5 +173,25 @@ struct KeyedRun {
             }
         }
         return true
+    }
+}
+
+extension ClientState {
+    /// Whether the request that the parser holds may be under way together with others.
+    @inline(__always)
+    func mayRunAhead(_ parser: borrowing RESPParser, at replica: Replica) -> Bool {
+        actsDirectly && facilities.supervision.isIdle && parser.request.refusal == nil
+            && replica.acceptsRequests
+    }
+
+    /// Whether that request is neither refused nor redirected.
+    @inline(__always)
+    func mayBeServedHere(
+        _ parser: borrowing RESPParser, as specification: CommandSpecification,
+        in table: borrowing CommandTable
+    ) -> Bool {
+        if isRestricted, (try? authorize(parser.request, as: specification)) == nil { return false }
+        return !followsRedirections || !parser.isDrained
+            || table.redirectedSlot(of: parser.request, self) == nil
     }
 }

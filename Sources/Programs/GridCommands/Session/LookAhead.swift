@@ -18,10 +18,10 @@ struct LookAhead: Sendable {
     }
 
     private mutating func fetch(in buffer: [UInt8], from start: Int, _ replica: Replica) {
-        var fingerprints = InlineArray<16, KeyFingerprint> { _ in .placeholder }
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
         var (count, position, key) = (0, start, 0..<0)
         while foreseenCount < fingerprints.count,
-            PlainRequest.findFirstArgument(in: buffer.span, at: &position, into: &key)
+            PlainRequest.findLikelyKey(in: buffer.span, at: &position, into: &key)
         {
             foreseenCount += 1
             guard let fingerprint = replica.fingerprint(ofOwned: buffer.span.extracting(key)) else {

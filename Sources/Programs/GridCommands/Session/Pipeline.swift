@@ -106,7 +106,9 @@ struct Pipeline: Sendable {
             .missing)
     }
 
-    private mutating func add(_ step: Step, _ request: consuming CacheRequest?, _ answer: CacheAnswer) {
+    private mutating func add(
+        _ step: Step, _ request: consuming CacheRequest?, _ answer: consuming CacheAnswer
+    ) {
         heldByteCount += step.byteCount
         steps.append(step)
         requests.append(request)
@@ -128,7 +130,7 @@ struct Pipeline: Sendable {
     /// The next request that may be begun.
     mutating func takeRequest() -> (request: CacheRequest, part: ValuePart, ticket: Int)? {
         while cursor < steps.count, steps[cursor].state != .ready { cursor += 1 }
-        guard cursor < steps.count, let request = requests[cursor] else { return nil }
+        guard cursor < steps.count else { return nil }
         if !steps[cursor].isUpdate {
             let expected = sentReadCount * valueByteCount + (isOfFirstCommand(cursor) ? 0 : heldByteCount)
             guard expected < Self.maximumByteCount || sentReadCount == 0 && isOfFirstCommand(cursor) else {
@@ -137,6 +139,9 @@ struct Pipeline: Sendable {
             sentReadCount += 1
         }
         steps[cursor].state = .sent
+        // Only a read is ever repeated.
+        let request = steps[cursor].isUpdate ? requests[cursor].take() : requests[cursor]
+        guard let request else { preconditionFailure("a step is ready without a request") }
         return (request, steps[cursor].part, firstTicket + cursor)
     }
 
@@ -155,7 +160,7 @@ struct Pipeline: Sendable {
         }
         heldByteCount += byteCount
         (steps[index].state, steps[index].byteCount) = (.answered, byteCount)
-        answers[index] = answer
+        answers[index] = consume answer
         if blockedCount > 0 { unblock(after: index) }
         return cursor < steps.count || isOfFirstCommand(index)
     }
@@ -214,7 +219,7 @@ struct Pipeline: Sendable {
         let (range, latest) = (firstStep..<firstStep + command.stepCount, (client.latestCommand, client.now))
         (client.latestCommand, client.now) = (command.place, command.beganAt)
         switch command.reply {
-        case .single(let reply): client.write(reply, answers[firstStep])
+        case .single(let reply): client.write(reply, answers.span[firstStep])
         case .combined(let reply): client.write(reply, Array(answers[range]))
         }
         tally.countPlainCalls(1, of: command.place, since: command.start)

@@ -16,7 +16,7 @@ struct Rehearsal: Sendable {
     var keys: [[UInt8]]
     /// What `WATCH` has found; when any of it has changed, the reply is a null array.
     private let watched: [SlotTransaction.Requirement]
-    /// Carries out the commands and writes their replies; called again when everything begins again.
+    /// Carries out the commands and writes their replies, and changes nothing else of the client; called again when everything begins again.
     let perform: @Sendable (inout Workspace, inout ClientState) throws(CommandError) -> Void
     private var conflictCount = 0
 
@@ -68,25 +68,25 @@ struct Rehearsal: Sendable {
     }
 
     private func carryOut(
-        on copies: Workspace, _ client: inout ClientState
+        on copies: consuming Workspace, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        var (workspace, trial) = (copies, client)
-        trial.reply = RESPWriter(version: client.reply.version)
+        var workspace = copies
+        var replies = RESPWriter(version: client.reply.version)
         do {
-            defer { client.scriptNanoseconds = trial.scriptNanoseconds }
-            try perform(&workspace, &trial)
+            swap(&client.reply, &replies)
+            defer { swap(&client.reply, &replies) }
+            try perform(&workspace, &client)
         }
         guard workspace.missingKeys.isEmpty else {
             var next = self
             next.keys += workspace.missingKeys
             return try next.begin(&client)
         }
-        let replies = trial.reply
         if isOfOneKey, let update = workspace.singleChange {
             try checkLength(of: update, client)
             let concern = client.configuration.writeConcern
             return .proceed([.update(update, concern: concern == .local ? .one : concern)]) {
-                answers, client throws(CommandError) in
+                [replies] answers, client throws(CommandError) in
                 guard answers[0].update.isApplied else { return try beginAgain(&client) }
                 client.reply.append(replies)
                 return .replied
@@ -98,7 +98,7 @@ struct Rehearsal: Sendable {
         }
         // An owner would leave out the one value that is too long, and make the other changes.
         for case .update(let update) in changes.steps { try checkLength(of: update, client) }
-        return .proceed([client.decide(changes)]) { answers, client throws(CommandError) in
+        return .proceed([client.decide(changes)]) { [replies] answers, client throws(CommandError) in
             guard let results = answers[0].steps else { return try beginAgain(&client) }
             if let error = CommandError(failuresOf: results, isUpdate: true) { throw error }
             client.reply.append(replies)

@@ -143,7 +143,10 @@ struct TransactionPlan: Sendable {
 extension Transaction {
     /// The commands on copies of `keys`, unless a watched key has changed.
     func rehearsal(of keys: [[UInt8]]) -> Rehearsal {
-        Rehearsal(of: Array(Set(keys + watchedKeys.map(\.key))), watching: watchedKeys) { workspace, client in
+        Rehearsal(of: Array(Set(keys + watchedKeys.map(\.key))), watching: watchedKeys) {
+            workspace, original in
+            var client = original
+            defer { (original.reply, original.scriptNanoseconds) = (client.reply, client.scriptNanoseconds) }
             client.reply.beginArray(count: queue.count)
             for request in queue {
                 defer { client.reply.attributeErrors(to: request) }

@@ -8,11 +8,13 @@ import GridStore
 extension Administration {
     /// From now on publishes the events of keys that are selected, and tells those who track keys what the store removes.
     func observeKeys() {
-        let (keyEvents, channels, plane) = (facilities.keyEvents, channels, node.planes[0])
+        let (keyEvents, channels) = (facilities.keyEvents, channels)
         keyEvents.selection = configuration.keyEvents
         node.replica.observeEntries { event, name in keyEvents.note(event, ofKey: name) }
-        keyEvents.observe { [weak keyEvents, weak plane, weak replica = node.replica] in
-            guard let keyEvents, let plane, let replica else { return }
+        // Not the replica itself: one weak reference makes every count of its references slow.
+        keyEvents.observe { [weak keyEvents, weak node] in
+            guard let keyEvents, let node else { return }
+            let (plane, replica) = (node.planes[0], node.replica)
             plane.loop.submit {
                 let ownership = replica.ownership
                 // What is being handed over is new to this node only.
