@@ -92,8 +92,13 @@ struct HealthyScenario {
             let leave = chance.duration(in: chance.next(below: 2) == 0 ? near : times)
             // Sometimes several leave together, as long as two stay.
             let count = 1 + chance.next(below: 2) * chance.next(below: max(1, founderCount - 2))
-            scenario.timeline.append(
-                TimedFault(at: leave, .leave((leaver..<leaver + count).map { $0 % founderCount })))
+            var leavers = (leaver..<leaver + count).map { $0 % founderCount }
+            // A node that joins has to reach a seed node, or it begins a cluster of its own.
+            let seeds = 0..<World.seedNodeCount
+            if !scenario.lateNodes.isEmpty, seeds.allSatisfy(leavers.contains) {
+                leavers.removeAll { $0 == 0 }
+            }
+            scenario.timeline.append(TimedFault(at: leave, .leave(leavers)))
         } else if !scenario.lateNodes.isEmpty {
             slowHandoff()
         }

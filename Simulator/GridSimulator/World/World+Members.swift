@@ -11,6 +11,9 @@ import GridVersioning
 
 /// The beginning and the end of processes.
 extension World {
+    /// How many of the first members every process has as its seed nodes.
+    static let seedNodeCount = 3
+
     /// Starts a new process of a member, with an empty store.
     ///
     /// `keepsEpoch`: whether it takes itself for the process that ran before.
@@ -40,7 +43,7 @@ extension World {
         epochOfViews += 1
         note("\(member.name) starts as \(id)", .life, by: member.index)
         record(.start, life, machine: .control)
-        let others = scenario.presentNodes.prefix(3).map { members[$0].address }
+        let others = scenario.presentNodes.prefix(Self.seedNodeCount).map { members[$0].address }
         driveNode(of: life) { node, moment, effects in node.start(seeds: others, at: moment, into: &effects) }
     }
 

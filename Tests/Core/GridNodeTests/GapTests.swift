@@ -53,6 +53,17 @@ struct GapTests {
         #expect(repairedCount == 300)
     }
 
+    @Test("An owner that gets entries by a repair passes them on with its next check")
+    func repairedElsewhere() throws {
+        let outbox = try #require(cluster.replicas[1].ownership.outboxes[0])
+        for key in keys { _ = outbox.enqueue(.everything, of: KeySlot(of: key.span)) }
+        cluster.wire.run(1) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+
+        cluster.check(from: 0, to: 2)
+
+        #expect(repairedCount == 300)
+    }
+
     @Test("Who knows of gaps asks although it is the other one's turn")
     func asking() {
         let ownership = cluster.replicas[2].ownership

@@ -31,8 +31,10 @@ struct ReplicationReceiver: ~Copyable {
         var relayed: [Outbox] = []
         var receipt = isClockAcceptable ? ReplicationReceipt.merged : .clockTooFarAhead
         var isOwner = true
+        var late: [KeySlot] = []
 
         let (replica, relayLimit) = (replica, configuration.writeTimeout)
+        let lateBound = now.wall - relayLimit
         let (marks, byteCount) = (try reader.readMarks(), reader.remainingByteCount)
         if message.kind == DataKind.replicateWithDeltas,
             try !mergeDeltas(&reader, relay, if: isClockAcceptable, at: now.wall, waking: &relayed),
@@ -58,6 +60,7 @@ struct ReplicationReceiver: ~Copyable {
             let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
             let outcome = replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)
             if outcome.rawValue > receipt.rawValue { receipt = outcome }
+            if metadata.version.timestamp.wall < lateBound, replica.isSettled(slot) { late.append(slot) }
             if outcome == .merged, replica.copyHolders.mayHaveAny {
                 relayed += replica.tellCopyHolders(ofKey: key, version: metadata.version)
             }
@@ -73,6 +76,8 @@ struct ReplicationReceiver: ~Copyable {
 
         let remarks = try reader.readBatchRemarks(batchByteCount: byteCount)
         replica.ownership.suspect(remarks.gaps)
+        // What a repair brings, a third owner may lack, too, and the sender may evict it before they compare.
+        if remarks.slotByteCount > 0 { replica.ownership.suspect(SlotSet(late)) }
         let pause =
             remarks.slotByteCount > 0
             ? pulledBytes.pause(afterSpending: remarks.slotByteCount, at: now.instant) : nil
