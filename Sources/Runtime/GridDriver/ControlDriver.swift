@@ -160,9 +160,11 @@ final class ControlDriver: @unchecked Sendable {
     func wake(_ outboxes: [Outbox]) {
         for outbox in outboxes {
             let plane = planes[Int(outbox.number) % planes.count]
-            plane.loop.submit {
+            let job: @Sendable () -> Void = {
                 plane.machine?.run { $0.outboxWoke(outbox, at: $1, into: &$2) }
             }
+            // A loop that woke itself would pay three system calls for it.
+            if plane.loop.isCurrent { plane.loop.runAtIterationEnd(job) } else { plane.loop.submit(job) }
         }
     }
 

@@ -17,11 +17,27 @@ struct BundleAnswers {
         case unfinished(OrderAnswer)
     }
 
+    /// For how many errands ``prefetch(for:)`` looks ahead.
+    static let groupCount = 16
+
     private let replica: Replica
     /// Whether the member may tell of old entries.
     private var isTrusted = true
 
     init(replica: Replica) { self.replica = replica }
+
+    /// Has the entries fetched from memory that the copies in the next answers replace.
+    func prefetch(for errands: Span<Errand>) {
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        var count = 0
+        for index in errands.extracting(first: Self.groupCount).indices
+        where errands[index].task == .updateAndCopy {
+            let key = errands[index].key
+            fingerprints[count] = replica.fingerprint(of: key.span)
+            count += 1
+        }
+        if count > 1 { replica.prefetch(fingerprints.span.extracting(first: count)) }
+    }
 
     /// Reads the next answer; unless it `isWanted` by the courier, nobody is told of it here.
     mutating func read(

@@ -164,6 +164,9 @@ struct Courier: ~Copyable {
         var answers = BundleAnswers(replica: replica)
         let errands = bundle.errands
         for index in errands.indices {
+            if index.isMultiple(of: BundleAnswers.groupCount) {
+                answers.prefetch(for: errands.span.extracting(droppingFirst: index))
+            }
             let fate = bundle.fates.isEmpty ? .bundled : bundle.fates[index]
             let outcome: BundleAnswers.Outcome
             do throws(WireError) {

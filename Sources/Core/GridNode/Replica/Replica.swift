@@ -206,7 +206,7 @@ package final class Replica: Sendable {
     }
 
     /// What is wrong with a key, if anything.
-    static func problem(withKey key: [UInt8]) -> OperationFailure? {
+    package static func problem(withKey key: [UInt8]) -> OperationFailure? {
         isValid(keyByteCount: key.count)
             ? nil : .invalidKey(byteCount: key.count, maximum: StoreConfiguration.maximumKeyByteCount)
     }

@@ -20,6 +20,7 @@ struct Relay {
     private let sender: NodeID?
     private let ownership: Ownership
     private let senderIndex: UInt16?
+    private let senderOrigin: OriginTag?
     private let isAgreed: Bool
 
     /// Makes a relay for what a member sends whose placement has that fingerprint.
@@ -27,6 +28,7 @@ struct Relay {
         self.sender = sender
         self.ownership = ownership
         senderIndex = sender.flatMap(ownership.table.index)
+        senderOrigin = sender.map { OriginTag(of: $0) }
         isAgreed = fingerprint == ownership.table.fingerprint
     }
 
@@ -37,8 +39,8 @@ struct Relay {
 
     /// Whether the sender is no owner, and holds the entry all the same: it passes on what another member has stamped.
     func comesFromLeftover(_ version: Version, in slot: KeySlot) -> Bool {
-        guard let senderIndex, !ownership.table.owns(senderIndex, slot), let sender else { return false }
-        return version.origin != OriginTag(of: sender)
+        guard version.origin != senderOrigin, let senderIndex else { return false }
+        return !ownership.table.owns(senderIndex, slot)
     }
 
     /// Puts an entry that was merged into the outboxes of the owners; returns those to be woken.

@@ -19,9 +19,8 @@ extension CommandTable {
     private static func evaluate(
         _ request: RESPRequest, _ client: inout ClientState, isReadOnly: Bool
     ) throws(CommandError) -> CommandOutcome {
-        let text = request.bytes(at: 1)
-        let known = client.facilities.scripts.script(withText: text)
-        let call = try ScriptCall(known ?? Script(text), request, isReadOnly: isReadOnly)
+        let known = client.facilities.scripts.script(withText: request.span(at: 1))
+        let call = try ScriptCall(known ?? Script(request.bytes(at: 1)), request, isReadOnly: isReadOnly)
         if known == nil { client.facilities.scripts.insert(call.script) }
         return try call.begin(&client)
     }
@@ -105,23 +104,24 @@ extension ScriptCall {
     }
 
     fileprivate func begin(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
-        var named = keys.map(client.keySpace.name)
+        var named = client.keySpace == .zero ? keys : keys.map(client.keySpace.name)
         if named.count > 1 { named = Array(Set(named)) }
         return try Rehearsal(of: named) { workspace, client throws(CommandError) in
             var trial = client
             trial.reply.version = .two
             let monitor = client.facilities.monitor
             var (monitored, byteCount) = ([RESPRequest](), 0)
-            let outcome = run(for: &client) { request in
+            let outcome = run(for: &client) { request, reply in
                 byteCount += request.byteCount
                 if monitor.isWatched, byteCount <= CommandMonitor.maximumScriptedByteCount {
                     monitored.append(request)
                 }
-                return carryOut(request, on: &workspace, &trial)
+                guard carryOut(request, on: &workspace, &trial) else { return false }
+                defer { trial.reply.forgetOutput() }
+                return reply(trial.reply.output)
             }
             switch outcome {
-            case .replied(let reply):
-                client.reply.append(reply)
+            case .replied:
                 for request in monitored where CommandTable.standard.isToldToMonitors(request) {
                     monitor.tell(request, of: client, isScripted: true)
                 }
@@ -131,23 +131,26 @@ extension ScriptCall {
         }.begin(&client)
     }
 
-    /// Carries out a command of the script and returns its reply; `nil` when the script has to begin again.
+    /// Carries out a command of the script and writes its reply; returns `false` when the script has to begin again.
     private func carryOut(
         _ request: RESPRequest, on workspace: inout Workspace, _ client: inout ClientState
-    ) -> [UInt8]? {
+    ) -> Bool {
         do throws(CommandError) {
             let table = CommandTable.standard
             let handler = try table.scriptedHandler(of: request, isReadOnly: isReadOnly, for: client)
-            let outcome = try handler(table.localized(request, client.keySpace), &client)
+            let outcome =
+                client.keySpace == .zero
+                ? try handler(request, &client)
+                : try handler(table.localized(request, client.keySpace), &client)
             switch workspace.finish(outcome, &client) {
             case .replied: break
-            case .interrupted: return nil
+            case .interrupted: return false
             case .impossible: throw .notInScripts
             }
         } catch {
             client.reply.writeError(error.message)
         }
-        return client.reply.take()
+        return true
     }
 }
 

@@ -69,9 +69,13 @@ package struct RESPWriter: Sendable {
     }
 
     /// Adds a whole reply that was written elsewhere.
-    mutating func append(_ reply: [UInt8]) {
-        if reply.first == UInt8(ascii: "-") { noteError(reply[1...]) }
-        buffer.append(contentsOf: reply)
+    mutating func append(_ reply: [UInt8]) { append(reply.span) }
+
+    mutating func append(_ reply: Span<UInt8>) {
+        if !reply.isEmpty, reply[0] == UInt8(ascii: "-") {
+            noteError([UInt8](copying: reply.extracting(first: 64))[1...])
+        }
+        buffer.append(copying: reply)
     }
 
     // MARK: Holding back

@@ -1,13 +1,18 @@
 private import CGridLua
 
 /// A script of a client, and the digest by which clients name it.
-struct Script: Hashable, Sendable {
+final class Script: Equatable, Sendable {
     let text: [UInt8]
+    /// What Lua is given: the first line may begin with `#!lua` and say something about the script.
+    let code: [UInt8]
+    private let hasHeader: Bool
     /// The SHA-1 digest of the text in lower-case hexadecimal digits.
     let digest: String
 
     init(_ text: [UInt8]) {
         self.text = text
+        hasHeader = text.starts(with: "#!".utf8)
+        code = hasHeader ? Array("--".utf8) + text.dropFirst(2) : text
         digest = unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: 41) { digits in
             unsafe text.withUnsafeBytes { bytes in
                 // It writes 40 digits and a zero.
@@ -17,10 +22,7 @@ struct Script: Hashable, Sendable {
         }
     }
 
-    /// What Lua is given: the first line may begin with `#!lua` and say something about the script.
-    var code: [UInt8] { hasHeader ? Array("--".utf8) + text.dropFirst(2) : text }
-
-    private var hasHeader: Bool { text.starts(with: "#!".utf8) }
+    static func == (left: Script, right: Script) -> Bool { left.text == right.text }
 
     /// Whether the first line forbids commands that write.
     ///

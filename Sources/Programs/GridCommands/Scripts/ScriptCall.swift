@@ -10,17 +10,19 @@ struct ScriptCall: Sendable {
 
     /// How a script came to its end.
     enum Outcome: Hashable {
-        /// What it did counts, and this is its reply or error.
-        case replied([UInt8])
+        /// What it did counts, and its reply or error is written.
+        case replied
         /// A command could not be carried out yet.
         case interrupted
         /// It was ended by a limit, which these words name, and nothing that it did counts.
         case refused([UInt8])
     }
 
-    /// Runs the script for `client`; `command` carries out one command and returns its reply in version 2 of the protocol, or
-    /// `nil` to interrupt the script.
-    func run(for client: inout ClientState, command: (RESPRequest) -> [UInt8]?) -> Outcome {
+    /// Carries out one command and hands its reply over, in version 2 of the protocol; `false` interrupts the script.
+    typealias Command = (RESPRequest, _ reply: (Span<UInt8>) -> Bool) -> Bool
+
+    /// Runs the script for `client`.
+    func run(for client: inout ClientState, command: Command) -> Outcome {
         withoutActuallyEscaping(command) { command in
             let caller = Caller(command)
             var reply = unsafe cgrid_lua_buffer()
@@ -28,12 +30,10 @@ struct ScriptCall: Sendable {
             let outcome = unsafe withTexts { texts in
                 unsafe run(texts, &client, caller, &reply)
             }
-            let bytes = unsafe reply.copy
-            switch Int(outcome) {
-            case CGRID_LUA_REPLIED: return .replied(bytes)
-            case CGRID_LUA_ENDED: return .interrupted
-            default: return .refused(bytes)
-            }
+            if outcome == CGRID_LUA_ENDED { return .interrupted }
+            guard outcome == CGRID_LUA_REPLIED else { return .refused(unsafe reply.copy) }
+            client.reply.append(unsafe UnsafeBufferPointer(start: reply.bytes, count: reply.count).span)
+            return .replied
         }
     }
 
@@ -55,12 +55,12 @@ struct ScriptCall: Sendable {
                         guard let context = unsafe context, let reply = unsafe reply else { return 0 }
                         let caller = unsafe Unmanaged<Caller>.fromOpaque(context).takeUnretainedValue()
                         let texts = unsafe UnsafeBufferPointer(start: arguments, count: count)
-                        guard let bytes = caller.command(unsafe RESPRequest(texts)) else {
-                            return 0
+                        let isAnswered = caller.command(unsafe RESPRequest(texts)) { bytes in
+                            unsafe bytes.withUnsafeBytes {
+                                unsafe cgrid_lua_append(reply, $0.baseAddress, $0.count) != 0
+                            }
                         }
-                        return unsafe bytes.withUnsafeBytes {
-                            unsafe cgrid_lua_append(reply, $0.baseAddress, $0.count)
-                        }
+                        return isAnswered ? 1 : 0
                     }, context: Unmanaged.passUnretained(caller).toOpaque())
                 return withExtendedLifetime(caller) {
                     unsafe cgrid_lua_run(&task, &client.scriptNanoseconds, &reply)
@@ -78,7 +78,7 @@ struct ScriptCall: Sendable {
         let count = 1 + keys.count + arguments.count
         return unsafe script.code.withUnsafeBufferPointer { code in
             unsafe block.withUnsafeBufferPointer { bytes in
-                unsafe withUnsafeTemporaryAllocation(of: cgrid_lua_text.self, capacity: count) { texts in
+                unsafe Self.withRoom(forTextCount: count) { texts in
                     unsafe texts[0] = cgrid_lua_text(bytes: code.baseAddress, count: code.count)
                     var offset = 0
                     for index in 0..<count - 1 {
@@ -93,13 +93,23 @@ struct ScriptCall: Sendable {
             }
         }
     }
+
+    /// Room of a fixed size is on the stack.
+    private static func withRoom(
+        forTextCount count: Int, _ body: (UnsafeMutableBufferPointer<cgrid_lua_text>) -> Int32
+    ) -> Int32 {
+        guard count > 32 else {
+            return unsafe withUnsafeTemporaryAllocation(of: cgrid_lua_text.self, capacity: 32, body)
+        }
+        return unsafe withUnsafeTemporaryAllocation(of: cgrid_lua_text.self, capacity: count, body)
+    }
 }
 
 /// What C hands back when a script wants a command.
 private final class Caller {
-    let command: (RESPRequest) -> [UInt8]?
+    let command: ScriptCall.Command
 
-    init(_ command: @escaping (RESPRequest) -> [UInt8]?) { self.command = command }
+    init(_ command: @escaping ScriptCall.Command) { self.command = command }
 }
 
 extension RESPRequest {

@@ -14,6 +14,8 @@ package final class ScriptLibrary: Sendable {
         /// The digests in the order in which the scripts came.
         var order: [String] = []
         var byteCount = 0
+        /// The one that was found by its text last: most clients send few.
+        var latest: Script?
     }
 
     private let state = Locked(State())
@@ -29,6 +31,7 @@ package final class ScriptLibrary: Sendable {
                 let oldest = state.scripts.removeValue(forKey: state.order.removeFirst())
                 state.byteCount -= oldest?.text.count ?? 0
                 if let oldest { state.scriptsByText[ScriptText(bytes: oldest.text)] = nil }
+                state.latest = nil
             }
         }
     }
@@ -38,8 +41,12 @@ package final class ScriptLibrary: Sendable {
         state.withLock { $0.scripts[digest] ?? $0.scripts[digest.lowercased()] }
     }
 
-    func script(withText text: [UInt8]) -> Script? {
-        state.withLock { $0.scriptsByText[ScriptText(bytes: text)] }
+    func script(withText text: Span<UInt8>) -> Script? {
+        state.withLock { state in
+            if let latest = state.latest?.text, latest.span.hasSameBytes(as: text) { return state.latest }
+            state.latest = state.scriptsByText[ScriptText(bytes: [UInt8](copying: text))]
+            return state.latest
+        }
     }
 
     package var count: Int { state.withLock { $0.scripts.count } }
@@ -54,5 +61,22 @@ private struct ScriptText: Hashable {
     func hash(into hasher: inout Hasher) {
         // The bytes stay where they are during the call.
         unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+    }
+}
+
+extension Span<UInt8> {
+    /// Compares eight bytes at a time.
+    fileprivate func hasSameBytes(as other: Span<UInt8>) -> Bool {
+        guard count == other.count else { return false }
+        guard count >= 8 else { return indices.allSatisfy { self[$0] == other[$0] } }
+        for start in stride(from: 0, to: count, by: 8) {
+            // The last word overlaps the one before, and ends with the bytes.
+            let offset = min(start, count - 8)
+            guard
+                unsafe bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self)
+                    == other.bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self)
+            else { return false }
+        }
+        return true
     }
 }

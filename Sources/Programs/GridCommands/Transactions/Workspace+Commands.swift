@@ -1,3 +1,4 @@
+import GridNode
 import GridReplication
 
 /// Commands of Redis on copies.
@@ -17,8 +18,12 @@ extension Workspace {
         case .replied:
             return .replied
         case .perform(let request, let reply):
-            guard let answers = answers(to: [request], &client) else { return .interrupted }
-            if let answer = answers.first { client.write(reply, answer) }
+            if let refusal = Replica.problem(withKey: request.key) {
+                client.reply.writeError(CommandError(refusal, isUpdate: true).message)
+                return .replied
+            }
+            guard let answer = answer(request) else { return .interrupted }
+            client.write(reply, answer)
             return .replied
         case .performAll(let requests, let reply):
             guard let answers = answers(to: requests, &client) else { return .interrupted }

@@ -80,18 +80,17 @@ struct Workspace: Sendable {
             missingKeys.insert(update.key)
             return nil
         }
-        var copy = copies[index]
-        if !copy.isChanged, !update.isBlind { copy.isRead = true }
+        let (rule, operand, current) = (update.rule, update.operand, copies[index].current)
+        if !copies[index].isChanged, !rule.isBlind { copies[index].isRead = true }
         changeCount += 1
         // It differs from every other version here, and that is all that matters.
         let version = Version(timestamp: HybridTimestamp(packed: changeCount), origin: OriginTag(rawValue: 0))
         var decision = UpdateDecision(
-            update.rule, operandByteCount: update.operand.count, at: now,
+            rule, operandByteCount: operand.count, at: now,
             maximumValueByteCount: maximumValueByteCount)
-        let held = copy.current.map { EntryMetadata(version: $0.version, expiry: $0.expiry) }
-        let change = decision.decide(held: held, value: copy.current?.value.span) { version }
-        copy.apply(change, newValue: update.operand)
-        copies[index] = copy
+        let held = current.map { EntryMetadata(version: $0.version, expiry: $0.expiry) }
+        let change = decision.decide(held: held, value: current?.value.span) { version }
+        copies[index].apply(change, newValue: operand)
         return .updated(decision.result)
     }
 

@@ -20,6 +20,7 @@ extension EventLoop {
     func endIteration() {
         if !lastJobs.isEmpty { runLastJobs() }
         if !dueStreams.isEmpty { flushStreams() }
+        if !lastJobs.isEmpty, !isStopping { sendWakeUp() }
         // The wait may come next, and it takes time.
         readClockAgain()
     }
@@ -29,7 +30,6 @@ extension EventLoop {
         for _ in 0..<2 {
             for job in exchange(&lastJobs, with: []) { job() }
         }
-        if !lastJobs.isEmpty, !isStopping { sendWakeUp() }
     }
 
     private func flushStreams() {
