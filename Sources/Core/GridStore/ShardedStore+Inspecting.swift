@@ -36,13 +36,17 @@ extension ShardedStore {
     }
 
     /// The same with a result, or `nil` when there is no entry; being generic, it is slower.
-    package func withStoredEntry<Result>(
+    package func withStoredEntry<Value, Failure: Error>(
         forKey key: Span<UInt8>, in slot: KeySlot, readAt now: WallTime? = nil,
-        _ body: (EntryMetadata, Span<UInt8>) -> Result
-    ) -> Result? {
-        var result: Result?
-        visitStoredEntry(forKey: key, in: slot, readAt: now) { result = body($0, $1) }
-        return result
+        _ body: (EntryMetadata, Span<UInt8>) throws(Failure) -> Value
+    ) throws(Failure) -> Value? {
+        var result: Result<Value, Failure>?
+        visitStoredEntry(forKey: key, in: slot, readAt: now) { metadata, stored in
+            do throws(Failure) { result = .success(try body(metadata, stored)) } catch {
+                result = .failure(error)
+            }
+        }
+        return try result?.get()
     }
 
     /// Calls `body` with each entry of `slot` as it is replicated, tombstones and expired entries included.

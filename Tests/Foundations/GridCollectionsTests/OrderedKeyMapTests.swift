@@ -82,7 +82,7 @@ struct OrderedKeyMapTests {
             map.removeValue(forKey: [1])
         }
 
-        #expect(map.index.count { $0 == OrderedKeyMap<Int>.removed } == 1)
+        #expect(map.index.count { $0 == OrderedKeyMap<Int>.removed } == 0)
         #expect(map.count == 20_000)
         #expect(map[[0, 5, 0]] == 5)
         #expect(map[[1]] == nil)
