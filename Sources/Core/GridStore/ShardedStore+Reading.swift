@@ -62,9 +62,6 @@ extension ShardedStore {
     /// They are found in a sample of the reads that take no lock.
     package func hotKeys(limit: Int) -> [HotKey] { reader.hottest(limit: limit) }
 
-    /// The slots of the keys that were read most lately, the hottest first; one may be named twice.
-    package var hottestSlots: [KeySlot] { hotKeys(limit: .max).map { KeySlot(of: $0.key.span) } }
-
     /// Whether reads without a lock are counted and sampled for hot keys; a benchmark turns it off to see what that costs.
     package var countsReads: Bool {
         get { reader.countsReads }

@@ -36,6 +36,12 @@ struct OwnershipChange {
         return old.table.owners(of: slot).contains { laterIndexes[Int($0)] != nil }
     }
 
+    /// Some owners of a slot in the old placement as they are known to the new one, and those who own it only there.
+    func recipients(_ owners: some Collection<UInt16>, in slot: KeySlot) -> [UInt16] {
+        let named = owners.compactMap { laterIndexes[Int($0)] }
+        return named + newOwners(of: slot).filter { !named.contains($0) }
+    }
+
     /// Whether a member of the old placement is reached through the same outbox as before.
     func keepsOutbox(of member: Int) -> Bool {
         guard let later = laterIndexes[member] else { return false }

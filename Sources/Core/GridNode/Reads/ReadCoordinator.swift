@@ -124,7 +124,7 @@ struct ReadCoordinator: ~Copyable {
     ) {
         guard node != ownership.localIndex else {
             let form = replica.answer(forKey: query.key.span, in: KeySlot(of: query.key.span)).form
-            let answer = form.map { replica.inspectionAnswer(from: $0, ofKey: query.key.span, at: now.wall) }
+            let answer = form.map { inspectionAnswer(from: $0, ofKey: query.key.span, at: now.wall) }
             return rpc.complete(query.id, with: answer ?? .missing)
         }
         var operation = ReadOperation(required: 1, owners: [node], others: [])
@@ -309,7 +309,7 @@ struct ReadCoordinator: ~Copyable {
             }
             answer =
                 query.isInspection
-                ? replica.inspectionAnswer(from: form, ofKey: query.key.span, at: now.wall)
+                ? inspectionAnswer(from: form, ofKey: query.key.span, at: now.wall)
                 : replica.answer(from: form, ofKey: query.key.span, at: now.wall)
             if let revision = query.copyRevision {
                 replica.keepCopy(of: answer, forKey: query.key, readAsOf: revision, at: now.wall)
@@ -334,5 +334,15 @@ struct ReadCoordinator: ~Copyable {
         for request in read.requests { rpc.take(request) }
         timetable.skip { [reads] in !reads.contains($0.key) }
         rpc.complete(read.query.id, with: answer)
+    }
+
+    /// For people who want to know where copies differ, a deleted or expired entry is told, too.
+    private func inspectionAnswer(from form: StoredForm, ofKey key: Span<UInt8>, at wall: WallTime)
+        -> CacheAnswer
+    {
+        let metadata = form.metadata
+        guard !metadata.isLive(at: wall) else { return replica.answer(from: form, ofKey: key, at: wall) }
+        return .found(
+            FoundEntry(value: [], version: metadata.version, expiry: metadata.expiry, isRemoved: true))
     }
 }

@@ -135,7 +135,8 @@ struct RepairScheduler: Sendable {
             comparison.cutoff = now.wall
             comparison.slots.begin(
                 comparing: filled, digests: digests, isHandOver: isHandOver, lostAt: outbox.lostAt,
-                hottest: isHandOver && configuration.handsOverHottestFirst ? replica.store.hottestSlots : [])
+                hottest: isHandOver && configuration.handsOverHottestFirst
+                    ? replica.store.hotKeys(limit: .max).map { KeySlot(of: $0.key.span) } : [])
             return true
         }
         return false

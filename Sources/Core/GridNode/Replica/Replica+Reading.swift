@@ -93,14 +93,6 @@ extension Replica {
         return .found(FoundEntry(value: value, version: form.metadata.version, expiry: form.metadata.expiry))
     }
 
-    /// The same for people who want to know where copies differ: a deleted or expired entry is told, too.
-    func inspectionAnswer(from form: StoredForm, ofKey key: Span<UInt8>, at wall: WallTime) -> CacheAnswer {
-        let metadata = form.metadata
-        guard !metadata.isLive(at: wall) else { return answer(from: form, ofKey: key, at: wall) }
-        return .found(
-            FoundEntry(value: [], version: metadata.version, expiry: metadata.expiry, isRemoved: true))
-    }
-
     /// Keeps a near copy of what a read found, unless the slot was written here since it had `revision`.
     func keepCopy(of answer: CacheAnswer, forKey key: [UInt8], readAsOf revision: UInt64, at wall: WallTime) {
         guard case .found(let entry) = answer, recentWrites.revision(of: KeySlot(of: key.span)) == revision

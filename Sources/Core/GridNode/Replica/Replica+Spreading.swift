@@ -51,7 +51,8 @@ extension Replica {
             if latest === write.ownership {
                 for owner in owners { send(to: owner, in: latest) }
             } else {
-                for owner in recipients(of: write, owners, in: latest) { send(to: owner, in: latest) }
+                let change = OwnershipChange(from: write.ownership, to: latest)
+                for owner in change.recipients(owners, in: write.slot) { send(to: owner, in: latest) }
             }
             // Once the entry is in the outboxes of an ownership, whoever publishes the next one takes care of it.
         } while latest !== ownership
@@ -60,16 +61,6 @@ extension Replica {
                 pending: full.statistics.carriedByteCount, maximum: full.limits.carriedByteCount)
         }
         return full == nil ? woken : woken + latest.tellOfGap(in: write.slot)
-    }
-
-    /// The owners that are named as they are known to `ownership`, and those who own the key only there.
-    private func recipients(
-        of write: AcceptedWrite, _ owners: some Collection<UInt16>, in ownership: Ownership
-    ) -> [UInt16] {
-
-        let named = owners.compactMap { ownership.table.index(of: write.ownership.table.members[Int($0)].id) }
-        let change = OwnershipChange(from: write.ownership, to: ownership)
-        return named + change.newOwners(of: write.slot).filter { !named.contains($0) }
     }
 
     private func enqueue(_ write: AcceptedWrite, key: [UInt8], into outbox: Outbox) -> Outbox.Admission {
