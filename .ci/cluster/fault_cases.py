@@ -11,6 +11,7 @@ from http import HTTPStatus
 from fault_load import Mixture
 from node import Node, wait_for
 from recorder import BALLAST
+from resp import encode
 from trial import NAMES, Trial
 from wall_clock import CACHE_SECONDS, WallClock
 
@@ -117,6 +118,8 @@ def pause_and_forget(trial: Trial) -> None:
     # What has been read outlasts the entries that the node receives when it returns.
     for _ in range(2):
         trial.client.read(paused, deleted + overwritten)
+    waiting = paused.resp()
+    waiting.expect("PONG", "PING")
     time.sleep(1)
     trial.begin_fault()
     paused.process.send_signal(signal.SIGSTOP)
@@ -128,7 +131,13 @@ def pause_and_forget(trial: Trial) -> None:
     trial.client.write(others[2], ballast)
     trial.client.delete(others[2], ballast)
     trial.fill(others, trial.vary(1.5), passes=3)
-    paused.process.send_signal(signal.SIGCONT)
+    # An edit of an outdated copy would give it a new stamp. These are the first thing that the node sees.
+    edited = deleted[:200] + overwritten[:200]
+    with closing(waiting):
+        waiting.socket.sendall(b"".join(encode(("EXPIRE", key, 3600)) for key in edited))
+        paused.process.send_signal(signal.SIGCONT)
+        for _ in edited:
+            waiting.read()
     trial.finish()
 
 

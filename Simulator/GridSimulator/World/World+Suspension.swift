@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridNode
 
 /// Processes that stand still, or crawl.
 extension World {
@@ -21,6 +22,7 @@ extension World {
     func pause(_ member: SimulatedMember, _ length: Duration) {
         guard member.life != nil else { return }
         disturb([member], until: now + length)
+        if !member.isPaused(at: now) { member.life?.replica.stalls.begin(at: member.wall(at: now)) }
         member.pausedUntil = max(member.pausedUntil ?? now, now + length)
         history.longestPause = max(history.longestPause, length)
         excuseOperations(of: member)
@@ -31,6 +33,7 @@ extension World {
         guard let end = member.pausedUntil, end <= now else { return }
         member.pausedUntil = nil
         note("\(member.name) resumes", .pause, by: member.index)
+        member.life?.replica.stalls.noteRunning(at: member.wall(at: now))
         let deferred = member.deferred
         member.deferred = []
         for event in deferred { handle(event) }

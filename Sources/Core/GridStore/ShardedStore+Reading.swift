@@ -1,5 +1,5 @@
 package import GridDeterminism
-package import GridIdentity
+import GridIdentity
 
 extension ShardedStore {
     /// Calls `body` with the value of a live entry, not compressed, and marks the entry as used; returns whether there is one.

@@ -326,11 +326,13 @@ final class ControlDriver: @unchecked Sendable {
         sweepTimer = timer
         timer.onFire = { [weak self, weak timer] in
             guard let self, let timer else { return }
+            replica.stalls.noteRunning(at: replica.wall)
             reviewClock(of: replica)
             let pause = loop.withoutHurry { sweepExpired(of: replica) }
             publishStatistics()
             timer.arm(at: SystemClock().monotonic + pause)
         }
+        replica.stalls.begin(at: replica.wall)
         timer.arm(at: loop.now + Self.sweepInterval)
     }
 

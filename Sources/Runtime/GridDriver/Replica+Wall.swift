@@ -6,8 +6,11 @@ extension Replica {
     /// The time that this node goes by: the machine's wall clock, unless that is behind the cluster's.
     package var wall: WallTime {
         let clock = SystemClock()
-        guard clusterTime.isFollowed else { return clock.wall }
-        return clusterTime.adjust(Moment(instant: clock.monotonic, wall: clock.wall)).wall
+        let wall =
+            clusterTime.isFollowed
+            ? clusterTime.adjust(Moment(instant: clock.monotonic, wall: clock.wall)).wall : clock.wall
+        stalls.noteRunning(at: wall)
+        return wall
     }
 
     /// Whether ``wall`` has reached `time`; see ``GridRuntime/SystemClock/hasPassed(_:)``.

@@ -18,6 +18,7 @@ package final class Replica: Sendable {
     package let store: ShardedStore
     package let clock: HybridLogicalClock
     package let clusterTime: ClusterTime
+    package let stalls: StallWatch
 
     /// Copies of what others own.
     package let hotCache: HotCache
@@ -54,6 +55,7 @@ package final class Replica: Sendable {
         self.store = store
         self.clock = clock
         clusterTime = ClusterTime(maximumOffset: clock.maximumOffset)
+        stalls = StallWatch(primacy, clock)
         self.hotCache = hotCache
         self.readsFromPrimary = readsFromPrimary
         readable = readsFromPrimary ? primacy.confirmed : slots.owned

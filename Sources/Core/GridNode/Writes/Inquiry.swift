@@ -46,6 +46,8 @@ struct Testimony: Hashable, Sendable {
     var marks: [Lineage.Mark] = []
     /// Whether it would know of an entry.
     var isSettled = false
+    /// Whether the asker has missed changes, and the witness may have evicted one that replaced what the asker holds.
+    var mayHaveReplaced = false
     var leftovers = Leftovers.nowhere
     /// `nil` unless it was asked for.
     var watermark: Watermark?
@@ -90,6 +92,11 @@ extension Testimony {
             testimony.entry = StoredForm(metadata: metadata, copying: stored)
             if replica.kinship.isOld(metadata.version, at: wall) { testimony.marks = marks }
         }
+        if !testimony.holdsKey, inquiry.wantsEntry, let known = inquiry.known,
+            asker.flatMap(ownership.outbox)?.isDoubted(slot) == true
+        {
+            testimony.mayHaveReplaced = replica.store.evictedStamp(in: slot) > known.timestamp.packed
+        }
         return testimony
     }
 }
@@ -108,6 +115,7 @@ private enum InquiryFlags {
     static let claimsSlot: UInt8 = 16
     static let isConfirmed: UInt8 = 32
     static let namesOther: UInt8 = 64
+    static let mayHaveReplaced: UInt8 = 128
 
     static func byte(_ flags: (UInt8, Bool)...) -> UInt8 { flags.reduce(0) { $1.1 ? $0 | $1.0 : $0 } }
 }
@@ -137,6 +145,7 @@ extension WireWriter {
                     (InquiryFlags.holdsKey, testimony.holdsKey),
                     (InquiryFlags.hasEntry, testimony.entry != nil),
                     (InquiryFlags.isSettled, testimony.isSettled),
+                    (InquiryFlags.mayHaveReplaced, testimony.mayHaveReplaced),
                     (InquiryFlags.hasWatermark, testimony.watermark != nil)))
         if case .other(let member) = testimony.primary { write(member) }
         if let watermark = testimony.watermark {
@@ -166,7 +175,8 @@ extension WireReader {
     mutating func readTestimony() throws(WireError) -> Testimony {
         let flags = try readUInt8()
         var testimony = Testimony(
-            holdsKey: flags & InquiryFlags.holdsKey != 0, isSettled: flags & InquiryFlags.isSettled != 0)
+            holdsKey: flags & InquiryFlags.holdsKey != 0, isSettled: flags & InquiryFlags.isSettled != 0,
+            mayHaveReplaced: flags & InquiryFlags.mayHaveReplaced != 0)
         if flags & InquiryFlags.claimsSlot != 0 {
             testimony.primary = .witness(isConfirmed: flags & InquiryFlags.isConfirmed != 0)
         }

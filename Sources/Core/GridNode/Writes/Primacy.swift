@@ -25,6 +25,7 @@ final class Primacy: Sendable {
     private let state = Locked(State())
 
     private let resigned = Atomic(false)
+    private let isShared = Atomic(false)
     private let holdEnd = Atomic<UInt64>(0)
 
     /// Whether this node may decide by `ownership`.
@@ -34,11 +35,15 @@ final class Primacy: Sendable {
 
     var hasResigned: Bool { resigned.load(ordering: .acquiring) }
 
+    /// Whether there are other members.
+    var hasRivals: Bool { isShared.load(ordering: .acquiring) }
+
     /// Keeps the slots confirmed whose owners stay the same; called before `new` is published.
     func replace(_ old: Ownership, by new: Ownership) {
         state.withLock { _ in
             guard !hasResigned else { return }
             if old !== Ownership.none { old.isReplaced.store(true, ordering: .releasing) }
+            isShared.store(new.table.members.count > 1, ordering: .releasing)
             guard new.table.members.count > 1 else { return confirmed.formUnion(SlotSet(new.primarySlots)) }
             guard confirmed.count > 0 else { return }
             let formerIndexes = new.table.indexes(in: old.table)

@@ -45,6 +45,8 @@ struct WitnessPoll: ~Copyable {
         var findings: Findings
         /// For each inquiry the newest entry that came.
         var entries: [StoredForm?]
+        /// The inquiries about whose entry here a witness has said that it may be outdated.
+        var doubtful: [Int] = []
         /// Whether anybody who answered would know of an entry.
         var isSettled: Bool
         var tally: TakeoverTally
@@ -110,6 +112,7 @@ struct WitnessPoll: ~Copyable {
             poll.round.noteAnswer(from: node, over: rpc)
             poll.tally.add(testimony, of: node)
             if testimony.isSettled { poll.isSettled = true }
+            if testimony.mayHaveReplaced { poll.doubtful.append(index) }
             let name = poll.inquiries[index].key
             let slot = KeySlot(of: name.span)
             if testimony.holdsKey, !poll.round.ownership.table.owns(node, slot) {
@@ -235,7 +238,10 @@ struct WitnessPoll: ~Copyable {
         }
         let isCurrent = mergeEntries(of: poll, at: now.wall)
         if case .copying(let answer) = poll.reason { return .answer(order, .decided(answer)) }
-        guard isCurrent else { return .retry(order, after: .again) }
+        // After a stall the others have closed their connections, and they alone know what has happened meanwhile.
+        let isHasty =
+            !poll.round.missed.isEmpty && !order.decision.isBlind && replica.stalls.isRecovering(at: now.wall)
+        guard isCurrent, !isHasty else { return .retry(order, after: .again) }
         let lacksEntry = zip(poll.inquiries, poll.entries).contains {
             $0.wantsEntry && $0.known == nil && $1 == nil
         }
@@ -255,6 +261,13 @@ struct WitnessPoll: ~Copyable {
     /// Returns `false` when an entry has left the store during the poll, which may have been newer than what the witnesses told.
     private func mergeEntries(of poll: Poll, at wall: WallTime) -> Bool {
         let store = replica.store
+        for index in poll.doubtful where poll.entries[index] == nil {
+            let inquiry = poll.inquiries[index]
+            let held = store.metadata(forKey: inquiry.key.span, in: KeySlot(of: inquiry.key.span))
+            if let known = inquiry.known, held?.isTombstone == false {
+                store.evict(inquiry.key.span, upTo: known)
+            }
+        }
         for (inquiry, entry) in zip(poll.inquiries, poll.entries) where inquiry.wantsEntry {
             let slot = KeySlot(of: inquiry.key.span)
             if store.metadata(forKey: inquiry.key.span, in: slot) == nil,

@@ -1,0 +1,69 @@
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+import Testing
+
+@testable import GridNode
+
+@Suite("A primary whose process has stood still")
+struct StallTests {
+    private let cluster = PlaneCluster(2)
+    private let key: [UInt8]
+
+    /// The other owner has changed the key meanwhile.
+    init() {
+        key = cluster.key(ownedBy: [0, 1])
+        cluster.warmUp()
+        cluster.plant("100", key, at: 0, age: .seconds(60))
+        cluster.plant("500", key, at: 1, age: .seconds(30))
+    }
+
+    private func stall(for length: Duration) {
+        let (stalls, wall) = (cluster.replicas[0].stalls, cluster.wire.moment(of: 0).wall)
+        stalls.begin(at: wall - length)
+        stalls.noteRunning(at: wall)
+    }
+
+    @Test(
+        "It asks the other owners before an edit, unless the stall was short",
+        arguments: [(300, "501"), (299, "101")])
+    func asks(milliseconds: Int, expected: String) {
+        stall(for: .milliseconds(milliseconds))
+
+        cluster.wait(for: incrementing(key), at: 0)
+
+        #expect(cluster.held(key, at: 0) == expected)
+    }
+
+    @Test("It does not decide alone because a connection has ended")
+    func reconnects() {
+        stall(for: .seconds(5))
+        cluster.wire.stations[1].isDeaf = true
+        let operation = cluster.begin(incrementing(key), at: 0)
+
+        cluster.wire.cut(1)
+        cluster.wire.undeafen(1)
+        cluster.wire.advance(by: .milliseconds(500))
+
+        #expect(cluster.answer(to: operation, at: 0) != nil)
+        #expect(cluster.held(key, at: 0) == "501")
+    }
+
+    @Test("It gives up a value whose replacement it has missed and the other owner has evicted")
+    func evicted() throws {
+        var limits = Outbox.Limits()
+        limits.keyCount = 0
+        let cluster = PlaneCluster(2, limits: limits)
+        cluster.plant("100", key, at: 0, age: .seconds(60))
+        cluster.plant("500", key, at: 1, age: .seconds(30))
+        _ = try #require(cluster.replicas[1].ownership.outboxes[0]).enqueue(key, in: KeySlot(of: key.span))
+        cluster.evict(key, at: 1)
+        cluster.replicas[0].primacy.doubt(nil, at: cluster.replicas[0].clock.latest)
+
+        cluster.wait(for: incrementing(key), at: 0)
+
+        #expect(cluster.held(key, at: 0) == "1")
+    }
+}
