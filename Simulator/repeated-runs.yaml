@@ -243,3 +243,6 @@ runs:
   - scenario: Simulator/regressions/random-90412.json
     seed: 90412
     cause: a node left while an order of its user was overdue at a primary that left too
+  - scenario: Simulator/regressions/random-121426.json
+    seed: 121426
+    cause: a member that had been away handed an outdated value to a new owner before it was told to discard it

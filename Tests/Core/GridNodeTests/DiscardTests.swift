@@ -34,6 +34,31 @@ struct DiscardTests {
         #expect(outbox.statistics.isEmpty)
     }
 
+    @Test(
+        "A new owner that was handed such a value gives it up, too",
+        arguments: [(true, nil), (false, "old")] as [(Bool, String?)])
+    func handedOver(isNew: Bool, expected: String?) throws {
+        let cluster = PlaneCluster(3, replicaCount: 3)
+        let key = bytes("key")
+        let slot = SlotSet([KeySlot(of: key.span)])
+        func compare(from source: Int, to target: Int, for reason: RepairReason) throws {
+            let outbox = try #require(cluster.replicas[source].ownership.outboxes[target])
+            if source == 0 { outbox.noteMissed(slot) }
+            _ = outbox.enqueue(slot, for: reason)
+            cluster.wire.run(source) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+            cluster.wire.advance(by: .seconds(1))
+        }
+        cluster.plant("old", key, at: 1, age: .seconds(60))
+        cluster.plant("new", key, at: 0, age: .seconds(30))
+        cluster.evict(key, at: 0)
+        try compare(from: 1, to: 2, for: isNew ? .handOver : .repair)
+        try #require(cluster.held(key, at: 2) == "old")
+
+        try compare(from: 0, to: 1, for: .repair)
+
+        #expect(cluster.held(key, at: 2) == expected)
+    }
+
     @Test("A poll does not take such a value back from an owner that has missed changes")
     func poll() throws {
         var limits = Outbox.Limits()

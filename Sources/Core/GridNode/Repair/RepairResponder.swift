@@ -95,6 +95,7 @@ struct RepairResponder {
     func serveDiscards(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
+        var changed = SlotSet()
         for request in try reader.readEntryRequests() {
             var cursor: ScanCursor? = .start
             while let position = cursor {
@@ -107,7 +108,12 @@ struct RepairResponder {
                     doomed.append(([UInt8](copying: key), metadata.version))
                 }
                 for (key, version) in doomed { replica.store.evict(key.span, upTo: version) }
+                if !doomed.isEmpty { changed.insert(request.slot) }
             }
+        }
+        let asker = rpc.links.peer(of: message.link)
+        for case let outbox? in replica.ownership.outboxes where !changed.isEmpty && outbox.peer != asker {
+            rpc.effects.wake(outbox, after: outbox.retract(changed, at: now.wall))
         }
         rpc.reply(kind: DataKind.discardAnswer, to: message.header.request, on: message.link, at: now) { _ in
         }

@@ -131,6 +131,7 @@ struct RepairScheduler: Sendable {
             comparison.missed = comparison.missed.intersection(filled)
             outbox.finishComparison(ofEmpty: batch.slots.subtracting(filled), isHandOver: isHandOver)
             guard !filled.isEmpty else { continue }
+            if isHandOver { outbox.noteHandOver(of: filled, at: now.wall) }
             // Whatever has not ended yet counts.
             comparison.cutoff = now.wall
             comparison.slots.begin(

@@ -176,6 +176,16 @@ package final class Outbox: Sendable {
 
     package func noteMissed(_ slots: SlotSet) { state.withLock { $0.noteMissed(slots) } }
 
+    /// These slots are about to be handed over to the owner.
+    package func noteHandOver(of slots: SlotSet, at wall: WallTime) {
+        state.withLock { $0.noteHandOver(of: slots, at: wall) }
+    }
+
+    /// This node has discarded values of these slots as outdated; an owner that was handed the slots lately has to do the same.
+    package func retract(_ slots: SlotSet, at wall: WallTime) -> Admission {
+        state.withLock { $0.retract(slots, at: wall) }
+    }
+
     /// Whether the owner may hold values of the slot that changes have replaced which it missed by a fault.
     package func isDoubted(_ slot: KeySlot) -> Bool {
         state.withLock { $0.isDoubted(slot, wasLost: lostAt != .zero) }

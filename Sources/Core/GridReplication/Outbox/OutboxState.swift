@@ -65,6 +65,9 @@ struct OutboxState: Sendable {
         }
     }
 
+    /// Longer than the other owners take to compare all slots with a member that has returned.
+    private static let handOverMemory = Duration.seconds(600)
+
     private let limits: Outbox.Limits
     private var keys = OrderedKeyMap<Waiting>()
     private var carriedByteCount = 0
@@ -76,6 +79,8 @@ struct OutboxState: Sendable {
     private var missed = SlotSet()
     /// Those of them that are being compared.
     private var doubted = SlotSet()
+    /// The slots whose handoff to the owner has begun lately, and until when that counts.
+    private var handedOver = (slots: SlotSet(), until: WallTime(milliseconds: 0))
     /// What comparisons found that the owner lacks, or what it asked for.
     private var deliveries = Deliveries()
     /// The slots that were handed over, and of which the owner lacks nothing; it does not know yet.
@@ -296,6 +301,19 @@ struct OutboxState: Sendable {
     // MARK: Comparing
 
     mutating func noteMissed(_ slots: SlotSet) { missed.formUnion(slots) }
+
+    mutating func noteHandOver(of slots: SlotSet, at wall: WallTime) {
+        handedOver = (
+            wall < handedOver.until ? handedOver.slots.union(slots) : slots, wall + Self.handOverMemory
+        )
+    }
+
+    mutating func retract(_ discarded: SlotSet, at wall: WallTime) -> Outbox.Admission {
+        guard wall < handedOver.until else { return .queued }
+        let tainted = discarded.intersection(handedOver.slots)
+        missed.formUnion(tainted)
+        return enqueue(tainted, for: .repair)
+    }
 
     /// Removes and returns those of `slots` that are missed.
     mutating func takeMissed(among slots: SlotSet) -> SlotSet {
