@@ -4,9 +4,6 @@ package import GridReplication
 
 /// Commands that were queued, and messages that must not come between their replies.
 extension CommandSession {
-    /// So many messages wait for the end of a transaction; further ones are lost.
-    private static let maximumWaitingMessageCount = 1_024
-
     /// Begins the next command of the transaction, or ends it.
     mutating func beginQueuedCommand(at now: WallTime) -> SessionStep? {
         if client.reply.heldByteCount > client.configuration.maximumReplyByteCount {
@@ -53,9 +50,7 @@ extension CommandSession {
     }
 
     private mutating func pushWaitingMessages() {
-        let messages = waitingMessages
-        waitingMessages = []
-        for (message, pattern) in messages { push(message, matching: pattern) }
+        for (message, pattern) in heldPushes.takeMessages() { push(message, matching: pattern) }
     }
 
     /// Whether what is written now would come between replies, or be thrown away with one.
@@ -71,12 +66,7 @@ extension CommandSession {
     ///
     /// Between the replies of a transaction it waits. It may come when the client has just stopped listening.
     package mutating func push(_ message: ChannelMessage, matching pattern: GlobPattern?) {
-        guard !mustWait else {
-            if waitingMessages.count < Self.maximumWaitingMessageCount {
-                waitingMessages.append((message, pattern))
-            }
-            return
-        }
+        guard !mustWait else { return heldPushes.hold(message, matching: pattern) }
         let isWanted =
             pattern.map { client.subscriptions.patterns.contains($0) }
             ?? client.subscriptions.channels.contains(message.channel)

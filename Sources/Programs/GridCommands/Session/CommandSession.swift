@@ -60,10 +60,7 @@ package struct CommandSession: ~Copyable {
     var callBeganAt: Instant?
     /// What a command needs further after its first answers.
     private var followUp: CommandOutcome?
-    /// Messages that came between the replies of a transaction.
-    var waitingMessages: [(ChannelMessage, pattern: GlobPattern?)] = []
-    /// Keys that changed while a command was carried out.
-    var invalidations: [Invalidation] = []
+    var heldPushes = HeldPushes()
 
     /// The outboxes that have something to send since they were looked at last.
     package var wokenOutboxes: [Outbox] = []
@@ -146,7 +143,7 @@ package struct CommandSession: ~Copyable {
             if hasWaited, followUp == nil { noteDuration(at: now) }
             if callBeganAt != nil || client.reply.hasErrors { endCall() }
             if client.reply.isMuted { forgetReply() }
-            if !invalidations.isEmpty, !isWithinCommand { writeInvalidations() }
+            if heldPushes.hasInvalidations, !isWithinCommand { writeInvalidations() }
             if case .closing = phase { return .close }
             if case .aborted = phase { return .abort }
             guard outputByteCount < client.configuration.outputHighWaterByteCount else {

@@ -83,9 +83,6 @@ extension CommandTable {
 
 /// What clients are told of the keys that they keep.
 extension CommandSession {
-    /// When more wait for the end of a command, the client is told to forget everything instead.
-    private static var maximumWaitingInvalidationCount: Int { 256 }
-
     /// Whether the client wants to hear of all keys with some prefixes.
     package var tracksPrefixes: Bool { client.tracking.mode == .broadcast }
 
@@ -95,18 +92,13 @@ extension CommandSession {
     package mutating func push(_ invalidation: Invalidation) {
         // Nobody may fill the connections of other users.
         guard invalidation.redirectingUser.map({ $0 == client.user?.name }) ?? true else { return }
-        if invalidations.count == Self.maximumWaitingInvalidationCount {
-            invalidations = Set(invalidations.map(\.redirectingUser)).map {
-                Invalidation(of: nil, redirectingUser: $0)
-            }
-        }
-        invalidations.append(invalidation)
+        heldPushes.hold(invalidation)
         if !isWithinCommand { writeInvalidations() }
     }
 
     /// Writes what waited for the end of a command.
     mutating func writeInvalidations() {
-        for invalidation in exchange(&invalidations, with: []) {
+        for invalidation in heldPushes.takeInvalidations() {
             if invalidation.redirectingUser != nil {
                 client.write(invalidation)
             } else {

@@ -1,0 +1,34 @@
+import GridCollections
+import GridReplication
+
+/// Messages and invalidations that wait for the end of a command, because they must not come between its replies.
+struct HeldPushes {
+    /// Further messages are lost.
+    private static let maximumMessageCount = 1_024
+    /// When more wait, the client is told to forget all keys instead.
+    private static let maximumInvalidationCount = 256
+
+    private var messages: [(ChannelMessage, pattern: GlobPattern?)] = []
+    private var invalidations: [Invalidation] = []
+
+    var hasInvalidations: Bool { !invalidations.isEmpty }
+
+    mutating func hold(_ message: ChannelMessage, matching pattern: GlobPattern?) {
+        if messages.count < Self.maximumMessageCount { messages.append((message, pattern)) }
+    }
+
+    mutating func hold(_ invalidation: Invalidation) {
+        if invalidations.count == Self.maximumInvalidationCount {
+            invalidations = Set(invalidations.map(\.redirectingUser)).map {
+                Invalidation(of: nil, redirectingUser: $0)
+            }
+        }
+        invalidations.append(invalidation)
+    }
+
+    mutating func takeMessages() -> [(ChannelMessage, pattern: GlobPattern?)] {
+        exchange(&messages, with: [])
+    }
+
+    mutating func takeInvalidations() -> [Invalidation] { exchange(&invalidations, with: []) }
+}
