@@ -8,7 +8,7 @@ struct ClusterTests {
     @Test("What is written through one node is read through the others", arguments: Proof.Kind.allCases)
     func replication(kind: Proof.Kind) async throws {
         let proof = try await Proof(kind)
-        let nodes = try await Self.cluster(proving: proof)
+        let nodes = try await Self.cluster(proving: proof, writeTimeout: Self.burstTimeout)
         defer { withExtendedLifetime(nodes) {} }
         let clients = try await Self.clients(of: nodes)
         let keys = (0..<300).map { "key:\($0)" }
@@ -68,7 +68,7 @@ struct ClusterTests {
         arguments: Proof.Kind.allCases)
     func leave(kind: Proof.Kind) async throws {
         let proof = try await Proof(kind)
-        let nodes = try await Self.cluster(proving: proof)
+        let nodes = try await Self.cluster(proving: proof, writeTimeout: Self.burstTimeout)
         defer { withExtendedLifetime(nodes) {} }
         let clients = try await Self.clients(of: nodes)
         let keys = (0..<200).map { "last:\($0)" }
@@ -95,7 +95,7 @@ struct ClusterTests {
         "A rolling restart loses nothing, even with one copy of each key", arguments: Proof.Kind.allCases)
     func rollingRestart(kind: Proof.Kind) async throws {
         let proof = try await Proof(kind)
-        var nodes = try await Self.cluster(copies: 1, proving: proof)
+        var nodes = try await Self.cluster(copies: 1, proving: proof, writeTimeout: Self.burstTimeout)
         defer { withExtendedLifetime(nodes) {} }
         let keys = (0..<500).map { "rolling:\($0)" }
         let writer = try await nodes[0].connect()
@@ -120,7 +120,7 @@ struct ClusterTests {
     @Test("A rolling restart of five nodes under load loses no write, and no read misses")
     func rollingRestartUnderLoad() async throws {
         let names = ["alpha", "beta", "gamma", "delta", "epsilon"]
-        var nodes = try await Self.cluster(names)
+        var nodes = try await Self.cluster(names, writeTimeout: Self.burstTimeout)
         defer { withExtendedLifetime(nodes) {} }
         let known = (0..<200).map { "known:\($0)" }
         _ = try await nodes[0].connect().pipeline(known.map { ["SET", $0, $0] })
@@ -205,18 +205,22 @@ struct ClusterTests {
 
     // MARK: Support
 
+    /// The writes of a pipeline share one timeout, and debug builds on a busy machine take a second for some hundred.
+    private static let burstTimeout = "5s"
+
     /// Starts nodes and waits until each knows all.
     private static func cluster(
-        _ names: [String] = ["alpha", "beta", "gamma"], copies: Int = 3, proving proof: Proof? = nil
+        _ names: [String] = ["alpha", "beta", "gamma"], copies: Int = 3, proving proof: Proof? = nil,
+        writeTimeout: String = "1s"
     ) async throws -> [ServerProcess] {
-        let first = try ServerProcess.node(names[0], proving: proof, "--replica-count", "\(copies)")
+        func start(_ name: String, seeds: [String]) throws -> ServerProcess {
+            try ServerProcess.node(
+                name, seeds: seeds, proving: proof, "--replica-count", "\(copies)", "--write-timeout",
+                writeTimeout)
+        }
+        let first = try start(names[0], seeds: [])
         let seed = try await first.peerAddress()
-        let nodes =
-            try [first]
-            + names.dropFirst().map { name in
-                try ServerProcess.node(
-                    name, seeds: [seed], proving: proof, "--replica-count", "\(copies)")
-            }
+        let nodes = try [first] + names.dropFirst().map { try start($0, seeds: [seed]) }
         for node in nodes {
             try await node.waitFor("node.ready", within: .seconds(30))
             let client = try await node.connect()
