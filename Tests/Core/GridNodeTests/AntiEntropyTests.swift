@@ -73,6 +73,23 @@ struct AntiEntropyTests {
         #expect(messageCount(cluster) == count + 2)
     }
 
+    @Test("Slots that differ by writes on their way are not compared, and a loss among them is")
+    func writesInFlight() throws {
+        let cluster = PlaneCluster(2)
+        let keys = (0..<200).map { bytes("key \($0)") }
+        for key in keys { cluster.plant("v", key, at: 0, age: .seconds(1)) }
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
+
+        _ = outbox.requestCheck()
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        cluster.wire.advance(by: .milliseconds(30))
+        for key in keys.dropFirst() { cluster.plant("v", key, at: 1, age: .milliseconds(1_030)) }
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(cluster.wire.stations[0].machine.statistics.differingSlotCount == 1)
+        #expect(cluster.held(keys[0], at: 1) == "v")
+    }
+
     @Test("A deletion that an owner missed reaches it")
     func deletion() throws {
         let cluster = PlaneCluster(2)

@@ -39,6 +39,10 @@ struct RepairScheduler: Sendable {
 
     /// How many versions of a slot are listed; larger slots are sent as a whole.
     static let maximumVersionCount = 1 << 18
+    /// When a check finds more slots than this, most of them differ by writes that are on their way, and it is repeated.
+    static let maximumCertainCount = 32
+    /// How long these writes are given to arrive.
+    private static let recheckDelay = Duration.milliseconds(50)
 
     private let outbox: Outbox
     private let replica: Replica
@@ -46,6 +50,8 @@ struct RepairScheduler: Sendable {
     private var comparison = Comparison()
     /// The slots with evictions that the latest check had compared.
     private var evicted = SlotSet()
+    /// What a check found that is to be repeated, and when.
+    private var firstLook: (differing: SlotSet, at: Moment)?
     private var patience = BatchPatience()
 
     init(for outbox: Outbox, replica: Replica, configuration: DataPlaneConfiguration) {
@@ -67,6 +73,9 @@ struct RepairScheduler: Sendable {
             return ask(DataKind.discard, over: &rpc, at: now) { $0.write(requests) }
         }
         if comparison.slots.isEmpty, !takeUpSlots(at: now) {
+            if let firstLook, now.instant < firstLook.at.instant + Self.recheckDelay {
+                return configuration.batchWindow
+            }
             return outbox.takeCheck() ? check(over: &rpc, at: now) : nil
         }
         let (questions, cutoff) = (comparison.slots.ask(), comparison.cutoff)
@@ -148,8 +157,12 @@ struct RepairScheduler: Sendable {
         let seconds = (now.wall + SharedDigest.margin).milliseconds / 1_000
         let cutoff = WallTime(milliseconds: seconds * 1_000)
         guard let checked = RepairResponder(replica: replica).digest(sharedWith: outbox.peer, asOf: cutoff)
-        else { return nil }
+        else {
+            firstLook = nil
+            return nil
+        }
         guard !checked.slots.isEmpty else {
+            firstLook = nil
             _ = outbox.finishCheck(differing: SlotSet(), evicted: [], at: now.wall)
             return nil
         }
@@ -176,7 +189,7 @@ struct RepairScheduler: Sendable {
 
     private mutating func abandon() {
         outbox.noteMissed(comparison.missed)
-        comparison = Comparison()
+        (comparison, firstLook) = (Comparison(), nil)
         outbox.abandonComparison()
     }
 
@@ -185,6 +198,7 @@ struct RepairScheduler: Sendable {
     /// Has the slots compared that a check found to differ; returns how many they are.
     private mutating func learn(_ answer: DigestAnswer, at now: Moment) -> Int {
         guard let (slots, digest) = comparison.checked.take() else { return 0 }
+        let first = firstLook.take()
         let marks: [UInt16]? =
             switch answer {
             case .same: digest.marks
@@ -192,9 +206,17 @@ struct RepairScheduler: Sendable {
             case .different, .incomplete: nil
             }
         guard let marks else { return 0 }
-        let differing = SlotSet(digest.differences(from: marks).map { slots[$0] })
+        var differing = SlotSet(digest.differences(from: marks).map { slots[$0] })
+        if let first {
+            differing = differing.intersection(first.differing)
+        } else if differing.count > Self.maximumCertainCount {
+            // Comparing a slot takes a pass over the index of its shard.
+            firstLook = (differing, now)
+            _ = outbox.requestCheck()
+            return 0
+        }
         let uncertain = digest.differences(from: marks, withEvictions: true).map { slots[$0] }
-        evicted = outbox.finishCheck(differing: differing, evicted: uncertain, at: now.wall)
+        evicted = outbox.finishCheck(differing: differing, evicted: uncertain, at: (first?.at ?? now).wall)
         return differing.count
     }
 
