@@ -105,6 +105,16 @@ package struct OrderedKeyMap<Value: Sendable>: Sendable {
         isEmpty ? nil : entries[first...].first { $0.value != nil }?.value
     }
 
+    /// Calls `body` with the keys that were inserted first, at most `limit` of them.
+    @inlinable
+    package func forFirstKeys(_ limit: Int, _ body: (Span<UInt8>) -> Void) {
+        for position in first..<Swift.min(entries.count, first + limit) {
+            let key = entries[position].key
+            // A hole has no key.
+            if !key.isEmpty { body(key.span) }
+        }
+    }
+
     /// Removes and returns the key that was inserted first.
     @inlinable
     package mutating func popFirst() -> (key: [UInt8], value: Value)? {

@@ -222,9 +222,13 @@ package final class Outbox: Sendable {
     ) -> BatchContent? {
         var composer = BatchComposer(
             byteLimit: byteLimit, allowsDeltas: allowsDeltas, itemCount: state.withLock { $0.waitingCount })
-        while !composer.isFull,
-            let item = state.withLock({ $0.takeNext(into: batch, includingSlots: includesSlots) })
-        {
+        while !composer.isFull {
+            let beginsGroup = composer.content.keyCount.isMultiple(of: 16)
+            let item = state.withLock { state in
+                if beginsGroup { state.prefetchNext(in: store) }
+                return state.takeNext(into: batch, includingSlots: includesSlots)
+            }
+            guard let item else { break }
             composer.add(item, from: store)
         }
         guard !composer.isEmpty else { return nil }

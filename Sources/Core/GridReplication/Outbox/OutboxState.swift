@@ -108,7 +108,7 @@ struct OutboxState: Sendable {
 
     /// How much can be sent at once; slots have to be compared first.
     var waitingCount: Int {
-        keys.count + slotCountToSend + (complete.isEmpty ? 0 : 1) + (slots[.gap].isEmpty ? 0 : 1)
+        keys.count + slotCountToSend + (complete.isEmpty ? 0 : 1) + (slots.hasGaps ? 1 : 0)
     }
 
     /// Of how many slots entries wait to be sent, the one that was sent in part included.
@@ -355,6 +355,18 @@ struct OutboxState: Sendable {
 
     // MARK: Taking
 
+    /// Has the entries of the next 16 keys fetched from memory together; another core may have written them.
+    func prefetchNext(in store: ShardedStore) {
+        guard keys.count > 1 else { return }
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        var count = 0
+        keys.forFirstKeys(fingerprints.count) { key in
+            fingerprints[count] = store.fingerprint(of: key)
+            count += 1
+        }
+        store.prefetch(fingerprints.span.extracting(first: count))
+    }
+
     /// Returns what is to be sent next and remembers it as in flight in `batch`.
     ///
     /// Both at once: whoever asks for what is carried finds an entry here until the owner has confirmed it.
@@ -391,7 +403,7 @@ struct OutboxState: Sendable {
             return .carried(key: key, waiting.slot, form, isRepetition: isRepetition)
         }
         takenNumber = .max
-        if !slots[.gap].isEmpty { return .gaps(slots.takeGaps()) }
+        if slots.hasGaps { return .gaps(slots.takeGaps()) }
         guard includingSlots else { return nil }
         if let item = scan {
             scan = nil

@@ -50,6 +50,8 @@ struct RepairQueue: Sendable {
         count - self[.doubt].count - (current.reason == .doubt ? current.slots.count : 0)
     }
 
+    var hasGaps: Bool { !waiting.span[RepairReason.gap.rawValue].isEmpty }
+
     var hasSuspicions: Bool { !self[.suspicion].isEmpty || !checkedSuspicions.isEmpty }
 
     mutating func insert(_ slot: KeySlot, for reason: RepairReason) { self[reason].insert(slot) }
