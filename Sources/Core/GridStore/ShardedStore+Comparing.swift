@@ -49,21 +49,7 @@ extension ShardedStore {
     ///
     /// - Complexity: O(entries of the shard), without touching most of them.
     package func keyVersions(of slot: KeySlot, asOf cutoff: WallTime, limit: Int) -> [KeyVersion]? {
-        var versions: [KeyVersion] = []
-        var cursor: ScanCursor? = .start
-        while let position = cursor {
-            guard versions.count <= limit else { return nil }
-            cursor = shard(of: slot).withLock { shard in
-                shard.table.directory.scan(slotIndex: slot.index, from: position, hiding: shared.fences) {
-                    entry, _ in
-                    if shard.table.isRemembered(entry, at: cutoff) { versions.append(entry.keyVersion) }
-                }
-            }
-        }
-        guard versions.count <= limit else { return nil }
-        versions.sort()
-        // An entry may be met twice while others are written.
-        return versions.indices.filter { $0 == 0 || versions[$0] != versions[$0 - 1] }.map { versions[$0] }
+        shard(of: slot).keyVersions(of: slot, asOf: cutoff, limit: limit, hiding: shared.fences)
     }
 
     /// The packed stamp up to which a slot may have lost entries for lack of room; zero if it has lost none.
@@ -88,5 +74,28 @@ extension ShardedStore {
     /// The node wants everything of a slot that it has lost, because it has become an owner.
     package func forgetEvictions(in slot: KeySlot) {
         shard(of: slot).withLock { $0.table.digests.forgetEvictions(slotIndex: slot.index) }
+    }
+}
+
+extension LockedShard {
+    /// The lock is given up between the steps of the scan.
+    fileprivate func keyVersions(
+        of slot: KeySlot, asOf cutoff: WallTime, limit: Int, hiding fences: FenceLedger
+    ) -> [KeyVersion]? {
+        var versions: [KeyVersion] = []
+        var cursor: ScanCursor? = .start
+        while let position = cursor {
+            guard versions.count <= limit else { return nil }
+            cursor = withLock { shard in
+                shard.table.directory.scan(slotIndex: slot.index, from: position, hiding: fences) {
+                    entry, _ in
+                    if shard.table.isRemembered(entry, at: cutoff) { versions.append(entry.keyVersion) }
+                }
+            }
+        }
+        guard versions.count <= limit else { return nil }
+        versions.sort()
+        // An entry may be met twice while others are written.
+        return versions.indices.filter { $0 == 0 || versions[$0] != versions[$0 - 1] }.map { versions[$0] }
     }
 }

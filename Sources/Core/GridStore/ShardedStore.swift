@@ -51,6 +51,11 @@ package final class ShardedStore: Sendable {
         self.states = states
     }
 
+    /// What every call may retain, on whichever thread.
+    package var sharedObjects: [AnyObject] {
+        [self, reader, shared.readers, shared.keySpaces, shared.fences, shared.horizon]
+    }
+
     /// How many shards there are: the configured count, or fewer when the memory limit is small.
     package var shardCount: Int { shards.count }
 

@@ -75,13 +75,20 @@ package final class RESPServer: Sendable {
 
     /// Begins to serve clients; from any thread, after the node was started.
     ///
-    /// `completion` runs on the node's first loop.
-    package func start(on node: NodeDriver, completion: @escaping @Sendable (SocketError?) -> Void) {
+    /// `completion` runs on the node's first loop. A server that `isPermanent` is never freed, nor is its node, and serves faster.
+    package func start(
+        on node: NodeDriver, isPermanent: Bool = false, completion: @escaping @Sendable (SocketError?) -> Void
+    ) {
         let facilities = ClientFacilities(users: users, replica: node.replica)
         let administration = Administration(
             node: node, configuration: configuration, boundAddress: boundAddress, counters: counters,
             channels: channels,
             facilities: facilities)
+        if isPermanent {
+            PermanentObjects.add(
+                [node, administration, administration.trackedKeys] + node.replica.sharedObjects
+                    + facilities.sharedObjects)
+        }
         node.replica.clientAddress = announcedAddress(of: node)
         administration.observeKeys()
         node.observeChannels { [channels] message in channels.deliver(message) }

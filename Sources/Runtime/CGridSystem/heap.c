@@ -11,3 +11,10 @@ void cgrid_heap_trim(void) {
     (void)malloc_trim(0);
 #endif
 }
+
+// The runtime exports it without promising to; a program still links and runs where it is missing.
+extern void _swift_stdlib_immortalize(void *object) __attribute__((weak));
+
+void cgrid_heap_make_permanent(void *object) {
+    if (_swift_stdlib_immortalize) _swift_stdlib_immortalize(object);
+}

@@ -63,6 +63,13 @@ package final class Replica: Sendable {
         kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
     }
 
+    /// What every request may retain, on whichever thread.
+    package var sharedObjects: [AnyObject] {
+        [self, clock, clusterTime, stalls, hotCache, copyHolders, changeWatch, primacy, primacy.confirmed]
+            + [slots.owned, recentWrites, watchedAbsences, counters, backPressure, kinship]
+            + store.sharedObjects
+    }
+
     /// The ownership that was published last.
     package var ownership: Ownership { slots.ownership }
 

@@ -25,4 +25,10 @@ package final class ClientFacilities: Sendable {
         keyEvents = KeyEvents(supervision)
         pause = ClientPause(supervision)
     }
+
+    /// What every command may retain, on whichever thread.
+    package var sharedObjects: [AnyObject] {
+        [self, scripts, slowLog, latencies, monitor, keyEvents, pause, supervision]
+            + CommandTable.standard.rows
+    }
 }

@@ -32,7 +32,7 @@ struct Workspace: Sendable {
     private(set) var missingKeys: Set<[UInt8]> = []
 
     /// - Precondition: `answers` are those to reads of `keys`, and none is a failure.
-    init(_ keys: [[UInt8]], _ answers: [CacheAnswer], _ client: ClientState) {
+    init(_ keys: [[UInt8]], _ answers: [CacheAnswer], _ client: borrowing ClientState) {
         now = client.now
         maximumValueByteCount = client.configuration.limits.maximumBulkByteCount
         self.keys = keys

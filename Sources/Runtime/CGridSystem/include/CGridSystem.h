@@ -156,4 +156,9 @@ int64_t cgrid_coarse_seconds(void);
 /// A shim because only glibc has malloc_trim, and Swift's Glibc module does not declare it.
 void cgrid_heap_trim(void);
 
+/// Ends the reference counting of a Swift object, which is then never freed; does nothing where the runtime cannot.
+///
+/// A shim because Swift cannot declare a weak symbol.
+void cgrid_heap_make_permanent(void *object);
+
 #endif
