@@ -322,13 +322,14 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private mutating func beginRead(_ query: consuming ReadCoordinator.Query, at now: Moment)
         throws(OperationFailure)
     {
-        switch try router.route(&query, unless: overload, at: now) {
+        let slot = KeySlot(of: query.key.span)
+        switch try router.route(&query, in: slot, unless: overload, at: now) {
         case .answered(let answer): rpc.complete(query.id, with: answer)
         case .primary(let ownership):
-            if bundle(query, .readAtPrimary, under: ownership, at: now) { return }
+            if bundle(query, .readAtPrimary, in: slot, under: ownership, at: now) { return }
             try writes.begin(router.order(for: query, at: now), over: &rpc, at: now)
         case .owners(let ownership):
-            if bundle(query, .read, under: ownership, at: now) { return }
+            if bundle(query, .read, in: slot, under: ownership, at: now) { return }
             reads.begin(
                 query, under: ownership, until: now.instant + configuration.readTimeout, over: &rpc, at: now)
         }
@@ -336,10 +337,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
 
     /// Gives a read to the courier, if that takes it.
     private mutating func bundle(
-        _ query: borrowing ReadCoordinator.Query, _ task: Errand.Task, under ownership: Ownership,
+        _ query: borrowing ReadCoordinator.Query, _ task: Errand.Task, in slot: KeySlot,
+        under ownership: Ownership,
         at now: Moment
     ) -> Bool {
-        let slot = KeySlot(of: query.key.span)
         guard configuration.bundlesRequests, query.level == .one, query.floor == nil, query.trace == nil,
             query.copyRevision == nil, task != .read || !ownership.owns(slot)
         else { return false }

@@ -1,9 +1,12 @@
 private import GridCollections
 
 /// Appends the fields of messages to a buffer that is reused: the counterpart of ``WireReader``.
+///
+/// Single bytes and counts are inlinable, for the forwarded requests of `gridbench sessions`.
+@usableFromInline
 package struct WireWriter: Sendable {
     /// Everything written so far.
-    package private(set) var bytes: [UInt8]
+    @usableFromInline package internal(set) var bytes: [UInt8]
 
     package init(reservingByteCount capacity: Int = 0) {
         bytes = []
@@ -20,6 +23,7 @@ package struct WireWriter: Sendable {
         if bytes.capacity == 0 { bytes.reserveCapacity(224) }
     }
 
+    @inlinable
     package mutating func write(_ value: UInt8) {
         bytes.append(value)
     }
@@ -36,6 +40,7 @@ package struct WireWriter: Sendable {
     }
 
     /// Writes `value` in base 128, least significant group first (LEB128): one byte below 128, ten at most.
+    @usableFromInline
     package mutating func writeVariableInteger(_ value: UInt64) {
         var rest = value
         while rest >= 0x80 {
@@ -45,7 +50,9 @@ package struct WireWriter: Sendable {
         bytes.append(UInt8(rest))
     }
 
+    @inlinable
     package mutating func writeCount(_ count: Int) {
+        if UInt(bitPattern: count) < 0x80 { return write(UInt8(truncatingIfNeeded: count)) }
         precondition(count >= 0, "a count is not negative: \(count)")
         writeVariableInteger(UInt64(count))
     }

@@ -88,7 +88,7 @@ struct Courier: ~Copyable {
             open[index].errands.reserveCapacity(usualCount)
         }
         open[index].byteCount += byteCount
-        open[index].errands.append(errand)
+        open[index].errands.append(consume errand)
         count += 1
         return true
     }

@@ -19,7 +19,10 @@ struct ReadRouter {
     let timeout: Duration
 
     /// Says how a read of a user is answered; `overload` is thrown if others would have to be asked.
-    func route(_ query: inout ReadCoordinator.Query, unless overload: OperationFailure?, at now: Moment)
+    func route(
+        _ query: inout ReadCoordinator.Query, in slot: KeySlot, unless overload: OperationFailure?,
+        at now: Moment
+    )
         throws(OperationFailure) -> Route
     {
         let key = query.key
@@ -27,7 +30,6 @@ struct ReadRouter {
         // As published, because this plane may not have been told yet.
         let ownership = replica.ownership
         guard ownership.localIndex != nil else { throw .notReady }
-        let slot = KeySlot(of: key.span)
         // Whoever wants more than one answer, or a certain version, wants no copy either.
         let isPlain = query.level == .one && query.floor == nil
         if let answer = localAnswer(to: query, isPlain: isPlain, in: slot, ownership, at: now) {

@@ -102,7 +102,8 @@ struct Pipeline: Sendable {
         if isBlocked { blockedCount += 1 }
         if isUpdate { openUpdateCount += 1 }
         add(
-            Step(hash: hash, isUpdate: isUpdate, state: isBlocked ? .blocked : .ready, part: part), request,
+            Step(hash: hash, isUpdate: isUpdate, state: isBlocked ? .blocked : .ready, part: part),
+            consume request,
             .missing)
     }
 
@@ -111,8 +112,8 @@ struct Pipeline: Sendable {
     ) {
         heldByteCount += step.byteCount
         steps.append(step)
-        requests.append(request)
-        answers.append(answer)
+        requests.append(consume request)
+        answers.append(consume answer)
     }
 
     /// Adds the command whose steps were added last.
