@@ -246,3 +246,6 @@ runs:
   - scenario: Simulator/regressions/random-121426.json
     seed: 121426
     cause: a member that had been away handed an outdated value to a new owner before it was told to discard it
+  - scenario: Simulator/regressions/random-150686.json
+    seed: 150686
+    cause: a process that had not joined yet kept old entries of the yielding side of a partition

@@ -159,19 +159,21 @@ struct TombstoneGC: Sendable {
         where !members.contains(where: { $0.id.hasSameName(as: loss.member) && !$0.state.isDead }) {
             missing.add(loss)
         }
-        // Who has not joined holds nothing old.
-        if membership.isJoined, lineage.isEstranged(from: other, after: replica.kinship.oldAge) {
-            giveUpOldEntries(during: &handoff, at: now, into: &effects)
+        // Also before it has joined: members may have handed it slots already.
+        if lineage.isEstranged(from: other, after: replica.kinship.oldAge) {
+            let wall = membership.isJoined ? replica.followClock(at: now) : now.wall
+            giveUpEntries(
+                stampedBefore: wall - replica.kinship.oldAge, during: &handoff, at: now, into: &effects)
         }
         lineage.adopt(other)
         replica.kinship.marks = lineage.recentMarks
     }
 
     /// Gives up what others may have deleted so long ago that they have forgotten it.
-    private mutating func giveUpOldEntries(
-        during handoff: inout Handoff, at now: Moment, into effects: inout NodeEffects
+    private mutating func giveUpEntries(
+        stampedBefore bound: WallTime, during handoff: inout Handoff, at now: Moment,
+        into effects: inout NodeEffects
     ) {
-        let bound = replica.followClock(at: now) - replica.kinship.oldAge
         guard let first = lineage.generations.first, first.beganAt < bound,
             !PlantedDefect.keptAfterAbsence.isPlanted
         else { return }
