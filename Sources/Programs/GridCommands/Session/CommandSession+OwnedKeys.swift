@@ -68,7 +68,7 @@ extension CommandSession {
     private mutating func answerInGroups(
         _ bytes: Span<UInt8>, from start: Int, by replica: Replica, at now: WallTime
     ) -> Int {
-        var requests = InlineArray<16, PlainRequest>(repeating: PlainRequest())
+        var requests = InlineArray<16, PlainRequest> { _ in PlainRequest() }
         var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
         let maximumByteCount = parser.limits.plainRequestByteCount
         var position = start
@@ -87,7 +87,7 @@ extension CommandSession {
             let answeredCount = answer(
                 requests.span.extracting(first: count), in: bytes, fingerprints.span, by: replica, at: now)
             if answeredCount > 0 { position = requests[answeredCount - 1].end }
-            guard answeredCount == requests.count else { return position }
+            guard answeredCount == requests.count, position < bytes.count else { return position }
         }
     }
 
