@@ -249,3 +249,9 @@ runs:
   - scenario: Simulator/regressions/random-150686.json
     seed: 150686
     cause: a process that had not joined yet kept old entries of the yielding side of a partition
+  - scenario: Simulator/regressions/random-160605.json
+    seed: 160605
+    cause: a node that regained a slot forgot what it had evicted, and took an older value from a former owner
+  - scenario: Simulator/regressions/random-161005.json
+    seed: 161005
+    cause: a node that regained a slot forgot what it had evicted, and let a returning owner keep an older value

@@ -50,7 +50,8 @@ struct Handoff: Sendable {
         let old = replica.ownership
         let change = OwnershipChange(from: old, to: new)
         let (gained, lost) = (change.gained, old.localSlots.subtracting(new.localSlots))
-        for slot in gained { replica.store.forgetEvictions(in: slot) }
+        // Of a slot that comes back during its handoff, others may still hold what an evicted entry has replaced.
+        for slot in gained where !ownedRecently.contains(slot) { replica.store.forgetEvictions(in: slot) }
         replica.publish(new)
         if !lost.isEmpty, replica.store.isEmpty { replica.slots.disposed(of: .all) }
         if PlantedDefect.earlyDisposal.isPlanted {
