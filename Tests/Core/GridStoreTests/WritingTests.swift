@@ -237,6 +237,30 @@ struct WritingTests {
         store.checkInvariants()
     }
 
+    @Test("In a full store a changed expiry evicts nothing, least of all its own entry")
+    func changedExpiryWhenFull() throws {
+        let store = makeStore(memoryLimitInBytes: 1 << 20, shardCount: 1)
+        let keys = (0..<400).map { bytes("key-\($0)") }
+        for (number, key) in keys.enumerated() {
+            try store.put([UInt8](repeating: 7, count: 100 + number * 37), key, version(1))
+        }
+        let (held, evictionCount) = (
+            keys.filter { store.metadata($0) != nil }, store.statistics.evictionCount
+        )
+
+        for key in held {
+            let outcome = try store.update(
+                forKey: key.span, store.fingerprint(of: key.span), at: start, newValue: Span()
+            ) { _, _ in .changeExpiry(version: version(2), expiry: nil) }
+            #expect(outcome == .applied)
+        }
+
+        #expect(evictionCount > 0)
+        #expect(store.statistics.evictionCount == evictionCount)
+        #expect(held.allSatisfy { store.metadata($0)?.version == version(2) })
+        store.checkInvariants()
+    }
+
     @Test("Removing a slot leaves the other slots, removing everything leaves a small, usable store")
     func removal() throws {
         let store = makeStore(shardCount: 1)

@@ -110,7 +110,7 @@ struct EntryTable: ~Copyable {
         count(entry, at: place)
     }
 
-    /// Changes a large entry where it lies, after every reader has left it.
+    /// Changes an entry where it lies, after every reader has left it.
     mutating func changeInPlace(
         _ location: HashIndex.Location, _ fingerprint: KeyFingerprint, to metadata: EntryMetadata,
         _ edit: (Entry) -> Void = { _ in }

@@ -100,7 +100,7 @@ struct Shard: ~Copyable {
             let metadata = EntryMetadata(version: version, expiry: expiry)
             return try splice(newValue, at: offset, metadata, forKey: key, fingerprint, at: now)
         case .changeExpiry(let version, let expiry):
-            return try changeExpiry(to: expiry, version: version, forKey: key, fingerprint, at: now)
+            return changeExpiry(to: expiry, version: version, forKey: key, fingerprint, at: now)
         case .delete(let version):
             return try merge(Span(), .tombstone(version: version), forKey: key, fingerprint, at: now)
         }
@@ -165,7 +165,7 @@ struct Shard: ~Copyable {
     private mutating func changeExpiry(
         to expiry: WallTime?, version: Version, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
         at now: WallTime
-    ) throws(StoreError) -> MergeOutcome? {
+    ) -> MergeOutcome? {
         guard let location = liveLocation(of: key, fingerprint, at: now) else { return nil }
         let held = location.entry
         let incoming = EntryMetadata(version: version, expiry: expiry, encoding: held.metadata.encoding)
@@ -177,18 +177,12 @@ struct Shard: ~Copyable {
         case .greater: break
         }
         let byteCount = held.byteCount
-        guard byteCount <= min(table.hugeEntryByteCount, Entry.largeByteCount) else {
+        // Room for a copy could only be made by evicting, perhaps this very entry.
+        guard byteCount <= min(table.hugeEntryByteCount, Entry.largeByteCount),
+            let place = table.freePlace(byteCount: byteCount)
+        else {
             table.changeInPlace(location, fingerprint, to: incoming)
             return .applied
-        }
-        let free = table.freePlace(byteCount: byteCount)
-        guard let place = free ?? evictor.allocate(byteCount: byteCount, at: now, &table) else {
-            throw .noRoom(neededByteCount: byteCount, limitInBytes: table.budget.limitInBytes)
-        }
-        // Making room may have moved the entry, or evicted it.
-        guard let location = free == nil ? table.directory.find(key, fingerprint) : location else {
-            table.free(place)
-            return nil
         }
         let copy = table.arena.entry(at: place)
         location.entry.copy(to: copy, marks: Self.rewrittenMarks)
