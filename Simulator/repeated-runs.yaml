@@ -255,3 +255,9 @@ runs:
   - scenario: Simulator/regressions/random-161005.json
     seed: 161005
     cause: a node that regained a slot forgot what it had evicted, and let a returning owner keep an older value
+  - scenario: Simulator/regressions/random-173324.json
+    seed: 173324
+    cause: a change of expiry evicted its own entry to make room for the copy
+  - scenario: Simulator/regressions/random-173625.json
+    seed: 173625
+    cause: a node that had announced its departure handed an outdated value to a joiner

@@ -416,7 +416,7 @@ package struct Node: ~Copyable, LinkOwner {
                 }
             }
         }
-        handoff.publish(new, at: now, into: &effects)
+        handoff.publish(new, hasLeft: departure?.isAnnounced == true, at: now, into: &effects)
         tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
         tombstones.ownershipChanged(to: new, at: now.instant)
         checks.ownershipChanged(at: now.instant)

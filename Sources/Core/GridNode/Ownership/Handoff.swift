@@ -46,7 +46,9 @@ struct Handoff: Sendable {
     var mayHoldStrays: Bool { !disposal.looksForStrays || replica.slots.holdsStrays }
 
     /// Publishes a new ownership, and hands the new owners what they need from this node.
-    mutating func publish(_ new: Ownership, at now: Moment, into effects: inout NodeEffects) {
+    ///
+    /// One that `hasLeft` hands over no more slots: it is not told of their changes, so what it holds may be outdated.
+    mutating func publish(_ new: Ownership, hasLeft: Bool, at now: Moment, into effects: inout NodeEffects) {
         let old = replica.ownership
         let change = OwnershipChange(from: old, to: new)
         let (gained, lost) = (change.gained, old.localSlots.subtracting(new.localSlots))
@@ -71,7 +73,9 @@ struct Handoff: Sendable {
         }
         // What a leaver has given to this node ahead of time may have no other way to those who own it now.
         let strays = replica.slots.drainingSlots.subtracting(ownedRecently)
-        effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently, strays: strays)
+        if !hasLeft {
+            effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently, strays: strays)
+        }
         ownedRecently.formUnion(strays.union(new.localSlots))
         effects.wokenOutboxes += change.rerouteCarried(by: replica)
         poll = HandoffPoll(new, at: now.instant)
