@@ -43,7 +43,7 @@ package final class ScriptLibrary: Sendable {
 
     func script(withText text: Span<UInt8>) -> Script? {
         state.withLock { state in
-            if let latest = state.latest?.text, latest.span.hasSameBytes(as: text) { return state.latest }
+            if let latest = state.latest?.text, hasEqualBytes(latest.span, text) { return state.latest }
             state.latest = state.scriptsByText[ScriptText(bytes: [UInt8](copying: text))]
             return state.latest
         }
@@ -61,22 +61,5 @@ private struct ScriptText: Hashable {
     func hash(into hasher: inout Hasher) {
         // The bytes stay where they are during the call.
         unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
-    }
-}
-
-extension Span<UInt8> {
-    /// Compares eight bytes at a time.
-    fileprivate func hasSameBytes(as other: Span<UInt8>) -> Bool {
-        guard count == other.count else { return false }
-        guard count >= 8 else { return indices.allSatisfy { self[$0] == other[$0] } }
-        for start in stride(from: 0, to: count, by: 8) {
-            // The last word overlaps the one before, and ends with the bytes.
-            let offset = min(start, count - 8)
-            guard
-                unsafe bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self)
-                    == other.bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self)
-            else { return false }
-        }
-        return true
     }
 }
