@@ -22,7 +22,9 @@ extension World {
     func pause(_ member: SimulatedMember, _ length: Duration) {
         guard member.life != nil else { return }
         disturb([member], until: now + length)
-        if !member.isPaused(at: now) { member.life?.replica.stalls.begin(at: member.wall(at: now)) }
+        if !member.isPaused(at: now), let life = member.life {
+            life.replica.stalls.begin(for: life.configuration.dataPlane, at: member.wall(at: now))
+        }
         member.pausedUntil = max(member.pausedUntil ?? now, now + length)
         history.longestPause = max(history.longestPause, length)
         excuseOperations(of: member)

@@ -43,6 +43,7 @@ final class ControlDriver: @unchecked Sendable {
     private var isClockBehind = false
     private var listener: (any PeerListener)?
     private var sweepTimer: LoopTimer?
+    private var pulseTimer: LoopTimer?
     private var remainingSweepRestCount = 0
     /// When the sweep began that is under way.
     private var sweepBeganAt: Instant?
@@ -117,6 +118,7 @@ final class ControlDriver: @unchecked Sendable {
         driver.run { $0.start(seeds: seeds, at: $1, into: &$2) }
         publish()
         sweep(replica)
+        watchForStalls(of: replica)
     }
 
     /// Makes what carries the connections of one state machine; on the thread of `loop`, whichever it is.
@@ -216,6 +218,7 @@ final class ControlDriver: @unchecked Sendable {
     func close() {
         reportLeft()
         sweepTimer?.close()
+        pulseTimer?.close()
         listener?.close()
         if let acceptor { acceptor.loop.submit { acceptor.close() } }
         driver?.close()
@@ -321,18 +324,27 @@ final class ControlDriver: @unchecked Sendable {
         }
     }
 
+    private func watchForStalls(of replica: Replica) {
+        let timer = LoopTimer(on: loop)
+        let interval = replica.stalls.begin(for: configuration.dataPlane, at: replica.wall)
+        pulseTimer = timer
+        timer.onFire = { [weak timer] in
+            replica.stalls.noteRunning(at: replica.wall)
+            timer?.arm(at: SystemClock().monotonic + interval)
+        }
+        timer.arm(at: loop.now + interval)
+    }
+
     private func sweep(_ replica: Replica) {
         let timer = LoopTimer(on: loop)
         sweepTimer = timer
         timer.onFire = { [weak self, weak timer] in
             guard let self, let timer else { return }
-            replica.stalls.noteRunning(at: replica.wall)
             reviewClock(of: replica)
             let pause = loop.withoutHurry { sweepExpired(of: replica) }
             publishStatistics()
             timer.arm(at: SystemClock().monotonic + pause)
         }
-        replica.stalls.begin(at: replica.wall)
         timer.arm(at: loop.now + Self.sweepInterval)
     }
 

@@ -20,17 +20,19 @@ struct StallTests {
         cluster.plant("500", key, at: 1, age: .seconds(30))
     }
 
-    private func stall(for length: Duration) {
+    private func stall(for length: Duration, writeTimeout: Duration = .seconds(1)) {
+        var configuration = DataPlaneConfiguration()
+        configuration.writeTimeout = writeTimeout
         let (stalls, wall) = (cluster.replicas[0].stalls, cluster.wire.moment(of: 0).wall)
-        stalls.begin(at: wall - length)
+        stalls.begin(for: configuration, at: wall - length)
         stalls.noteRunning(at: wall)
     }
 
     @Test(
         "It asks the other owners before an edit, unless the stall was short",
-        arguments: [(300, "501"), (299, "101")])
-    func asks(milliseconds: Int, expected: String) {
-        stall(for: .milliseconds(milliseconds))
+        arguments: [(300, 1_000, "501"), (299, 1_000, "101"), (60, 200, "501"), (59, 200, "101")])
+    func asks(milliseconds: Int, writeTimeout: Int, expected: String) {
+        stall(for: .milliseconds(milliseconds), writeTimeout: .milliseconds(writeTimeout))
 
         cluster.wait(for: incrementing(key), at: 0)
 

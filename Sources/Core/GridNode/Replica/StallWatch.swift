@@ -7,9 +7,8 @@ private import Synchronization
 /// Others may have taken its place as primary. An edit of its outdated copy would get a new stamp and undo what they did, a
 /// deletion too. So after a stall every slot is in doubt; see ``Primacy``.
 package final class StallWatch: Sendable {
-    /// A little less than others wait for a silent primary by default.
-    private static let shortestStall = Duration.milliseconds(300)
-    private static let resolution = Duration.milliseconds(50)
+    /// Timers are too coarse to tell a shorter stall.
+    private static let leastStall = Duration.milliseconds(12)
     /// For how long after a stall a member that cannot be asked is taken to have closed its connection, and not to be gone.
     private static let reconnectionTime = Duration.milliseconds(500)
 
@@ -17,6 +16,8 @@ package final class StallWatch: Sendable {
     private let clock: HybridLogicalClock
     /// From when on the time is noted again, in milliseconds.
     private let nextNote = Atomic(UInt64.max)
+    /// In milliseconds.
+    private let shortestStall = Atomic<UInt64>(0)
     private let recoveryEnd = Atomic<UInt64>(0)
 
     init(_ primacy: Primacy, _ clock: HybridLogicalClock) {
@@ -24,21 +25,27 @@ package final class StallWatch: Sendable {
         self.clock = clock
     }
 
-    /// From now on the driver calls ``noteRunning(at:)`` at least every 200 ms.
-    package func begin(at wall: WallTime) {
-        nextNote.store((wall + Self.resolution).milliseconds, ordering: .releasing)
+    /// Begins to watch; returns at which interval the driver has to call ``noteRunning(at:)`` from now on.
+    @discardableResult
+    package func begin(for configuration: DataPlaneConfiguration, at wall: WallTime) -> Duration {
+        // A little less than others wait for a silent primary.
+        let stall = max(configuration.silenceLimit, Self.leastStall)
+        shortestStall.store(stall.wholeMilliseconds, ordering: .relaxed)
+        nextNote.store((wall + stall / 6).milliseconds, ordering: .releasing)
+        return stall / 3
     }
 
     /// A thread is about to act by the time `wall`.
     package func noteRunning(at wall: WallTime) {
         let next = nextNote.load(ordering: .acquiring)
         guard wall.milliseconds >= next else { return }
-        if wall >= WallTime(milliseconds: next) - Self.resolution + Self.shortestStall, primacy.hasRivals {
+        let stall = shortestStall.load(ordering: .relaxed)
+        if wall.milliseconds - next >= stall - stall / 6, primacy.hasRivals {
             recoveryEnd.store((wall + Self.reconnectionTime).milliseconds, ordering: .releasing)
             primacy.doubt(nil, at: clock.stamp(at: wall))
         }
         // Only now, so that no other thread gets past before the doubt.
-        begin(at: wall)
+        nextNote.store(wall.milliseconds + stall / 6, ordering: .releasing)
     }
 
     /// Whether a stall has just ended.
