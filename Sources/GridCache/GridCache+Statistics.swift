@@ -81,6 +81,16 @@ extension GridCache {
         public var settledSlotCount = 0
         /// Changes queued for other owners.
         public var waitingReplicationCount = 0
+        /// Times that the fence of a tag or namespace has risen on this member.
+        public var invalidationCount: UInt64 = 0
+        /// Memory for the fences of tags, in bytes.
+        public var tagByteCount = 0
+        /// Watchers of changes on this member.
+        public var watcherCount = 0
+        /// Memory for the change log and the buffers of watchers, in bytes.
+        public var changeByteCount = 0
+        /// What each namespace has done on this member, sorted by name.
+        public var namespaces: [NamespaceStatistics] = []
         /// The replication statistics for each peer, sorted by name.
         public var peers: [PeerReplication] = []
     }
@@ -159,6 +169,11 @@ extension GridCache {
         statistics.clockCorrection = self.replica.clusterTime.correction
         statistics.ownedSlotCount = self.replica.slots.ownedCount
         statistics.settledSlotCount = self.replica.slots.settledCount
+        statistics.invalidationCount = self.replica.tags.invalidationCount
+        statistics.tagByteCount = self.replica.tags.fences.byteCount
+        statistics.watcherCount = changeFeed.usage.watcherCount
+        statistics.changeByteCount = changeFeed.usage.byteCount + self.replica.changeLog.byteCount
+        statistics.namespaces = namespaceStates.statistics
         for outbox in self.replica.ownership.outboxes {
             guard let outbox else { continue }
             let peer = PeerReplication(outbox)

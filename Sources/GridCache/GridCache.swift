@@ -29,7 +29,10 @@ public final class GridCache: Sendable {
     /// What the threads of the node share; kept here, so that a local read asks nobody for it.
     package let replica: Replica
     let eventFeed = MemberEventFeed()
-    let options: Options
+    let namespaceStates = NamespaceRegistry()
+    let changeFeed: ChangeFeed
+    let subscriptions = ChannelSubscriptions()
+    package let options: Options
     let clock: MemberClock
 
     /// Starts a member: claims its port, starts its threads and begins to look for the cluster.
@@ -52,12 +55,14 @@ public final class GridCache: Sendable {
         self.options = options
         replica = host.replica
         clock = host.clock
-        let feed = eventFeed
-        host.observeMembers { feed.publish($0) }
+        changeFeed = ChangeFeed(of: host.replica)
+        host.observeMembers { [eventFeed] in eventFeed.publish($0) }
+        host.observeChannels { [subscriptions] in subscriptions.deliver($0) }
     }
 
     deinit {
         eventFeed.finish()
+        subscriptions.finish()
         host.cacheWasReleased()
     }
 
@@ -106,6 +111,7 @@ public final class GridCache: Sendable {
         await host.leave(timeout: min(max(timeout ?? options.leaveTimeout, .zero), .seconds(86_400)))
         host.stop()
         eventFeed.finish()
+        subscriptions.finish()
     }
 
     /// Checks that the member serves requests.
@@ -250,7 +256,7 @@ public final class GridCache: Sendable {
         if let version = try storeLocally(value, forKey: key, expiry, concern ?? options.writeConcern) {
             return version
         }
-        return try await update(
+        return try await write(
             EntryUpdate(key: key.copiedBytes, value: .store(value.copiedBytes), expiry: expiry), concern)
     }
 
@@ -264,7 +270,7 @@ public final class GridCache: Sendable {
     public func delete(
         _ key: some CacheBytes, concern: WriteConcern? = nil
     ) async throws(GridCacheError) -> EntryVersion {
-        try await update(EntryUpdate(key: key.copiedBytes, value: .delete), concern)
+        try await write(EntryUpdate(key: key.copiedBytes, value: .delete), concern)
     }
 
     // MARK: Private
@@ -280,7 +286,7 @@ public final class GridCache: Sendable {
     /// What this member keeps of a key that it does not own.
     private func hotCopy(ofKey key: some CacheBytes) -> [UInt8]? {
         guard replica.hotCache.isEnabled else { return nil }
-        return key.withCacheBytes { replica.hotCache.entry(forKey: $0, at: wall)?.value }
+        return key.withCacheBytes { replica.nearCopy(ofKey: $0, at: wall)?.value }
     }
 
     /// Asks for a value of which this member's own memory says nothing, or not enough.
@@ -323,7 +329,8 @@ public final class GridCache: Sendable {
         }
     }
 
-    private func update(
+    /// Makes a change that has no condition.
+    func write(
         _ update: EntryUpdate, _ concern: WriteConcern?
     ) async throws(GridCacheError) -> EntryVersion {
         do throws(OperationFailure) {

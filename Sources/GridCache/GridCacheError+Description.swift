@@ -36,6 +36,18 @@ extension GridCacheError: CustomStringConvertible {
             "the value is not a decimal integer, so it cannot be incremented"
         case .integerOverflow:
             "the result overflows a 64-bit integer"
+        case .undecodable(let key, let reason):
+            "the value of \(key.debugDescription) cannot be decoded: \(reason); overwrite it, or read it with a loader"
+        case .invalidTags(let problem):
+            problem
+        case .loadTimedOut(let timeout):
+            "no load gave a value within \(timeout); check the origin, or raise the namespace's timeout"
+        case .contended(let attemptCount):
+            "other writers changed the key during each of \(attemptCount) attempts; nothing changed, try again"
+        case .tooManyWatchers(let maximum):
+            "the limit of \(maximum) watchers or watched prefixes is reached; watch one prefix instead of many keys"
+        case .needsUpgrade(let members):
+            "tags, namespaces and change feeds need a newer release; upgrade \(members.joined(separator: ", "))"
         }
     }
 

@@ -37,6 +37,18 @@ public enum GridCacheError: Error, Hashable, Sendable {
     case notAnInteger
     /// The sum exceeds 64 bits. Nothing changed.
     case integerOverflow
+    /// The value under the key is not what the namespace's codec expects; `reason` is the codec's error.
+    case undecodable(key: String, reason: String)
+    /// A tag is empty or too long, or there are too many; the text says which. Nothing changed.
+    case invalidTags(String)
+    /// No load has given a value within the namespace's timeout.
+    case loadTimedOut(after: Duration)
+    /// Other writers changed the key in between so many times. Nothing changed.
+    case contended(attemptCount: Int)
+    /// The member has so many watchers already, or the cluster watches so many keys and prefixes.
+    case tooManyWatchers(maximum: Int)
+    /// These members run a release without tags, leases and change feeds. Nothing changed.
+    case needsUpgrade(members: [String])
 
     init(_ failure: OperationFailure) {
         switch failure {
@@ -55,6 +67,7 @@ public enum GridCacheError: Error, Hashable, Sendable {
         case .clockTooFarAhead: self = .clockTooFarAhead
         case .overloaded(let pending, let maximum): self = .overloaded(pending: pending, maximum: maximum)
         case .notReady: self = .notReady
+        case .needsUpgrade(let members): self = .needsUpgrade(members: members.map(\.name))
         case .shuttingDown: self = .shutDown
         }
     }

@@ -1,10 +1,25 @@
 private import GridCollections
+internal import GridDeterminism
 internal import GridNode
 internal import GridSimulator
 
-/// A simulated world that tasks and threads use in turn.
+/// A simulated world that tasks and threads use in turn, and the timers of the code that runs beside it.
 final class SharedWorld: Sendable {
+    private struct Timer {
+        let dueAt: Instant
+        let body: @Sendable () -> Void
+    }
+
+    private struct Timers {
+        var pending: [UInt64: Timer] = [:]
+        var nextNumber: UInt64 = 0
+        /// None is due earlier.
+        var earliest = Instant.distantFuture
+        var sleeperCount = 0
+    }
+
     private let world: Locked<World>
+    private let timers = Locked(Timers())
 
     init(
         hosting members: [(settings: MemberSettings, zone: String)],
@@ -14,9 +29,44 @@ final class SharedWorld: Sendable {
     }
 
     /// Calls `body` when no other call is under way; `body` must not use the world in another way.
+    ///
+    /// Timers that have come due meanwhile fire afterwards.
     func use<Result, Failure: Error>(
         _ body: (borrowing World) throws(Failure) -> sending Result
     ) throws(Failure) -> sending Result {
-        try world.withLock { (world) throws(Failure) in try body(world) }
+        defer { fireTimers() }
+        return try world.withLock { (world) throws(Failure) in try body(world) }
+    }
+
+    /// Calls `body` when so much virtual time has passed; returns what cancels that.
+    func schedule(after delay: Duration, _ body: @escaping @Sendable () -> Void) -> @Sendable () -> Void {
+        let dueAt = world.withLock { $0.now } + delay
+        let number = timers.withLock { timers in
+            timers.nextNumber += 1
+            timers.pending[timers.nextNumber] = Timer(dueAt: dueAt, body: body)
+            timers.earliest = min(timers.earliest, dueAt)
+            return timers.nextNumber
+        }
+        return { [weak self] in self?.timers.withLock { $0.pending[number] = nil } }
+    }
+
+    /// Whether a task waits for a message, which arrives only while somebody lets time pass.
+    var hasSleepers: Bool { timers.withLock { $0.sleeperCount > 0 } }
+
+    func countSleepers(by step: Int) { timers.withLock { $0.sleeperCount += step } }
+
+    private func fireTimers() {
+        guard timers.withLock({ !$0.pending.isEmpty }) else { return }
+        let now = world.withLock { $0.now }
+        let due = timers.withLock { timers -> [Timer] in
+            guard timers.earliest <= now else { return [] }
+            let due = timers.pending.filter { $0.value.dueAt <= now }.sorted {
+                ($0.value.dueAt, $0.key) < ($1.value.dueAt, $1.key)
+            }
+            for (number, _) in due { timers.pending[number] = nil }
+            timers.earliest = timers.pending.values.map(\.dueAt).min() ?? .distantFuture
+            return due.map(\.value)
+        }
+        for timer in due { timer.body() }
     }
 }

@@ -78,9 +78,11 @@ final class SimulatedHost: NodeHost {
     func performLocally(
         _ update: EntryUpdate, _ concern: GridReplication.WriteConcern
     ) throws(OperationFailure) -> Version? {
-        try world.use { (world) throws(OperationFailure) in
+        let version = try world.use { (world) throws(OperationFailure) in
             try world.change(update, concern: concern, life: life, of: member)
         }
+        if version != nil { deliverNews() }
+        return version
     }
 
     func storeLocally(
@@ -95,14 +97,53 @@ final class SimulatedHost: NodeHost {
     }
 
     func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void) {
-        completion(world.use { $0.request(request, life: life, of: member) })
+        let answer = world.use { $0.request(request, life: life, of: member) }
+        switch request {
+        // A claim is no news to those who wait.
+        case .update(let update, _) where update.labelling == .leasing && update.reportsPrevious: break
+        case .update, .transaction: deliverNews()
+        case .read, .boundedRead, .orderedRead: break
+        }
+        completion(answer)
     }
 
     func perform(
         _ survey: ClusterSurvey,
         _ completion: @escaping @Sendable (Result<SurveyFindings, OperationFailure>) -> Void
     ) {
-        completion(world.use { $0.survey(survey, life: life, of: member) })
+        let result = world.use { $0.survey(survey, life: life, of: member) }
+        switch survey {
+        case .invalidate, .flush: deliverNews()
+        default: break
+        }
+        completion(result)
+    }
+
+    func publish(_ message: ChannelMessage) {
+        world.use { world in
+            world.publish(message, life: life, of: member)
+            world.advance(by: world.newsTime)
+        }
+    }
+
+    func observeChannels(_ observer: @escaping @Sendable (ChannelMessage) -> Void) {
+        world.use { $0.observeChannels(ofLife: life, of: member, observer) }
+    }
+
+    func schedule(after delay: Duration, _ body: @escaping @Sendable () -> Void) -> @Sendable () -> Void {
+        world.schedule(after: delay, body)
+    }
+
+    /// What is under way arrives; after that, time passes only when other tasks let it.
+    func waitForNews(_ alarm: Alarm) async {
+        world.countSleepers(by: 1)
+        world.use { world in _ = world.live(until: world.now + world.newsTime) { alarm.isRung } }
+        await alarm.wait()
+        world.countSleepers(by: -1)
+    }
+
+    private func deliverNews() {
+        if world.hasSleepers { world.use { $0.advance(by: $0.newsTime) } }
     }
 
     func leave(timeout: Duration) async {
@@ -118,6 +159,9 @@ final class SimulatedHost: NodeHost {
 }
 
 extension World {
+    /// After how long every member has heard of a change, also over a new connection.
+    fileprivate var newsTime: Duration { .milliseconds(30) + networkConditions.meanDelay * 16 }
+
     /// What a process knows of the cluster; nothing when its life is over.
     fileprivate func overview(ofLife life: Int, of member: Int) -> NodeOverview {
         var overview = NodeOverview()

@@ -31,7 +31,8 @@ extension Violation.Rule {
         case .existence: "a key that any owner can serve is visible to conditional changes and listings"
         case .standIn: "one unresponsive owner does not fail a write that another owner can take"
         case .value, .expiry, .monotony, .deadline, .incarnation, .drained, .bounded, .order, .conditional,
-            .ownWrites, .olderValue, .presence, .content, .flush, .primaryRead, .service:
+            .ownWrites, .olderValue, .presence, .content, .flush, .primaryRead, .service, .singleFlight,
+            .overtakenLoad, .changes:
             rawValue
         }
     }

@@ -46,6 +46,9 @@ package struct Violation: Hashable, Sendable {
         case primaryRead = "a read from the primary does not lag"
         case service = "a healthy cluster answers without errors"
         case standIn = "one silent owner does not fail a write that another owner can take"
+        case singleFlight = "one caller at a time loads a key"
+        case overtakenLoad = "no value from before an acknowledged invalidation is served"
+        case changes = "a watcher is told of every change, in order, or of a gap"
     }
 
     package let rule: Rule

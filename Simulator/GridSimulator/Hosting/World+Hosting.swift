@@ -2,6 +2,7 @@ package import GridDeterminism
 package import GridLink
 package import GridMembership
 package import GridNode
+package import GridReplication
 import GridStore
 
 /// A world without a scenario: code outside of it makes the requests and the faults, and says how time passes.
@@ -42,7 +43,7 @@ extension World {
 
     /// Lives on until `isDone` holds between two events, or until `end`; returns whether it holds.
     @discardableResult
-    func live(until end: Instant, orUntil isDone: () -> Bool) -> Bool {
+    package func live(until end: Instant, orUntil isDone: () -> Bool) -> Bool {
         while !isDone() {
             guard let event = advanceToNextEvent(notAfter: end) else {
                 now = max(now, end)
@@ -114,7 +115,20 @@ extension World {
     package func observeMembers(
         ofLife number: Int, of member: Int, _ observer: @escaping @Sendable (MemberChange) -> Void
     ) {
-        memberObservers.append(MemberObserver(member: member, life: number, notify: observer))
+        life(number, of: member)?.memberObservers.append(observer)
+    }
+
+    /// The same for the messages that it publishes or receives.
+    package func observeChannels(
+        ofLife number: Int, of member: Int, _ observer: @escaping @Sendable (ChannelMessage) -> Void
+    ) {
+        life(number, of: member)?.channelObservers.append(observer)
+    }
+
+    package func publish(_ message: ChannelMessage, life number: Int, of member: Int) {
+        guard let life = askedLife(number, of: member) else { return }
+        drivePlane(0, of: life) { $0.publish(message, at: $1, into: &$2) }
+        for observer in life.channelObservers { observer(message) }
     }
 
     /// How the given life of a member sees the cluster; `nil` when it is over.
@@ -198,11 +212,4 @@ extension World {
     package func checkStores() {
         for member in members { member.life?.replica.store.checkInvariants() }
     }
-}
-
-/// Code outside of the world that wants to know what a process sees.
-struct MemberObserver {
-    let member: Int
-    let life: Int
-    let notify: @Sendable (MemberChange) -> Void
 }

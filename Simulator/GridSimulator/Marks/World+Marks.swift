@@ -65,7 +65,7 @@ extension World {
         case .overloaded: marks.reach(.overloadAnswered)
         case .outdated: marks.reach(.outdatedAnswered)
         case .stalenessUnproven: marks.reach(.stalenessUnproven)
-        case .invalidKey, .valueTooLarge, .clockTooFarAhead, .shuttingDown, .notReady: break
+        case .invalidKey, .valueTooLarge, .clockTooFarAhead, .shuttingDown, .notReady, .needsUpgrade: break
         }
     }
 

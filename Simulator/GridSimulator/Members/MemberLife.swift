@@ -31,6 +31,7 @@ final class MemberLife {
         @safe @exclusivity(unchecked) var operations: [UInt64: Int] = [:]
         /// When the last message of another thread reaches the plane; they stay in order.
         @safe @exclusivity(unchecked) var latestMail = Instant.zero
+        let calls = PlaneCalls()
 
         init(_ plane: consuming DataPlane) {
             self.plane = plane
@@ -94,6 +95,9 @@ final class MemberLife {
     var ownedSlots = SlotSet()
     /// Whether the node has ever placed slots on another member, too: before that nobody knows of it.
     var hasMetOthers = false
+    /// Code outside of the world that wants to know what the process sees.
+    var memberObservers: [@Sendable (MemberChange) -> Void] = []
+    var channelObservers: [@Sendable (ChannelMessage) -> Void] = []
 
     init(
         member: Int, number: Int, configuration: NodeConfiguration, planeCount: Int,

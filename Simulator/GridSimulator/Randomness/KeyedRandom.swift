@@ -33,6 +33,7 @@ package struct KeyedRandom: Sendable {
         case flapping
         case token
         case sequence
+        case loading
     }
 
     package let seed: UInt64

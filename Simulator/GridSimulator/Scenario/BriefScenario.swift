@@ -35,6 +35,7 @@ extension Scenario {
         switch name {
         case randomName: { random(seed: $0, hasLimits: $1) }
         case briefName: { brief(seed: $0, hasLimits: $1) }
+        case loadingName: { loading(seed: $0, hasLimits: $1) }
         default: nil
         }
     }

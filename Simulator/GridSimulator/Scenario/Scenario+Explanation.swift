@@ -15,6 +15,7 @@ extension Scenario {
             ("Cluster", clusterLines), ("Network", ["Links have \(network.account)."]),
             ("Clients", workload.accountLines(until: workload.end ?? duration)),
             ("Sequences", workload.sequences?.accountLines ?? []),
+            ("Loaders", workload.loaders?.accountLines ?? []),
             ("Timeline", timelineLines),
             ("Expectations", expectations.sentences),
         ].filter { !$0.1.isEmpty }

@@ -80,6 +80,10 @@ extension Workload {
             "Further clients that make several requests about one key back to back through different nodes: counters, appends, conditional changes, expiry changes and transactions."
         ),
         Field(
+            optionalMap: "loaders", \.loaders, Loaders.fields, standard: Loaders(),
+            "Further clients that load values under leases, delete them, invalidate their tags and watch their changes."
+        ),
+        Field(
             "trace", \.trace, .trace,
             "File of recorded requests to replay instead; the path is relative to the working directory."),
         Field(

@@ -42,6 +42,8 @@ package struct Workload: Hashable, Sendable {
     package var fillTime: Duration = .zero
     /// Further clients, which change one key through several nodes in a row.
     package var sequences: Sequences?
+    /// Further clients, which load values under leases, invalidate them and watch them.
+    package var loaders: Loaders?
     /// Requests that were recorded, in place of those that the seed chooses.
     package var trace: RequestTrace?
     /// Which requests are issued; `nil` for all.

@@ -154,7 +154,7 @@ extension World {
         body(&box.plane, members[life.member].moment(at: now), &effects)
         perform(effects.links, of: .plane(number), life)
         for completed in effects.completed
-        where !sequences.take(completed, from: life, plane: number, in: self) {
+        where !sequences.take(completed, from: life, plane: number, in: self) && !box.calls.take(completed) {
             guard let operation = box.operations.removeValue(forKey: completed.operation.rawValue) else {
                 inspector.report(.unknownAnswer, "\(life.id) answered an operation twice", in: self)
                 continue
@@ -162,7 +162,10 @@ extension World {
             finish(operation, with: completed.answer)
         }
         for completed in effects.surveyed
-        where !sequences.take(completed, from: life, plane: number, in: self) { finish(completed) }
+        where !sequences.take(completed, from: life, plane: number, in: self) && !box.calls.take(completed) {
+            finish(completed)
+        }
+        for message in effects.messages { for observer in life.channelObservers { observer(message) } }
         if let dissenter = effects.dissenter {
             queue.schedule(.dissent(life, dissenter), at: now + Self.mailTime)
         }

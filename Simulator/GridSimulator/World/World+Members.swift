@@ -100,6 +100,7 @@ extension World {
         }
         abandonOperations(of: life)
         sequences.abandonCalls(of: life, in: self)
+        for box in life.planes { box.calls.abandon() }
     }
 
     /// How long a process that leaves waits at most for its outboxes to drain.
@@ -143,9 +144,7 @@ extension World {
         inspector.memberChanged(change, seenBy: life, in: self)
         markChange(change, seenBy: life.member)
         observer.memberChanged(change, seenBy: life.member, in: self)
-        for observer in memberObservers where observer.member == life.member && observer.life == life.number {
-            observer.notify(change)
-        }
+        for observer in life.memberObservers { observer(change) }
         if case .replaced(_, previous: life.id) = change {
             // The rule for a process that lost its name: start again.
             let member = members[life.member]

@@ -199,6 +199,7 @@ extension OperationFailure {
         case .overloaded: "overloaded"
         case .shuttingDown: "shutting down"
         case .notReady: "not ready"
+        case .needsUpgrade: "needs upgrade"
         }
     }
 }

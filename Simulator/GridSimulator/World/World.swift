@@ -58,8 +58,6 @@ package final class World {
 
     /// The settings of each member, when code outside of the world has named them; else those of the scenario hold.
     var hostedSettings: [MemberSettings] = []
-    /// Who outside of the world wants to know what members see.
-    var memberObservers: [MemberObserver] = []
     /// The latest request of code outside of the world.
     var outside: OutsideRequest?
     var outsideSurvey: OutsideSurvey?
@@ -143,6 +141,7 @@ package final class World {
         clients = WorkloadClient.all(of: scenario, random: random)
         for client in clients { scheduleNextRequest(of: client) }
         sequences.start(in: self)
+        scenario.workload.loaders?.start(in: self)
         queue.schedule(.observe, at: now + Self.observationInterval)
     }
 
@@ -152,7 +151,7 @@ package final class World {
         {
             eventCount += 1
             handle(event)
-            if let followedKey { follow(followedKey) }
+            if let followedKey, followedKey < inspector.keyCount { follow(followedKey) }
             recorder?.somethingHappened(in: self)
         }
         if eventCount >= Self.maximumEventCount {
@@ -193,6 +192,7 @@ package final class World {
         case .reset(let connection, let side): reset(connection, side)
         case .request(let client): issueRequest(of: clients[client])
         case .sequenceStep(let client): sequences.step(client, in: self)
+        case .step(let body): body(self)
         case .refill(let operation): refill(after: operation)
         case .lookAtWrite(let number): observer.look(at: number, in: self)
         case .fault(let index): inflict(timeline[index].fault)

@@ -23,6 +23,8 @@ enum WorldEvent {
     case request(client: Int)
     /// A client of the sequences goes on.
     case sequenceStep(client: Int)
+    /// A loader or a watcher goes on.
+    case step((World) -> Void)
     /// A client writes what it read in vain.
     case refill(operation: Int)
     /// The observer looks who holds a write that it follows.

@@ -11,7 +11,8 @@ extension ProgramDescription {
             "Runs the production cluster code in virtual time, injects faults and checks invariants. The same "
                 + "scenario and seed always produce the same run.",
             "SCENARIO is a YAML or JSON file, the name of a shipped scenario, 'random' (the seed chooses the "
-                + "cluster, network, workload and faults) or 'brief' (a short random scenario for comparing digests).",
+                + "cluster, network, workload and faults), 'brief' (a short random scenario for comparing digests) "
+                + "or 'loading' (a random scenario with loaders, tags and watchers).",
         ]
         program.commands = CommandName.allCases.map(\.description)
         program.options = [
@@ -34,7 +35,7 @@ extension CommandName {
             described(
                 .scenario(), [.seed, .configuration, .key] + CommandOption.ofOutput,
                 "Run one seed of a scenario and print a summary. SCENARIO is a YAML or JSON file, the name of a "
-                    + "shipped scenario (see 'gridsim list'), 'random' or 'brief'.")
+                    + "shipped scenario (see 'gridsim list'), 'random', 'brief' or 'loading'.")
         case .swarm:
             described(
                 .scenario(isRequired: false), CommandOption.ofSeeds + [.collect, .junit],
@@ -106,7 +107,8 @@ extension CommandOperand {
     fileprivate static let file = CommandOperand(placeholder: "FILE", completion: .file)
 
     fileprivate static func scenario(isRequired: Bool = true) -> CommandOperand {
-        let names = ShippedScenario.all.map(\.name) + [Scenario.randomName, Scenario.briefName]
+        let names =
+            ShippedScenario.all.map(\.name) + [Scenario.randomName, Scenario.briefName, Scenario.loadingName]
         return CommandOperand(
             placeholder: "SCENARIO", isRequired: isRequired, completion: Completion.file.adding(names))
     }

@@ -15,7 +15,9 @@ struct RunCommand {
 
     func run() throws(CommandProblem) -> ExitStatus {
         let scenario = source.scenario
-        let keyCount = scenario.workload.keyCount + (scenario.workload.sequences?.keyCount ?? 0)
+        let keyCount =
+            scenario.workload.keyCount + (scenario.workload.sequences?.keyCount ?? 0)
+            + (scenario.workload.loaders?.keyCount ?? 0)
         if let followedKey, followedKey >= keyCount {
             throw CommandProblem(
                 message:

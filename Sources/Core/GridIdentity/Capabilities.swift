@@ -23,9 +23,14 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let bundles = Capabilities(rawValue: 32)
     /// Batches with deltas.
     package static let deltas = Capabilities(rawValue: 64)
+    /// Labelled entries, the invalidation of tags, change feeds, and members that own nothing.
+    package static let labels = Capabilities(rawValue: 128)
+
+    /// Not a capability: the member wants no slots. It is said here because a weight on the wire is at least 1.
+    package static let ownsNothing = Capabilities(rawValue: 256)
 
     /// What this code understands.
     package static let current: Capabilities = [
-        .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .bundles, .deltas,
+        .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .bundles, .deltas, .labels,
     ]
 }

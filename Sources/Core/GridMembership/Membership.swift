@@ -199,6 +199,9 @@ extension Membership {
     /// Grows whenever ``viewHash`` changes, and costs nothing to ask for.
     package var viewRevision: UInt64 { context.table.revision }
 
+    /// Grows whenever more is learned of the capabilities of a member that is known.
+    package var capabilityRevision: UInt64 { context.table.capabilityRevision }
+
     /// What operators look at.
     package var condition: MembershipCondition {
         MembershipCondition(

@@ -33,6 +33,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private var receiver: ReplicationReceiver
     private var queries: ClusterQueries
     private var fences: FlushCoordinator
+    private var invalidations: InvalidationCoordinator
+    private var fenceExchange: FenceExchange
+    private var changes: ChangeQueries
     private var traces = RequestTraces()
     private var ownership = Ownership.none
     /// Names the next operation or survey of a user.
@@ -49,6 +52,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         courier = Courier(replica: replica, configuration: configuration)
         bundles = BundleServer(replica: replica)
         fences = FlushCoordinator(replica: replica, configuration: configuration)
+        invalidations = InvalidationCoordinator(replica: replica, configuration: configuration)
+        fenceExchange = FenceExchange(replica: replica, configuration: configuration)
+        changes = ChangeQueries(replica: replica, configuration: configuration)
         sender = ReplicationSender(replica: replica, configuration: configuration)
         receiver = ReplicationReceiver(replica: replica, configuration: configuration)
         queries = ClusterQueries(replica: replica, configuration: configuration)
@@ -71,6 +77,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
             var next = min(min(rpc.nextAlarm, sender.nextDeadline), rpc.links.nextDeadline ?? .distantFuture)
             next = min(min(next, courier.nextDeadline), min(reads.nextDeadline, boundedReads.nextDeadline))
             next = min(next, min(writes.nextDeadline, min(fences.nextDeadline, queries.nextDeadline)))
+            next = min(
+                min(next, changes.nextDeadline), min(invalidations.nextDeadline, fenceExchange.nextDeadline))
             return next == .distantFuture ? nil : next
         }
     }
@@ -90,7 +98,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         let waits = [
             (reads.count, reads.nextDeadline), (boundedReads.count, boundedReads.nextDeadline),
             (writes.count, writes.nextDeadline), (fences.count, fences.nextDeadline),
-            (courier.count, courier.nextDeadline),
+            (courier.count, courier.nextDeadline), (invalidations.count, invalidations.nextDeadline),
+            (changes.count, changes.nextDeadline),
         ]
         precondition(waits.allSatisfy { $0 == 0 || $1 != .distantFuture }, "an operation has no deadline")
     }
@@ -122,6 +131,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         boundedReads.reachedDeadline(over: &rpc, at: now)
         fences.reachedDeadline(over: &rpc, at: now)
         queries.reachedDeadline(over: &rpc, at: now)
+        invalidations.reachedDeadline(over: &rpc, at: now)
+        fenceExchange.reachedDeadline(over: &rpc, at: now)
+        changes.reachedDeadline(over: &rpc, at: now)
         rpc.flush()
     }
 
@@ -179,6 +191,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
         for link in dropped { failRequests(on: link, wereSent: true, at: now) }
         sender.ownershipChanged(to: ownership)
+        fenceExchange.ownershipChanged(at: now)
         rpc.flush()
     }
 
@@ -257,9 +270,15 @@ package struct DataPlane: ~Copyable, LinkOwner {
         nextNumber += 1
         do throws(OperationFailure) {
             try queries.checkCapacity()
-            if case .flush(let space) = survey {
-                fences.begin(id, of: space, over: &rpc, at: now)
-            } else {
+            switch survey {
+            case .flush(let space): fences.begin(id, of: space, over: &rpc, at: now)
+            case .invalidate(let tags):
+                let (count, maximum) = (invalidations.count, configuration.maximumOperationCount)
+                guard count < maximum else { throw .overloaded(pending: count, maximum: maximum) }
+                invalidations.begin(id, of: tags, over: &rpc, at: now)
+                fenceExchange.claim(at: now)
+            case .changes(let question): try changes.begin(id, question, over: &rpc, at: now)
+            case .list, .count, .draw, .clientAddresses, .custody:
                 queries.begin(id, survey, over: &rpc, at: now)
             }
             rpc.flush()
@@ -360,6 +379,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         switch decision {
         case .read: errand = Errand(id: id, task: .readThoroughly, slot: slot, key: key)
         case .update(let update):
+            guard update.labelling == .none else { return false }
             errand = Errand(
                 id: id, task: ownership.owns(slot) ? .updateAndCopy : .update, slot: slot, key: key,
                 rule: update.rule,
@@ -408,6 +428,12 @@ package struct DataPlane: ~Copyable, LinkOwner {
             try writes.serveOrder(message, &reader, tracedBy: trace, unless: overload, over: &rpc, at: now)
         case DataKind.inquiry: try writes.serveInquiry(message, &reader, over: &rpc, at: now)
         case DataKind.flush: try fences.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.invalidation:
+            try invalidations.serve(message, &reader, over: &rpc, at: now)
+            fenceExchange.claim(at: now)
+        case DataKind.fences: try fenceExchange.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.changes: try changes.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.nudge: replica.changeLog.nudge()
         case DataKind.survey, DataKind.barrier:
             try queries.serve(message, &reader, over: &rpc, at: now)
         case DataKind.boundedRead:
@@ -455,6 +481,12 @@ package struct DataPlane: ~Copyable, LinkOwner {
             boundedReads.receive(try reader.readWatermark(), to: key, over: &rpc, at: now)
         case .flush(let flush, let node) where kind == DataKind.flushAnswer:
             fences.receive(try reader.readFlushAnswer(), from: node, for: flush, over: &rpc, at: now)
+        case .invalidation(let invalidation, let node) where kind == DataKind.invalidationAnswer:
+            try invalidations.receive(&reader, from: node, for: invalidation, over: &rpc, at: now)
+        case .fences(let peer) where kind == DataKind.fencesAnswer:
+            try fenceExchange.receive(&reader, from: peer, over: &rpc, at: now)
+        case .changes(let query, let node) where kind == DataKind.changesAnswer:
+            try changes.receive(&reader, from: node, for: query, over: &rpc, at: now)
         case .barrier(let wait, let node) where kind == DataKind.barrierAnswer:
             queries.receive(from: node, at: wait, over: &rpc, at: now)
         case .survey(let survey) where kind == DataKind.surveyAnswer:
@@ -473,7 +505,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .comparison(let outbox) where kind == DataKind.discardAnswer:
             sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .bundle, .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch, .indirectBatch,
-            .comparison:
+            .comparison, .invalidation, .fences, .changes:
             return
         }
         isTaken = true
@@ -494,6 +526,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
             writes.fail(question, wasSent: wasSent, over: &rpc, at: now)
         case .flush(let flush, let node):
             fences.receive(nil, from: node, for: flush, over: &rpc, at: now)
+        case .invalidation(let invalidation, let node):
+            invalidations.fail(node, for: invalidation, over: &rpc, at: now)
+        case .fences(let peer): fenceExchange.fail(peer)
+        case .changes(let query, let node): changes.fail(node, for: query, over: &rpc, at: now)
         case .barrier(let wait, let node):
             queries.receive(from: node, at: wait, over: &rpc, at: now)
         case .survey(let survey): queries.receive(nil, for: survey, over: &rpc, at: now)
@@ -532,6 +568,9 @@ extension PeerRequest {
         case watermark
         case write(WriteCoordinator.Question)
         case flush(FlushCoordinator.Key, node: UInt16)
+        case invalidation(InvalidationCoordinator.Key, node: UInt16)
+        case fences(NodeID)
+        case changes(ChangeQueries.Key, node: UInt16)
         case barrier(DeliveryBarrier.Key, node: UInt16)
         /// A batch for the owner behind an outbox, sent to it or to a member that passes it on.
         case batch(Outbox, isIndirect: Bool)

@@ -8,7 +8,11 @@ extension ShardedStore {
     /// It does not count as a read.
     package func metadata(forKey key: Span<UInt8>, in slot: KeySlot) -> EntryMetadata? {
         let fingerprint = settings.fingerprint(of: key, in: slot)
-        return shard(of: slot).withLock { _ in heldEntry(key, fingerprint)?.metadata }
+        return shard(of: slot).withLock { _ in
+            heldEntry(key, fingerprint).map {
+                $0.isInvalidated(by: shared.tags) ? .tombstone(version: $0.version) : $0.metadata
+            }
+        }
     }
 
     /// Calls `body` with the entry of `key` as it is replicated; returns whether there is one.
@@ -26,11 +30,11 @@ extension ShardedStore {
         return shard(of: slot).withLock { shard in
             let entry = heldEntry(key, fingerprint)
             if let now {
-                let outcome = ReadOutcome(reading: entry) { $0 <= now }
+                let outcome = ReadOutcome(reading: entry, shared.tags) { $0 <= now }
                 let hitCount = shard.count(outcome)
                 if outcome == .hit, HotKeys.isNoted(hitCount) { reader.noteHotKey(key, fingerprint) }
             }
-            entry?.withStoredEntry(settings.dictionary) { $0.withPortableForm(body) }
+            entry?.visitPortableForm(settings.dictionary, shared.tags, body)
             return entry != nil
         }
     }
@@ -66,8 +70,9 @@ extension ShardedStore {
         return shard.withLock { _ in
             shard.directory.scan(slotIndex: slot.index, from: cursor, limit: limit, hiding: shared.fences) {
                 entry, _ in
-                entry.withStoredEntry(settings.dictionary) { entry in
-                    entry.withPortableForm { body(entry.key, $0, $1) }
+                // The key stays in place while the shard is locked.
+                entry.visitPortableForm(settings.dictionary, shared.tags) {
+                    body(unsafe entry.keyBytes.span, $0, $1)
                 }
             }
         }

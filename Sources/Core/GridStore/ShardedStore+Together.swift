@@ -18,19 +18,22 @@ extension ShardedStore {
         package let newValue: [UInt8]
         /// Whether the decision depends on the value that is held.
         package let readsValue: Bool
+        /// Whether the decision depends on nothing that is held.
+        package let isBlind: Bool
 
-        package init(key: [UInt8], newValue: [UInt8] = [], readsValue: Bool = true) {
+        package init(key: [UInt8], newValue: [UInt8] = [], readsValue: Bool = true, isBlind: Bool = false) {
             self.key = key
             slot = KeySlot(of: key.span)
             self.newValue = newValue
             self.readsValue = readsValue
+            self.isBlind = isBlind
         }
     }
 
     /// Changes entries one after the other, with no other write in between.
     ///
     /// `decide` is asked for each update in turn, by its index, and sees what those before have changed. Who reads meanwhile
-    /// may see some of the changes made.
+    /// may see some of the changes made. An entry that is evicted for one update is put back for a later one.
     ///
     /// - Returns: why updates could not be made; `nil` for those that could.
     /// - Precondition: ``canLock(slotCount:)`` says so for the slots of the keys.
@@ -49,19 +52,31 @@ extension ShardedStore {
         var isNeeded = [Bool](repeating: false, count: shards.count)
         for update in updates { isNeeded[shard(of: update.slot).number] = true }
         var lockedShards = LockedShards(count: shards.count)
+        var saved: [Int: SavedEntry]?
         lockedShards.lock(shards.filter { isNeeded[$0.number] }[...]) { lockedShards in
             for (index, update) in updates.enumerated() {
                 let (fingerprint, stored, encoding) = prepared[index]
                 let key = update.key.span
                 do throws(StoreError) {
                     try check(key: key, valueByteCount: update.newValue.count)
+                    if let entry = saved?[index], heldEntry(key, fingerprint) == nil {
+                        let bytes = entry.stored
+                        try lockedShards.withShard(shard(of: update.slot).number) {
+                            (shard) throws(StoreError) in
+                            _ = try shard.merge(bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
+                        }
+                    }
+                    let held = heldEntry(key, fingerprint)
                     let change = EntryChange(
-                        of: heldEntry(key, fingerprint), settings.dictionary, readsValue: update.readsValue,
-                        at: now
+                        of: held, settings.dictionary, shared.tags, readsValue: update.readsValue, at: now
                     ) { decide(index, $0, $1) }
+                    if saved == nil, change != .none {
+                        saved = save(updates, after: index, at: now) { prepared[$0].0 }
+                    }
                     try lockedShards.withShard(shard(of: update.slot).number) { (shard) throws(StoreError) in
                         _ = try shard.make(
-                            change, ofKey: key, fingerprint, update.newValue.span, storedAs: stored.span,
+                            change, overLabel: held?.isLabelled == true, ofKey: key, fingerprint,
+                            update.newValue.span, storedAs: stored.span,
                             encoding, at: now)
                     }
                     // What is read or written together does not make room for itself.
@@ -75,5 +90,25 @@ extension ShardedStore {
         }
         for update in updates { trim(afterWriting: update.key.span, at: now) }
         return failures
+    }
+
+    private typealias SavedEntry = (metadata: EntryMetadata, stored: [UInt8])
+
+    /// Copies the live entries on which the updates after `first` depend, by the first of these updates for each key.
+    private func save(
+        _ updates: [PlannedUpdate], after first: Int, at now: WallTime, fingerprint: (Int) -> KeyFingerprint
+    ) -> [Int: SavedEntry] {
+        guard updates[(first + 1)...].contains(where: { !$0.isBlind }) else { return [:] }
+        var (saved, seen) = ([Int: SavedEntry](), Set([updates[first].key]))
+        for index in updates.indices.dropFirst(first + 1) {
+            let update = updates[index]
+            guard seen.insert(update.key).inserted, !update.isBlind,
+                let entry = heldEntry(update.key.span, fingerprint(index)), entry.isLive(at: now),
+                // While there is room, an edit of a large value does not pay for a copy.
+                entry.byteCount < Entry.largeByteCount || hasEvicted(near: update.slot)
+            else { continue }
+            saved[index] = (entry.metadata, [UInt8](copying: unsafe entry.storedBytes.span))
+        }
+        return saved
     }
 }

@@ -24,6 +24,11 @@ extension ShardedStore {
     /// - Complexity: O(1).
     package func forgetDeletions(upTo stamp: HybridTimestamp) { shared.horizon.advance(to: stamp) }
 
+    /// Whether a tombstone that superseded this version may be gone.
+    package func mayHaveForgottenDeletion(of version: Version, at now: WallTime) -> Bool {
+        shared.horizon.isPastGrace(version, at: now)
+    }
+
     /// Keeps tombstones later than `stamp` beyond their grace period, until ``forgetDeletions(upTo:)`` names them.
     ///
     /// Each call replaces the one before; `nil` lets every tombstone go at the end of its grace period.

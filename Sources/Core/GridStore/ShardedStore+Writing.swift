@@ -26,6 +26,11 @@ extension ShardedStore {
             try check(block: stored, claimedByteCount: claimedByteCount)
         }
         do throws(StoreError) {
+            if metadata.isLabelled {
+                return try LabelledEntries(of: self).merge(
+                    stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now
+                )
+            }
             if settings.dictionary.covers(byteCount: stored.count), metadata.encoding == .raw,
                 !metadata.isTombstone
             {
@@ -130,16 +135,17 @@ extension ShardedStore {
         return try compressor.withStoredForm(of: compresses ? newValue : Span()) {
             (stored, encoding) throws(StoreError) in
             try shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
+                let held = heldEntry(key, fingerprint)
                 let change = EntryChange(
-                    of: heldEntry(key, fingerprint), settings.dictionary, readsValue: readsValue, at: now,
-                    decide)
+                    of: held, settings.dictionary, shared.tags, readsValue: readsValue, at: now, decide)
                 return try shard.make(
-                    change, ofKey: key, fingerprint, newValue, storedAs: stored, encoding, at: now)
+                    change, overLabel: held?.isLabelled == true, ofKey: key, fingerprint, newValue,
+                    storedAs: stored, encoding, at: now)
             }
         }
     }
 
-    private func mergeChecked(
+    func mergeChecked(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
         refillsEvicted: Bool = true, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
@@ -165,7 +171,7 @@ extension ShardedStore {
         }
     }
 
-    private func check(block: Span<UInt8>, claimedByteCount: Int) throws(StoreError) {
+    func check(block: Span<UInt8>, claimedByteCount: Int) throws(StoreError) {
         try check(key: Span(), valueByteCount: claimedByteCount)
         let isSound = withExpandedLZ4(block, uncompressedByteCount: claimedByteCount) { $0 != nil }
         guard isSound else { throw .corruptCompression(claimedByteCount: claimedByteCount) }

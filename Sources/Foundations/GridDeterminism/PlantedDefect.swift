@@ -46,6 +46,14 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case lateOrder = "late-order"
     /// A new owner takes its misses for true at once.
     case prematureSettling = "premature-settling"
+    /// A loader does not wait for the holder of a lease.
+    case sharedLease = "shared-lease"
+    /// A loader stores its result whatever has happened to the key meanwhile.
+    case unconditionalFill = "unconditional-fill"
+    /// An invalidation ends after one round, although a member's clock is ahead of its fence.
+    case hastyInvalidation = "hasty-invalidation"
+    /// Watchers are not told that an owner has gone or is silent.
+    case silentGap = "silent-gap"
 
     #if GRID_PLANTED_DEFECTS
         /// The defect of this task and its children.

@@ -24,7 +24,7 @@ extension GridCache {
         public let address: String
         /// The failure domain of the member; empty for none.
         public let zone: String
-        /// How large a share of the keys it takes, relative to the others.
+        /// How large a share of the keys it takes, relative to the others; 0 for a member that owns nothing.
         public let weight: Int
         /// The member's state in this member's view.
         public let state: State
@@ -42,7 +42,7 @@ extension GridCache.Member {
         name = member.id.name
         address = member.address.description
         zone = member.zone
-        weight = Int(member.weight)
+        weight = member.wantsNoSlots ? 0 : Int(member.weight)
         state =
             switch member.state {
             case .alive: .alive

@@ -4,11 +4,6 @@ internal import GridStore
 
 // Many keys in one call.
 extension GridCache {
-    /// How many keys of one call are asked for at the same time.
-    private static let concurrentRequestCount = 64
-
-    private typealias IndexedResult = (index: Int, result: Result<[UInt8]?, GridCacheError>)
-
     /// The values of many keys, in the order of the keys; `nil` where there is none.
     ///
     /// What this member owns is looked up together, which is several times faster than one by one. Other members are
@@ -20,14 +15,34 @@ extension GridCache {
     ) async throws(GridCacheError) -> [[UInt8]?] {
         let level = level ?? options.readLevel
         var values = [[UInt8]?](repeating: nil, count: keys.count)
-        var rest = (level == .one ? readLocally(keys, into: &values) : Array(keys.indices))[...]
-        while !rest.isEmpty {
-            let part = rest.prefix(Self.concurrentRequestCount)
-            rest = rest.dropFirst(part.count)
-            let answers = await results(of: part.map { (index: $0, key: keys[$0]) }, level)
-            for answer in answers { values[answer.index] = try answer.result.get() }
+        let rest = level == .one ? readLocally(keys, into: &values) : Array(keys.indices)
+        guard !rest.isEmpty else { return values }
+        let fetched = try await rest.concurrentMap { (index) throws(GridCacheError) in
+            try await self.fetchValue(of: keys[index], level)
         }
+        for (index, value) in zip(rest, fetched) { values[index] = value }
         return values
+    }
+
+    /// Stores many values, several at a time; it is not atomic.
+    ///
+    /// - Throws: the first ``GridCacheError``; any of the values may have been stored then.
+    public func set(
+        _ entries: [some CacheBytes & Hashable: some CacheBytes], expiring expiry: Expiry = .standard,
+        concern: WriteConcern? = nil
+    ) async throws(GridCacheError) {
+        _ = try await Array(entries).concurrentMap { (entry) throws(GridCacheError) in
+            try await self.set(entry.key, to: entry.value, expiring: expiry, concern: concern)
+        }
+    }
+
+    /// Deletes many keys, several at a time; it is not atomic.
+    ///
+    /// - Throws: the first ``GridCacheError``; any of the keys may have been deleted then.
+    public func delete(_ keys: [some CacheBytes], concern: WriteConcern? = nil) async throws(GridCacheError) {
+        _ = try await keys.concurrentMap { (key) throws(GridCacheError) in
+            try await self.delete(key, concern: concern)
+        }
     }
 
     /// Copies the values that this member has; returns the indices of the keys about which others have to be asked.
@@ -52,23 +67,5 @@ extension GridCache {
             }
         }
         return rest
-    }
-
-    /// Asks for some keys at the same time.
-    private func results(
-        of keys: [(index: Int, key: some CacheBytes)], _ level: ReadLevel
-    ) async -> [IndexedResult] {
-        await withTaskGroup(of: IndexedResult.self) { group in
-            for (index, key) in keys {
-                group.addTask {
-                    do throws(GridCacheError) {
-                        return (index, .success(try await self.fetchValue(of: key, level)))
-                    } catch {
-                        return (index, .failure(error))
-                    }
-                }
-            }
-            return await group.reduce(into: []) { results, result in results.append(result) }
-        }
     }
 }

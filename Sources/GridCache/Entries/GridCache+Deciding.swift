@@ -114,6 +114,25 @@ extension GridCache {
         return try await decide(update, concern).version.map(EntryVersion.init)
     }
 
+    /// Replaces the value of `key` by what `transform` makes of it; `nil` stands for no value.
+    ///
+    ///     try await cache.update("basket:7") { basket in (basket ?? []) + item }
+    ///
+    /// If another writer comes in between, `transform` is called again, so it should have no side effects. A value that is
+    /// there keeps its tags, and its expiry unless `expiry` is given.
+    ///
+    /// - Returns: the new value.
+    /// - Throws: what `transform` throws, ``GridCacheError/contended(attemptCount:)``, and what
+    ///   ``set(_:to:expiring:concern:)`` throws.
+    @discardableResult
+    public func update(
+        _ key: some CacheBytes, expiring expiry: Expiry? = nil, concern: WriteConcern? = nil,
+        _ transform: ([UInt8]?) async throws -> [UInt8]?
+    ) async throws -> [UInt8]? {
+        try await EntryRevision(cache: self, key: key.copiedBytes, expiry: expiry, concern: concern).carryOut(
+            transform)
+    }
+
     /// Has the update made, or left, as its condition says.
     func decide(
         _ update: EntryUpdate, _ concern: WriteConcern?

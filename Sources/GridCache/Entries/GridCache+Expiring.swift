@@ -18,6 +18,21 @@ extension GridCache {
         return try await decide(update, concern).version.map(EntryVersion.init)
     }
 
+    /// Stores `value` under `key` and keeps the expiry of the value that is there; `expiry` is for a new one.
+    ///
+    /// - Returns: the version of the write.
+    /// - Throws: ``GridCacheError``, as ``set(_:to:expiring:concern:)`` does.
+    @discardableResult
+    public func setKeepingExpiry(
+        _ key: some CacheBytes, to value: some CacheBytes, otherwiseExpiring expiry: Expiry = .standard,
+        concern: WriteConcern? = nil
+    ) async throws(GridCacheError) -> EntryVersion {
+        let change: EntryUpdate.ExpiryChange =
+            if case .at(let time) = expiryChange(expiry, of: key) { .keepOrBegin(at: time) } else { .keep }
+        return try await write(
+            EntryUpdate(key: key.copiedBytes, value: .store(value.copiedBytes), expiry: change), concern)
+    }
+
     /// Returns the value of `key` and extends its life to at least `time` (sliding expiry).
     ///
     ///     let session = try await cache.get("session:\(id)", extendingBy: .seconds(1_800))

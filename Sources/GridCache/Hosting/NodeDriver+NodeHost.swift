@@ -23,6 +23,21 @@ extension NodeDriver: NodeHost {
         }
     }
 
+    package func schedule(after delay: Duration, _ body: @escaping @Sendable () -> Void)
+        -> @Sendable () -> Void
+    {
+        loops[0].schedule(after: delay) { hasPassed in
+            guard !hasPassed else { return body() }
+            // Loaders go on after the member has stopped, and nothing cancels this task.
+            Task {
+                try? await Task.sleep(for: delay)
+                body()
+            }
+        }
+    }
+
+    package func waitForNews(_ alarm: Alarm) async { await alarm.wait() }
+
     package func cacheWasReleased() { stop() }
 }
 

@@ -51,6 +51,20 @@ package protocol NodeHost: AnyObject, Sendable {
         _ completion: @escaping @Sendable (Result<SurveyFindings, OperationFailure>) -> Void
     )
 
+    /// Sends a message to all other members, at most once, and gives it to the observers here.
+    func publish(_ message: ChannelMessage)
+
+    /// Has `observer` called with every message to a channel from now on; it must not use the host.
+    func observeChannels(_ observer: @escaping @Sendable (ChannelMessage) -> Void)
+
+    /// Calls `body` after `delay`, also when the node has stopped by then; it must not use the host.
+    ///
+    /// - Returns: what cancels the call.
+    func schedule(after delay: Duration, _ body: @escaping @Sendable () -> Void) -> @Sendable () -> Void
+
+    /// Waits for an alarm that a message of another member may ring.
+    func waitForNews(_ alarm: Alarm) async
+
     /// Reads the files again that the node proves its membership with, if it has to.
     ///
     /// - Throws: ``CredentialProblem`` when they cannot be used; the node keeps what it has.
@@ -67,6 +81,13 @@ package protocol NodeHost: AnyObject, Sendable {
 }
 
 extension NodeHost {
+    /// The same, but no longer than `limit`.
+    func waitForNews(_ alarm: Alarm, atMost limit: Duration) async {
+        let cancel = schedule(after: limit) { alarm.ring() }
+        await waitForNews(alarm)
+        cancel()
+    }
+
     /// Where no network is, nobody proves anything.
     package func reloadCredentials() throws(CredentialProblem) {}
 }

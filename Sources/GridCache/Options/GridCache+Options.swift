@@ -30,7 +30,9 @@ extension GridCache {
         ///
         /// The replicas of a key are spread over the zones.
         public var zone = ""
-        /// How large a share of the keys this member takes, relative to the others: 1 to 100.
+        /// How large a share of the keys this member takes, relative to the others: 0 to 100.
+        ///
+        /// A member of weight 0 owns nothing, so it comes and goes without moving a slot; see <doc:UsingTheLibrary>.
         public var weight = 1
         /// How members are connected; the same for all members of a cluster.
         public var transport = Transport.tcp

@@ -67,7 +67,7 @@ extension GridCache.Options {
     }
 
     private func checkCounts(_ problems: inout Problems) {
-        problems.require(1...100, contains: weight, "weight")
+        problems.require(0...100, contains: weight, "weight")
         problems.require(1...16_384, contains: minimumInitialMemberCount, "minimumInitialMemberCount")
         problems.require(PlacementConfiguration.replicaCounts, contains: replicaCount, "replicaCount")
         problems.require(

@@ -211,6 +211,13 @@ package final class NodeDriver: Sendable {
         channels.observe(observer)
     }
 
+    /// Sends a message to all other members, at most once, and gives it to the observers here.
+    package func publish(_ message: ChannelMessage) {
+        // Always the same plane, which keeps the messages in order.
+        planes[0].loop.submit { [plane = planes[0]] in plane.publish(message) }
+        channels.pass([message])
+    }
+
     /// Waits until the node knows what it owns, and has seen its initial members.
     ///
     /// - Returns: `false` when the node was stopped, or the task cancelled, before that.

@@ -28,7 +28,7 @@ struct FlushFenceTests {
 
     private func listedCount(_ store: ShardedStore) -> Int {
         var count = 0
-        _ = store.visitKeys(in: .all, at: start) { _, _ in
+        _ = KeyListing(of: store).visitKeys(in: .all, at: start) { _, _ in
             count += 1
             return true
         }

@@ -15,7 +15,7 @@ struct KeyListingTests {
         var place: Int? = 0
         while let position = place {
             var count = 0
-            place = store.visitKeys(in: part, from: position, at: now) { key, slot in
+            place = KeyListing(of: store).visitKeys(in: part, from: position, at: now) { key, slot in
                 #expect(slot == KeySlot(of: key))
                 listed.append([UInt8](copying: key))
                 count += 1
@@ -103,13 +103,14 @@ struct KeyListingTests {
     @Test("Any key can be drawn, also the last one of many")
     func draws() throws {
         let store = makeStore()
-        #expect(store.anyKey(1, at: start) == nil)
+        #expect(KeyListing(of: store).anyKey(1, at: start) == nil)
         for number in 0..<3_000 { try store.put(bytes("v"), bytes("key-\(number)"), version(0)) }
         var random = SeededRandom(seed: 1)
-        let drawn = Set((0..<2_000).compactMap { _ in store.anyKey(random.next(), at: start) })
+        let drawn = Set(
+            (0..<2_000).compactMap { _ in KeyListing(of: store).anyKey(random.next(), at: start) })
         #expect(drawn.count > 1_000)
 
         for number in 1..<3_000 { try store.delete(bytes("key-\(number)"), version(1)) }
-        for _ in 0..<10 { #expect(store.anyKey(random.next(), at: start) == bytes("key-0")) }
+        for _ in 0..<10 { #expect(KeyListing(of: store).anyKey(random.next(), at: start) == bytes("key-0")) }
     }
 }

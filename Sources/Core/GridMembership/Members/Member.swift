@@ -97,6 +97,9 @@ extension Member {
             epoch: id.epoch, incarnation: incarnation, state: state, isOnTrial: isOnTrial)
     }
 
+    /// Whether it has asked to own nothing.
+    package var wantsNoSlots: Bool { capabilities.contains(.ownsNothing) }
+
     /// The same member in another state.
     func changed(to state: MemberState) -> Member {
         var copy = self

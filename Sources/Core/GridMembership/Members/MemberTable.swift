@@ -73,6 +73,8 @@ package struct MemberTable: Sendable {
     package private(set) var nextExpiry = Instant.distantFuture
     /// Grows with everything that changes about anybody.
     package private(set) var revision: UInt64 = 0
+    /// Grows whenever more is learned of the capabilities of a member that is known.
+    private(set) var capabilityRevision: UInt64 = 0
 
     private let capacity: Int
     private let retention: Duration
@@ -229,9 +231,11 @@ package struct MemberTable: Sendable {
 
     /// Adds what a claim that is no news otherwise says about the capabilities of the member at `place`.
     mutating func learnCapabilities(of member: Member, at place: Int) {
-        if records[place].member.id == member.id {
-            records[place].member.capabilities.formUnion(member.capabilities)
-        }
+        guard records[place].member.id == member.id,
+            !records[place].member.capabilities.isSuperset(of: member.capabilities)
+        else { return }
+        records[place].member.capabilities.formUnion(member.capabilities)
+        capabilityRevision += 1
     }
 
     /// Forgets the tombstones that have expired, and returns where they were, which can be read until somebody else comes.
@@ -277,6 +281,7 @@ package struct MemberTable: Sendable {
             records[place].roundTrip = RoundTripEstimate()
             records[place].refusedAt = nil
         }
+        learnCapabilities(of: claim.member, at: place)
         records[place].member = claim.member
         records[place].accuserCount = claim.accuserCount
         records[place].isGivenUpBlindly = false

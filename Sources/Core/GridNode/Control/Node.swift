@@ -57,6 +57,8 @@ package struct Node: ~Copyable, LinkOwner {
     private var refusals = SeedRefusals()
     /// The incarnation with which this node last contradicted a rumour about itself.
     private var spokenUpAs: UInt64 = 0
+    /// That of the membership when it was last looked at; capabilities decide who is a guest.
+    private var capabilityRevision: UInt64 = 0
 
     /// Messages that were refused, because the sender's clock is too far ahead.
     package private(set) var refusedMessageCount: UInt64 = 0
@@ -85,7 +87,8 @@ package struct Node: ~Copyable, LinkOwner {
         membership = Membership(
             local: Member(
                 id: identity.node, address: identity.address, zone: configuration.zone,
-                weight: configuration.weight, capabilities: identity.capabilities),
+                weight: max(configuration.weight, 1),
+                capabilities: identity.capabilities.union(configuration.weight == 0 ? .ownsNothing : [])),
             configuration: configuration.membership, random: random)
     }
 
@@ -354,7 +357,9 @@ package struct Node: ~Copyable, LinkOwner {
         }
         swap(&pending, &membershipEffects)
         effects.viewRevision = viewRevision
-        if !isReady, membership.isJoined, refusal == nil { placeSoon(at: now.instant) }
+        let hasLearned =
+            exchange(&capabilityRevision, with: membership.capabilityRevision) != capabilityRevision
+        if !isReady || hasLearned, membership.isJoined, refusal == nil { placeSoon(at: now.instant) }
         links.flush(into: &effects.links)
     }
 
@@ -388,7 +393,9 @@ package struct Node: ~Copyable, LinkOwner {
         case .died(let member, _), .left(let member): placer.noteAbsence(of: member.id, at: now)
         case .joined, .suspected, .refuted, .returned, .updated, .contested: break
         }
-        if !change.member.id.hasSameName(as: id) { tombstones.note(change, at: now.wall) }
+        if !change.member.id.hasSameName(as: id), !change.member.wantsNoSlots {
+            tombstones.note(change, at: now.wall)
+        }
         if change.affectsPlacement { placeSoon(onceMemberIs: change.member.state, at: now.instant) }
     }
 
@@ -416,10 +423,10 @@ package struct Node: ~Copyable, LinkOwner {
                 }
             }
         }
+        if !new.hasSameHosts(as: replica.ownership) { checks.ownershipChanged(at: now.instant) }
         handoff.publish(new, hasLeft: departure?.isAnnounced == true, at: now, into: &effects)
         tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
         tombstones.ownershipChanged(to: new, at: now.instant)
-        checks.ownershipChanged(at: now.instant)
         links.flush(into: &effects.links)
     }
 }

@@ -121,6 +121,7 @@ struct BundleAnswers {
         case .updated(let result) where result.isApplied || !errand.rule.isBlind:
             if let version = result.version {
                 replica.hotCache.hearNews(ofKey: key.span, version)
+                replica.waits.noteChange(ofKey: key.span)
             } else {
                 replica.hotCache.removeCopy(ofKey: key.span)
             }

@@ -15,10 +15,12 @@ final class CopyHolders: Sendable {
 
     private static let segmentCount = 16
     private static let keysPerSegment = 256
+    private static let maximumWaiterCount = 65_536
     /// Longer than any copy serves.
     private static let memory = Duration.seconds(20)
 
     private let segments: InlineArray<16, Locked<[Key]>>
+    private let waiters = FilteredTable<Key>()
     /// Whether anybody ever kept a copy: most clusters have none, and a write then pays for one look.
     private let isUsed = Atomic(false)
 
@@ -26,7 +28,18 @@ final class CopyHolders: Sendable {
         segments = InlineArray { _ in Locked([]) }
     }
 
-    var mayHaveAny: Bool { isUsed.load(ordering: .relaxed) }
+    var mayHaveAny: Bool { isUsed.load(ordering: .relaxed) || waiters.count > 0 }
+
+    /// A member waits for a load of the key; unlike one with a copy, it is not displaced by other keys.
+    func addWaiter(_ holder: Outbox, for hash: UInt64, at wall: WallTime) {
+        guard waiters.count < Self.maximumWaiterCount else { return }
+        waiters.update(hash) { key in
+            let others = key?.holders.filter { $0 !== holder } ?? []
+            key = Key(hash: hash, holders: others + [holder], endsAt: wall + Self.memory)
+        }
+    }
+
+    func expireWaiters(at wall: WallTime) { waiters.removeAll { $0.endsAt <= wall } }
 
     /// Somebody is about to get an answer and will keep it.
     func add(_ holder: Outbox, of hash: UInt64, at wall: WallTime) {
@@ -43,10 +56,13 @@ final class CopyHolders: Sendable {
     func take(of bytes: Span<UInt8>) -> (hash: UInt64, holders: [Outbox]) {
         guard mayHaveAny else { return (0, []) }
         let hash = HotCache.hash(of: bytes)
+        var waiting: [Outbox] = []
+        if waiters.mayContain(hash) { waiters.update(hash) { waiting = $0.take()?.holders ?? [] } }
+        guard isUsed.load(ordering: .relaxed) else { return (hash, waiting) }
         return withKey(hash) { key in
-            guard key.hash == hash else { return (hash, []) }
+            guard key.hash == hash else { return (hash, waiting) }
             defer { key.holders.removeAll() }
-            return (hash, key.holders)
+            return (hash, key.holders + waiting)
         }
     }
 

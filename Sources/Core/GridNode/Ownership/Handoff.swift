@@ -62,8 +62,10 @@ struct Handoff: Sendable {
         }
         let whole = gained.filter { !change.isHeldElsewhere($0) || PlantedDefect.prematureSettling.isPlanted }
         replica.slots.settle(SlotSet(whole))
-        beginSettling(at: now.instant)
-        disposal.cancel()
+        if !new.hasSameHosts(as: old) {
+            beginSettling(at: now.instant)
+            disposal.cancel()
+        }
         effects.ownership = new
         if old.localIndex == nil {
             let isKnown = new.table.members.count > 1 && replica.store.prepareDigests(at: now.wall)

@@ -67,6 +67,25 @@ package final class Ownership: Sendable {
     /// The indexes of all members but this node.
     var others: [UInt16] { (0..<UInt16(addresses.count)).filter { $0 != localIndex } }
 
+    /// The indexes of all members but the guests, which own nothing by their own choice and so never hold or stamp an entry.
+    var hosts: [UInt16] { (0..<UInt16(addresses.count)).filter { !isGuest($0) } }
+
+    /// Whether this node is a guest.
+    var isGuest: Bool { localIndex.map(isGuest) ?? false }
+
+    private func isGuest(_ member: UInt16) -> Bool {
+        capabilities[Int(member)].contains(.ownsNothing) && table.members[Int(member)].weight == 0
+    }
+
+    /// Whether guests have come or gone since `former`, and nothing else has changed.
+    func hasSameHosts(as former: Ownership) -> Bool {
+        localIndex != nil && former.localIndex != nil
+            && hosts.elementsEqual(former.hosts) { own, other in
+                table.members[Int(own)] == former.table.members[Int(other)]
+                    && addresses[Int(own)] == former.addresses[Int(other)]
+            }
+    }
+
     /// Whether this node is one of the owners of a slot.
     package func isLocal(_ owners: OwnerList) -> Bool {
         localIndex.map(owners.contains) ?? false
@@ -183,7 +202,7 @@ package final class Ownership: Sendable {
         var bystanders: [UInt16] = []
         bystanders.reserveCapacity(min(limit, table.members.count))
         func consider(_ index: UInt16) {
-            guard bystanders.count < limit, index != localIndex, !owners.contains(index),
+            guard bystanders.count < limit, index != localIndex, !owners.contains(index), !isGuest(index),
                 !bystanders.contains(index)
             else { return }
             bystanders.append(index)

@@ -34,7 +34,10 @@ struct Placer: Sendable {
         let strangers = membership.findStrangers().map { address in
             NodeID(name: String(address.description.prefix(255)), epoch: 0)
         }
-        replica.completeness.absentees = members.filter(\.state.isDead).map(\.id) + strangers
+        // A guest has accepted nothing that it could come back with.
+        let admitsGuests = members.admitsGuests
+        replica.completeness.absentees =
+            members.filter { $0.state.isDead && !(admitsGuests && $0.wantsNoSlots) }.map(\.id) + strangers
         // A node that others gave up and that stays away for a while owns nothing, and goes on asking the owners.
         let live = members.filter { $0.state.isLive || ($0.id == own && membership.isHeldDown) }
         leavers.removeAll { leaver in !live.contains { $0.id == leaver } }
@@ -53,6 +56,8 @@ struct Placer: Sendable {
         guard table.fingerprint != old.table.fingerprint || live.map(\.address) != old.addresses else {
             return nil
         }
+        // A guest is of no use before it has met an owner.
+        if old.localIndex == nil, table.ownerCount == 0, membership.local.wantsNoSlots { return nil }
         precondition(live.count == table.members.count, "\(live.count) live, \(table.members.count) placed")
         let (localIndex, formerIndexes) = (table.index(of: own), table.indexes(in: old.table))
         let boxes = live.indices.map { index -> Outbox? in
@@ -60,9 +65,14 @@ struct Placer: Sendable {
             return outbox(for: live[index], formerly: formerIndexes[index].flatMap { old.outboxes[Int($0)] })
         }
         outboxes = boxes.compactMap { $0 }
-        return Ownership(
-            table: table, localIndex: localIndex, addresses: live.map(\.address), outboxes: boxes,
-            former: old.table, placedAt: stamp, ordering: ordering, capabilities: live.map(\.capabilities))
+        func ownership(placedAt: HybridTimestamp) -> Ownership {
+            Ownership(
+                table: table, localIndex: localIndex, addresses: live.map(\.address), outboxes: boxes,
+                former: old.table, placedAt: placedAt, ordering: ordering,
+                capabilities: live.map(\.capabilities))
+        }
+        let new = ownership(placedAt: stamp)
+        return new.hasSameHosts(as: old) ? ownership(placedAt: old.placedAt) : new
     }
 
     /// A member has given notice; returns whether that is news.

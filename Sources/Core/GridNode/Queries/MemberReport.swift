@@ -18,7 +18,7 @@ struct MemberReport {
         switch question {
         case .list(let list): .listed(page(for: list, at: wall))
         case .count: .counted(replica.store.usage(of: .zero).entryCount)
-        case .draw(let draw): .drawn(replica.store.anyKey(draw, at: wall))
+        case .draw(let draw): .drawn(KeyListing(of: replica.store).anyKey(draw, at: wall))
         case .clientAddress: .serves(replica.clientAddress)
         case .custody: .owns(custody)
         }
@@ -45,7 +45,7 @@ struct MemberReport {
         // What a former owner holds may be outdated, so it counts only where the owners may have been listed before they had it.
         let listsLeftovers = !isInPlace || ownership.outboxes.contains { $0?.missing.slotCount ?? 0 > 0 }
         var byteCount = 0
-        page.nextPlace = store.visitKeys(
+        page.nextPlace = KeyListing(of: store).visitKeys(
             in: question.part, from: question.place, bucketLimit: Self.bucketLimit, at: wall
         ) { key, slot in
             guard listsEverything || ownership.table.primary(of: slot) == ownership.localIndex,

@@ -2,6 +2,7 @@ import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
+import GridPlacement
 import GridReplication
 import GridVersioning
 import GridWire
@@ -163,6 +164,16 @@ struct PeerRPC: ~Copyable {
             links.capabilities(at: ownership.addresses[Int(node)])
             ?? links.local.capabilities.intersection(ownership.capabilities[Int(node)])
         return known.contains(capability)
+    }
+
+    /// The same for the member behind an outbox.
+    func member(
+        behind outbox: Outbox, in ownership: @autoclosure () -> Ownership, supports capability: Capabilities
+    ) -> Bool {
+        if let known = links.capabilities(at: outbox.address) { return known.contains(capability) }
+        let ownership = ownership()
+        return ownership.table.index(of: outbox.peer).map { member($0, of: ownership, supports: capability) }
+            ?? false
     }
 
     /// Asks a member for a sign of life, because an answer takes long.

@@ -115,10 +115,12 @@ struct BoundedReadCoordinator: ~Copyable {
         let placedAt = HybridTimestamp(packed: try reader.readUInt64())
         var watermark = Watermark.none
         if let outbox = rpc.outbox(behind: message.link, in: replica.ownership) {
-            watermark = replica.watermark(for: outbox, at: now.wall)
+            watermark = Watermarks(replica: replica).watermark(for: outbox, at: now.wall)
             let since = max(placedAt, watermark.placedAt)
             if watermark.placement != 0 {
-                rpc.effects.wake(outbox, after: replica.compare(with: outbox, since: since, at: now.wall))
+                rpc.effects.wake(
+                    outbox,
+                    after: Watermarks(replica: replica).compare(with: outbox, since: since, at: now.wall))
             }
         }
         rpc.reply(kind: DataKind.watermarkAnswer, to: message.header.request, on: message.link, at: now) {
@@ -179,7 +181,8 @@ struct BoundedReadCoordinator: ~Copyable {
             case .user(let key, let node):
                 receive(answer, from: node, for: key, over: &rpc, at: now)
             case .peer(let link, let request):
-                rpc.reply(kind: DataKind.boundedAnswer, to: request, on: link, at: now) { $0.write(answer) }
+                let told = rpc.links.capabilities(of: link).contains(.labels) ? answer : answer.withoutLabel
+                rpc.reply(kind: DataKind.boundedAnswer, to: request, on: link, at: now) { $0.write(told) }
             }
         }
     }

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridIdentity
+import GridLink
 import GridPlacement
 import GridReplication
 import GridStore
@@ -29,7 +30,7 @@ struct ReadRouter {
         try replica.check(key: key)
         // As published, because this plane may not have been told yet.
         let ownership = replica.ownership
-        guard ownership.localIndex != nil else { throw .notReady }
+        guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
         // Whoever wants more than one answer, or a certain version, wants no copy either.
         let isPlain = query.level == .one && query.floor == nil
         if let answer = localAnswer(to: query, isPlain: isPlain, in: slot, ownership, at: now) {
@@ -41,7 +42,7 @@ struct ReadRouter {
         {
             query.copyRevision = replica.recentWrites.revision(of: slot)
         }
-        guard isPlain, ownership.table.ownerCount > 0,
+        guard isPlain,
             replica.readsFromPrimary || now.wall < replica.recentWrites.end(of: slot)
         else { return .owners(ownership) }
         return .primary(ownership)
@@ -73,7 +74,12 @@ struct ReadRouter {
         let isOwner = replica.countsAsOwner(of: slot)
         let marks = replica.kinship.marks
         // The answer is stamped after that: whoever writes because of what it holds must not do so with an earlier stamp.
-        let answer = replica.answer(forKey: key, in: slot, readAt: now.wall)
+        var answer = replica.answer(forKey: key, in: slot, readAt: now.wall)
+        if answer.form?.metadata.isLabelled == true,
+            !rpc.links.capabilities(of: message.link).contains(.labels)
+        {
+            answer = answer.withoutLabel
+        }
         let isOld = answer.form.map { replica.kinship.isOld($0.metadata.version, at: now.wall) } ?? false
         rpc.reply(kind: DataKind.readAnswer, to: message.header.request, on: message.link, at: now) {
             $0.write(answer)
@@ -88,7 +94,7 @@ struct ReadRouter {
     ) -> CacheAnswer? {
         let (key, floor) = (query.key, query.floor)
         guard ownership.owns(slot) else {
-            return isPlain ? replica.hotCache.entry(forKey: key.span, at: now.wall).map { .found($0) } : nil
+            return isPlain ? replica.nearCopy(ofKey: key.span, at: now.wall).map { .found($0) } : nil
         }
         guard query.level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 else { return nil }
         switch replica.localAnswer(forKey: key.span, part: query.part, at: now.wall) {

@@ -39,7 +39,7 @@ extension Replica {
     package func writeLocally(
         _ update: EntryUpdate, _ concern: WriteConcern, at wall: WallTime
     ) throws(OperationFailure) -> LocalWrite? {
-        guard update.isBlind else { return nil }
+        guard update.isBlind, update.labelling == .none else { return nil }
         let (key, (value, expiry)) = (update.key, update.blindContent(at: wall))
         var woken: [Outbox] = []
         let bytes = value ?? []
@@ -77,7 +77,7 @@ extension Replica {
         let version = try stampAndStore(
             value, isDeletion: isDeletion, forKey: key, fingerprint, expiry: expiry, at: wall)
         if isDeletion { recentWrites.noteRemoval() }
-        commit(version, ofKey: key, in: slot)
+        commit(version, ofKey: key, in: slot, as: isDeletion ? .deleted : .stored)
         // Asked after the entry was stored: whoever joins later finds it there.
         guard !slots.isAlone else { return version }
         return try sendToOthers(version, ofKey: key, in: slot, concern, waking: &woken) ? version : nil
@@ -134,7 +134,7 @@ extension Replica {
                 value == nil ? .tombstone(version: version) : EntryMetadata(version: version, expiry: expiry)
             carried = StoredForm(metadata: metadata, bytes: bytes)
         }
-        commit(version, ofKey: key.span, in: slot)
+        commit(version, ofKey: key.span, in: slot, as: value == nil ? .deleted : .stored)
         return acceptedWrite(ofKey: key.span, version: version, in: slot, carried: carried)
     }
 
@@ -171,11 +171,15 @@ extension Replica {
     }
 
     /// Makes a write that was stamped here known to everything at this node that follows the key.
+    ///
+    /// `kind` is `nil` for one that changes nothing that a client has seen.
     @inline(__always)
-    func commit(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, isVisible: Bool = true) {
+    func commit(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, as kind: ChangeKind?) {
         counters.count(.accepted)
         hotCache.hearNews(ofKey: key, version)
-        if isVisible { noteChange(ofKey: key, in: slot) }
+        guard let kind else { return waits.noteChange(ofKey: key) }
+        noteChange(ofKey: key, in: slot)
+        changeLog.note(kind, ofKey: key, in: slot, version, store)
     }
 
     /// Tells those at this node who watch the key.
@@ -183,6 +187,7 @@ extension Replica {
     func noteChange(ofKey key: Span<UInt8>, in slot: KeySlot) {
         changeWatch.noteChange(ofKey: key)
         watchedAbsences.noteChange(ofKey: key, in: slot)
+        waits.noteChange(ofKey: key)
     }
 
     /// Looks up the owners once more after the entry was stored: whoever became an owner meanwhile has perhaps been

@@ -30,6 +30,8 @@ extension Replica {
         guard store.raise(fences) else { return true }
         hotCache.removeOldCopies(at: .maximum)
         changeWatch.note(.everything)
+        changeLog.noteGap()
+        waits.wakeAll(because: .change)
         return true
     }
 
@@ -67,6 +69,9 @@ extension Replica {
         if order.decision.mayRemove { recentWrites.noteRemoval() }
         switch answer {
         case .decided(let decided, let copies):
+            if !isDecidedHere, order.decision.labelling != .leasing {
+                waits.noteChange(ofKeysOf: order.decision)
+            }
             guard !isDecidedHere, !PlantedDefect.unappliedOwnWrite.isPlanted else { return decided }
             for copy in copies where owns(order.slot) {
                 guard let update = order.decision.update(atStep: copy.step) else { continue }

@@ -42,6 +42,16 @@ extension Replica {
         }
     }
 
+    /// The same, fastest for an entry with a label.
+    package func visitLocalLabelledValue(
+        forKey key: Span<UInt8>, hasPassed: (WallTime) -> Bool, _ body: (Span<UInt8>) -> Void
+    ) -> LocalVisit {
+        let fingerprint = store.fingerprint(of: key)
+        return visit(key, in: fingerprint.slot, hasPassed) {
+            LabelledEntries(of: store).visitValue(forKey: key, fingerprint, hasPassed: hasPassed, body)
+        }
+    }
+
     /// The same for a part of the value, with what else is known of the entry.
     package func visitLocalEntry(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, part: ValuePart = .whole, at wall: WallTime,
@@ -83,14 +93,25 @@ extension Replica {
 
     /// What a user is told of an entry of `key` that an owner holds.
     func answer(from form: StoredForm, ofKey key: Span<UInt8>, at wall: WallTime) -> CacheAnswer {
-        guard form.metadata.isLive(at: wall), !store.isFlushed(form.metadata.version, ofKey: key) else {
+        guard form.metadata.isLive(at: wall), !store.isFlushed(form.metadata.version, ofKey: key),
+            !form.metadata.isLabelled || form.label.map(tags.fences.covers) == false
+        else {
             return .missing
         }
         let maximum = store.configuration.maximumValueByteCount
         guard let value = form.value(maximumByteCount: maximum) else {
             return .failed(.valueTooLarge(byteCount: form.bytes.count, maximum: maximum))
         }
-        return .found(FoundEntry(value: value, version: form.metadata.version, expiry: form.metadata.expiry))
+        var entry = FoundEntry(value: value, version: form.metadata.version, expiry: form.metadata.expiry)
+        if form.metadata.isLabelled { entry.label = form.label?.bytes }
+        return .found(entry)
+    }
+
+    /// The near copy of a key, if there is one that may still serve.
+    package func nearCopy(ofKey key: Span<UInt8>, at wall: WallTime) -> FoundEntry? {
+        hotCache.entry(forKey: key, at: wall).flatMap {
+            $0.parsedLabel.map(tags.fences.covers) == true ? nil : $0
+        }
     }
 
     /// Keeps a near copy of what a read found, unless the slot was written here since it had `revision`.

@@ -25,6 +25,9 @@ package final class Replica: Sendable {
     let copyHolders = CopyHolders()
     /// What changes, for those who keep copies outside of the cluster.
     package let changeWatch = ChangeWatch()
+    package let waits = KeyWaits()
+    package let tags: TagKeeper
+    package let changeLog: ChangeLog
 
     package let slots = SlotTable()
     let origin: OriginTag
@@ -60,13 +63,15 @@ package final class Replica: Sendable {
         self.readsFromPrimary = readsFromPrimary
         readable = readsFromPrimary ? primacy.confirmed : slots.owned
         origin = OriginTag(of: node)
+        tags = TagKeeper(store: store, clock: clock, waits: waits, changeWatch: changeWatch)
+        changeLog = ChangeLog(clock: clock, origin: origin, memoryLimitInBytes: store.memoryLimitInBytes)
         kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
     }
 
     /// What every request may retain, on whichever thread.
     package var sharedObjects: [AnyObject] {
         [self, clock, clusterTime, stalls, hotCache, copyHolders, changeWatch, primacy, primacy.confirmed]
-            + [slots.owned, recentWrites, watchedAbsences, counters, backPressure, kinship]
+            + [slots.owned, recentWrites, watchedAbsences, counters, backPressure, kinship, waits, changeLog]
             + store.sharedObjects
     }
 
@@ -117,9 +122,14 @@ package final class Replica: Sendable {
         if result.didCompleteRound {
             hotCache.removeOldCopies(at: now.wall)
             watchedAbsences.expire(at: wall)
+            copyHolders.expireWaiters(at: now.wall)
+            changeLog.expire(at: now.wall)
             let outboxes = ownership.outboxes.compactMap { $0 }
             for outbox in outboxes { outbox.expireCarried(at: wall) }
-            store.setAside(byteCount: outboxes.reduce(hotCache.byteCount) { $0 + $1.byteCount }, at: wall)
+            let tables =
+                hotCache.byteCount + changeLog.byteCount
+                + min(tags.fences.byteCount, store.memoryLimitInBytes / 8)
+            store.setAside(byteCount: outboxes.reduce(tables) { $0 + $1.byteCount }, at: wall)
         }
         return result
     }
@@ -160,6 +170,8 @@ package final class Replica: Sendable {
         slots.publish(ownership)
         completeness.keep(ownership.localSlots)
         changeWatch.note(.everything)
+        changeLog.ownershipChanged(to: ownership)
+        waits.wakeAll(because: .placement)
     }
 
     /// Whether there are `members`, and the slots were placed without them because all have left gracefully.

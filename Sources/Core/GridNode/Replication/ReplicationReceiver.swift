@@ -35,6 +35,7 @@ struct ReplicationReceiver: ~Copyable {
 
         let (replica, relayLimit) = (replica, configuration.writeTimeout)
         let lateBound = now.wall - relayLimit
+        let isOverdue = isOverdue(message, at: now)
         let (marks, byteCount) = (try reader.readMarks(), reader.remainingByteCount)
         if message.kind == DataKind.replicateWithDeltas,
             try !mergeDeltas(&reader, relay, if: isClockAcceptable, at: now.wall, waking: &relayed),
@@ -46,7 +47,9 @@ struct ReplicationReceiver: ~Copyable {
         let slots = try reader.readBatch(prefetchingIn: replica.store) { key, slot, metadata, stored in
             guard isClockAcceptable else { return }
 
-            if replica.kinship.isOld(metadata.version, at: now.wall), !replica.kinship.trusts(marks) {
+            if replica.kinship.isOld(metadata.version, at: now.wall) && !replica.kinship.trusts(marks)
+                || isOverdue && replica.store.mayHaveForgottenDeletion(of: metadata.version, at: now.wall)
+            {
                 receipt = .tooOld
                 return
             }
@@ -90,6 +93,11 @@ struct ReplicationReceiver: ~Copyable {
         self.answer(message.header.request, on: message.link, with: answer, over: &rpc, at: now)
     }
 
+    /// Whether a batch was under way for so long that its entries may have been deleted since, and the deletions forgotten.
+    private func isOverdue(_ message: PeerMessage, at now: Moment) -> Bool {
+        message.header.clock.wall + configuration.batchTimeout < now.wall
+    }
+
     /// Returns whether all deltas of a batch were merged; what has to be passed on needs its whole value.
     private func mergeDeltas(
         _ reader: inout WireReader, _ relay: Relay, if isWelcome: Bool, at wall: WallTime,
@@ -121,7 +129,7 @@ struct ReplicationReceiver: ~Copyable {
         let batch = [UInt8](copying: try reader.readBytes(reader.remainingByteCount))
         let (link, asked) = (message.link, message.header.request)
         // Only the source itself is helped, so nothing is passed on twice.
-        if message.isClockAcceptable, rpc.links.peer(of: link) == source,
+        if message.isClockAcceptable, !isOverdue(message, at: now), rpc.links.peer(of: link) == source,
             let outbox = replica.ownership.outbox(of: target)
         {
             let request = rpc.ask(
@@ -163,6 +171,7 @@ struct ReplicationReceiver: ~Copyable {
     func serveNews(_ reader: inout WireReader) throws(WireError) {
         for news in try reader.readChangeNews() {
             replica.hotCache.hearNews(of: news.keyHash, news.version)
+            replica.waits.noteChange(of: news.keyHash)
             replica.changeWatch.note(.copiedKey(hash: news.keyHash))
         }
     }

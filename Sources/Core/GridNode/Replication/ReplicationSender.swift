@@ -258,7 +258,7 @@ struct ReplicationSender: ~Copyable {
             request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
             includesSlots: maySendSlots(at: index, at: now.instant),
             allowsDeltas: !isIndirect && rpc.links.capabilities(at: address)?.contains(.deltas) == true,
-            into: &batch,
+            allowsLabels: rpc.member(behind: outbox, in: replica.ownership, supports: .labels), into: &batch,
             settled: { replica.slots.settled(among: $0) })
         guard let content else {
             rpc.take(request)

@@ -76,10 +76,10 @@ struct TombstoneGC: Sendable {
             retention.noteAgreement(upTo: agreed)
         }
         guard !handoff.isSettling, outboxes.isEmpty || !handoff.mayHoldStrays,
-            var progress = replica.progress(at: now.wall)
+            var progress = Watermarks(replica: replica).progress(at: now.wall)
         else { return }
         // Owners compare their copies regularly only when they have them.
-        progress.placedAt = max(progress.placedAt, handoff.settledAt)
+        progress.placedAt = ownership.isGuest ? .zero : max(progress.placedAt, handoff.settledAt)
         guard local != 0 else {
             if let stamp = horizon.receive(progress, from: 0, of: ownership.table.members.count) {
                 horizon.hear(stamp, placedAs: placement)
@@ -122,7 +122,8 @@ struct TombstoneGC: Sendable {
         let (wall, period) = (replica.followClock(at: now), replica.kinship.period)
         guard !lineage.isUpToDate(at: wall, period: period) else { return }
         // Who stays away for a while does not look after the others, and cannot say who is there.
-        let memberCount = membership.isHeldDown ? 0 : membership.members.count { $0.state == .alive }
+        let memberCount =
+            membership.isHeldDown ? 0 : membership.members.count { $0.state == .alive && !$0.wantsNoSlots }
         lineage.advance(
             to: wall, period: period, memberCount: memberCount, view: replica.ownership.table.fingerprint)
         replica.kinship.marks = lineage.recentMarks
@@ -198,7 +199,7 @@ struct TombstoneGC: Sendable {
         let (owned, others) = (ownership.localSlots, SlotSet.all.subtracting(ownership.localSlots))
         // Who owns a slot again only because it is cut off has heard nothing. If that lasts, the lineage tells.
         let missingCount = missing.count(since: bound)
-        let isOutnumbered = ownership.table.members.count <= min(missingCount, lineage.recentMemberCount / 2)
+        let isOutnumbered = ownership.hosts.count <= min(missingCount, lineage.recentMemberCount / 2)
         if missingCount == 0 || !handoff.isSettling && !isOutnumbered {
             formerSlots.clear(replica.slots.settled(among: owned))
         }

@@ -58,6 +58,10 @@ enum Decision: Hashable, Sendable {
         if case .update(let update) = self { update.isBlind } else { false }
     }
 
+    var labelling: UpdateRule.Labelling {
+        if case .update(let update) = self { update.labelling } else { .none }
+    }
+
     /// Whether it is a read that any owner may answer when the primary does not.
     var isPlainRead: Bool {
         if case .read(_, isThorough: false) = self { true } else { false }

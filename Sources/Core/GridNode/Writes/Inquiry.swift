@@ -80,7 +80,9 @@ extension Testimony {
         }
         if inquiry.wantsWatermark {
             testimony.watermark =
-                asker.flatMap(ownership.outbox).map { replica.watermark(for: $0, at: wall) } ?? Watermark.none
+                asker.flatMap(ownership.outbox).map {
+                    Watermarks(replica: replica).watermark(for: $0, at: wall)
+                } ?? Watermark.none
             testimony.leftovers =
                 replica.slots.state(of: slot) == .draining
                 ? .inThisSlot : replica.slots.isDrainingAny ? .elsewhere : .nowhere

@@ -105,8 +105,7 @@ package struct LocalJudge: Sendable {
                 && (!lacksEntry || replica.slots.isAlone)
         }
         guard let version = decision.written else { return isMade }
-        // The tombstone of a key that had no value changes nothing that a client has seen.
-        replica.commit(version, ofKey: key, in: slot, isVisible: decision.result.version != nil)
+        replica.commit(version, ofKey: key, in: slot, as: decision.kind)
         // Asked after the entry was stored: whoever joins later finds it there.
         guard !replica.slots.isAlone else { return true }
         var write = replica.acceptedWrite(ofKey: key, version: version, in: slot, carried: nil)
@@ -124,6 +123,9 @@ package struct LocalJudge: Sendable {
         if isPermitted: OrderJudge.Permission
     ) throws(OperationFailure) -> Bool {
         let (store, rule, wall) = (replica.store, decision.rule, decision.wall)
+        guard case .none = rule.labelling else {
+            return try makeLabelled(&decision, operand: operand, forKey: key, fingerprint, if: isPermitted)
+        }
         var isMade = false
         do throws(StoreError) {
             // An operand that is too long for an edit is an outcome, not a failure.
@@ -132,6 +134,27 @@ package struct LocalJudge: Sendable {
                 newValue: rule.stores
                     ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
                 readsValue: rule.readsValue, compresses: rule.stores
+            ) { held, value in
+                isMade = isPermitted(held == nil && !rule.isBlind && store.hasEvicted(near: fingerprint.slot))
+                return isMade
+                    ? decision.decide(held: held, value: value) { replica.nextVersion(at: wall) } : .none
+            }
+        } catch {
+            throw OperationFailure(error)
+        }
+        return isMade
+    }
+
+    @inline(never)
+    private func makeLabelled(
+        _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, if isPermitted: OrderJudge.Permission
+    ) throws(OperationFailure) -> Bool {
+        let (store, rule, wall) = (replica.store, decision.rule, decision.wall)
+        var isMade = false
+        do throws(StoreError) {
+            try LabelledEntries(of: store).update(
+                forKey: key, fingerprint, at: wall, operand: operand, seesKept: rule.labelling == .leasing
             ) { held, value in
                 isMade = isPermitted(held == nil && !rule.isBlind && store.hasEvicted(near: fingerprint.slot))
                 return isMade

@@ -26,6 +26,7 @@ private enum OrderTag {
     static let wantsNews: UInt8 = 4
     static let hasDoubt: UInt8 = 8
     static let watches: UInt8 = 16
+    static let awaitsChange: UInt8 = 32
 
     static let update: UInt8 = 0
     static let transaction: UInt8 = 1
@@ -50,6 +51,7 @@ extension WireWriter {
         if terms.wantsCopies { flags |= OrderTag.wantsCopies }
         if terms.wantsNews { flags |= OrderTag.wantsNews }
         if terms.watches { flags |= OrderTag.watches }
+        if terms.awaitsChange { flags |= OrderTag.awaitsChange }
         write(message.concern.rawValue)
         write(flags)
         write(terms.hopCount)
@@ -130,6 +132,7 @@ extension WireReader {
         terms.wantsCopies = flags & OrderTag.wantsCopies != 0
         terms.wantsNews = flags & OrderTag.wantsNews != 0
         terms.watches = flags & OrderTag.watches != 0
+        terms.awaitsChange = flags & OrderTag.awaitsChange != 0
         terms.hopCount = try readUInt8()
         terms.deadline = HybridTimestamp(packed: try readUInt64())
         let timeout = Duration.milliseconds(try readCount(of: "timeout", maximum: Int(UInt32.max)))

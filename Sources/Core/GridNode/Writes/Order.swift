@@ -77,6 +77,8 @@ struct OrderTerms: Hashable, Sendable {
     var wantsCopies = false
     /// Whether the entry node keeps a copy without owning the key, and wants to hear when it changes.
     var wantsNews = false
+    /// Whether somebody at the entry node waits for a load of the key, and is to be woken when it changes.
+    var awaitsChange = false
     /// Whether a read of an absent key is to be answered with the stamp of its absence; see ``WatchedAbsences``.
     var watches = false
 }

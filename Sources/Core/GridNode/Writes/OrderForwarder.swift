@@ -103,6 +103,8 @@ struct OrderForwarder: ~Copyable {
         let isEarly = now.instant < order.beganAt + configuration.probeDelay
         if choice?.skipped.isEmpty != true, isEarly, replica.isPlacementDue { return pause(order, at: now) }
         guard let choice = choice ?? route.lastResort(over: rpc, at: now) else {
+            // The others close their connections to a member that has said good-bye.
+            if !order.isForUser, replica.primacy.hasResigned { return .retry(order, after: .notPrimary) }
             let failure = OperationFailure.ownersUnreachable(
                 answered: 0, required: 1, unreachable: ownership.nodes(route.candidates))
             return .answer(order, .decided(.failed(failure)))
@@ -233,6 +235,9 @@ struct OrderForwarder: ~Copyable {
         let (ownership, address) = (route.ownership, route.ownership.addresses[Int(choice.node)])
         order.history.target = ownership.table.members[Int(choice.node)].id
         let isLegacy = !rpc.member(choice.node, of: ownership, supports: .ordering)
+        if order.decision.labelling != .none, !rpc.member(choice.node, of: ownership, supports: .labels) {
+            return .answer(order, .decided(.failed(.needsUpgrade(members: ownership.nodes([choice.node])))))
+        }
         if isLegacy, case .read = order.decision { return .answer(order, .notPrimary) }
         if isLegacy, order.history.doubt(inheriting: order.terms) != nil { return timeOut(order) }
         if wouldOvertake(order, at: ownership.outboxes[Int(choice.node)], at: now) {
@@ -252,6 +257,7 @@ struct OrderForwarder: ~Copyable {
         if !order.isForUser {
             terms.hopCount += 1
             terms.wantsNews = false
+            terms.awaitsChange = false
             terms.passedOver = Array(
                 (terms.passedOver + choice.skipped.map(route.tag)).suffix(OwnerList.capacity))
         }

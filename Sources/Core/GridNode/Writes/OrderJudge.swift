@@ -162,7 +162,7 @@ struct OrderJudge: Sendable {
         return Ruling(
             answer: answer,
             writes: decision.written.map {
-                [write(of: update.key, $0, delta: decision.delta, step: 0, answer)]
+                [write(of: update.key, $0, delta: decision.delta, step: 0, decision.kind)]
             } ?? [])
     }
 
@@ -197,20 +197,18 @@ struct OrderJudge: Sendable {
         let answers = course.answers(
             failures: failures.dropFirst(looks.count).map { $0.map(OperationFailure.init) })
         guard let answers else { return Ruling(answer: .decided(nil), writes: []) }
-        let writes = course.written.compactMap { step, version -> DecidedWrite? in
+        let writes = course.written.compactMap { step, version, kind -> DecidedWrite? in
             if case .failed = answers[step] { return nil }
-            return write(of: transaction.steps[step].key, version, step: step, answers[step])
+            return write(of: transaction.steps[step].key, version, step: step, kind)
         }
         return Ruling(answer: .decided(answers), writes: writes)
     }
 
     private func write(
-        of key: [UInt8], _ version: Version, delta: ValueDelta? = nil, step: Int, _ answer: CacheAnswer
+        of key: [UInt8], _ version: Version, delta: ValueDelta? = nil, step: Int, _ kind: ChangeKind?
     ) -> DecidedWrite {
-        // The tombstone of a key that had no value changes nothing that a client has seen.
-        let isVisible = if case .updated(let result) = answer { result.isApplied } else { false }
         let slot = KeySlot(of: key.span)
-        replica.commit(version, ofKey: key.span, in: slot, isVisible: isVisible)
+        replica.commit(version, ofKey: key.span, in: slot, as: kind)
         var write = replica.acceptedWrite(ofKey: key.span, version: version, in: slot, carried: nil)
         write.delta = delta
         return DecidedWrite(step: step, key: key, write: write)

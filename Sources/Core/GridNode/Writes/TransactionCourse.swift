@@ -17,7 +17,7 @@ struct TransactionCourse {
     private var answers: [CacheAnswer]
     private var toldByteCount = 0
     /// The steps that stored a version.
-    private(set) var written: [(step: Int, version: Version)] = []
+    private(set) var written: [(step: Int, version: Version, kind: ChangeKind?)] = []
 
     init(
         _ transaction: SlotTransaction, watching absences: WatchedAbsences, at wall: WallTime,
@@ -37,7 +37,7 @@ struct TransactionCourse {
         transaction.requirements.map { ShardedStore.PlannedUpdate(key: $0.key, readsValue: false) }
             + transaction.steps.map { step in
                 ShardedStore.PlannedUpdate(
-                    key: step.key, newValue: step.operand, readsValue: step.readsValue)
+                    key: step.key, newValue: step.operand, readsValue: step.readsValue, isBlind: step.isBlind)
             }
     }
 
@@ -54,12 +54,12 @@ struct TransactionCourse {
         guard !isDeclined else { return .none }
         let number = index - transaction.requirements.count
         var stamped: Version?
-        let (answer, change) = carryOut(transaction.steps[number], held, value) {
+        let (answer, change, kind) = carryOut(transaction.steps[number], held, value) {
             let version = stamp()
             stamped = version
             return version
         }
-        if let stamped { written.append((number, stamped)) }
+        if let stamped { written.append((number, stamped, kind)) }
         answers[number] = answer
         toldByteCount += answer.valueByteCount
         return change
@@ -76,22 +76,24 @@ struct TransactionCourse {
     /// not done.
     private func carryOut(
         _ step: SlotTransaction.Step, _ held: EntryMetadata?, _ value: Span<UInt8>?, _ stamp: () -> Version
-    ) -> (CacheAnswer, EntryChange) {
+    ) -> (CacheAnswer, EntryChange, ChangeKind?) {
         guard toldByteCount < maximumAnswerByteCount || !step.tellsValue else {
-            return (.failed(.valueTooLarge(byteCount: toldByteCount, maximum: maximumAnswerByteCount)), .none)
+            return (
+                .failed(.valueTooLarge(byteCount: toldByteCount, maximum: maximumAnswerByteCount)), .none, nil
+            )
         }
         switch step {
         case .read:
-            guard let held, let value else { return (.missing, .none) }
+            guard let held, let value else { return (.missing, .none, nil) }
             let entry = FoundEntry(
                 value: [UInt8](copying: value), version: held.version, expiry: held.expiry)
-            return (.found(entry), .none)
+            return (.found(entry), .none, nil)
         case .update(let update):
             var decision = UpdateDecision(
                 update.rule, operandByteCount: update.operand.count, at: wall,
                 maximumValueByteCount: maximumValueByteCount)
             let change = decision.decide(held: held, value: value, stamp: stamp)
-            return (.updated(decision.result), change)
+            return (.updated(decision.result), change, decision.kind)
         }
     }
 
@@ -108,6 +110,8 @@ struct TransactionCourse {
 
 extension SlotTransaction.Step {
     fileprivate var operand: [UInt8] { if case .update(let update) = self { update.operand } else { [] } }
+
+    fileprivate var isBlind: Bool { if case .update(let update) = self { update.isBlind } else { false } }
 
     /// Whether the answer may contain a value.
     fileprivate var tellsValue: Bool {

@@ -16,6 +16,8 @@ package struct UpdateDecision {
     private(set) var written: Version?
     /// How that version differs from the one before, if that is little.
     private(set) var delta: ValueDelta?
+    /// What clients see of the change; `nil` for nothing.
+    private(set) var kind: ChangeKind?
 
     package init(_ rule: UpdateRule, operandByteCount: Int, at wall: WallTime, maximumValueByteCount: Int) {
         self.rule = rule
@@ -31,8 +33,7 @@ package struct UpdateDecision {
         -> EntryChange
     {
         if rule.reportsPrevious, let held, let value {
-            result.previous = FoundEntry(
-                value: [UInt8](copying: value), version: held.version, expiry: held.expiry)
+            result.previous = previous(held, value)
         }
         let live = value == nil ? nil : held
         let expiry = newExpiry(replacing: live)
@@ -46,9 +47,28 @@ package struct UpdateDecision {
             return .delete(version: version)
         }
         let change = change(of: live, value, to: expiry, stamp)
-        guard let written, let expiry, expiry <= wall else { return change }
+        guard let written else { return change }
+        let isPast = expiry.map { $0 <= wall } ?? false
+        if case .delete = change { kind = .deleted } else { kind = isPast ? .deleted : .stored }
+        guard case .none = rule.labelling else {
+            // A lease comes and goes unseen.
+            if kind == .deleted, live?.isLive(at: wall) != true { kind = nil }
+            return change
+        }
+        guard isPast else { return change }
         delta = nil
         return .delete(version: written)
+    }
+
+    /// A loader is given the label in front of the value.
+    private func previous(_ held: EntryMetadata, _ bytes: Span<UInt8>) -> FoundEntry {
+        let start =
+            rule.labelling == .leasing && held.isLabelled ? EntryLabel.byteCount(beginning: bytes) ?? 0 : 0
+        var entry = FoundEntry(
+            value: [UInt8](copying: bytes.extracting(droppingFirst: start)), version: held.version,
+            expiry: held.expiry)
+        if start > 0 { entry.label = [UInt8](copying: bytes.extracting(first: start)) }
+        return entry
     }
 
     private mutating func change(
@@ -57,7 +77,10 @@ package struct UpdateDecision {
         let byteCount = live?.valueByteCount(storedByteCount: value?.count ?? 0) ?? 0
         switch rule.action {
         case .store:
-            return .store(version: apply(stamp), expiry: expiry)
+            guard case .ifVersion = rule.condition else {
+                return .store(version: apply(stamp), expiry: expiry)
+            }
+            return .swap(version: apply(stamp), expiry: expiry)
         case .keep:
             guard let live else { return .none }
             delta = ValueDelta(base: live.version, range: 0..<0, byteCount: byteCount)

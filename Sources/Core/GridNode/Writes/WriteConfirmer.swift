@@ -130,8 +130,11 @@ struct WriteConfirmer: ~Copyable {
         var step: OrderStep?
         for node in nodes {
             // When memory is so short that the entry was evicted as soon as it was written, the outbox says so.
-            let request = form.flatMap { form in
-                rpc.ask(
+            let request = form.flatMap { held in
+                let form =
+                    held.metadata.isLabelled && !rpc.member(node, of: ownership, supports: .labels)
+                    ? held.withoutLabel : held
+                return rpc.ask(
                     ownership.addresses[Int(node)], kind: DataKind.replicate,
                     purpose: .write(.confirmation(key, node: node, index: index)), tracedBy: trace, at: now
                 ) {

@@ -71,10 +71,13 @@ struct WriteCoordinator: ~Copyable {
             order.terms.wantsNews =
                 replica.changeWatch.isWatching && !order.decision.isBlind && !replica.owns(order.slot)
         }
+        if order.decision.labelling == .leasing, !replica.owns(order.slot) {
+            order.terms.awaitsChange = replica.waits.isAwaited(order.decision.key.span)
+        }
         let ownership = replica.ownership
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
         try check(order.decision, under: ownership)
-        guard case .update(let update) = order.decision, update.isBlind,
+        guard case .update(let update) = order.decision, update.isBlind, update.labelling == .none,
             isImmediate(order, ownership, over: rpc, at: now)
         else {
             return proceed(.route(order), over: &rpc, at: now)
@@ -107,6 +110,10 @@ struct WriteCoordinator: ~Copyable {
         }
         if sent.terms.wantsNews, let holder = rpc.outbox(behind: link, in: replica.ownership) {
             for key in sent.decision.keys { replica.willBeCopied(key.span, by: holder, at: now.wall) }
+        }
+        if sent.terms.awaitsChange, let holder = rpc.outbox(behind: link, in: replica.ownership) {
+            replica.copyHolders.addWaiter(
+                holder, for: HotCache.hash(of: sent.decision.key.span), at: now.wall)
         }
         // A little less than the sender waits, so that it hears which owners were silent.
         let order = Order(
@@ -363,6 +370,8 @@ struct WriteCoordinator: ~Copyable {
                 && ownership.owns(order.slot)
         }
         guard !ownership.owns(order.slot) else { return true }
+        // Nobody waits for what a guest may have accepted.
+        guard !ownership.isGuest else { return false }
         for case let outbox? in ownership.table.owners(of: order.slot).map({ ownership.outboxes[Int($0)] })
         where !outbox.canCarry(byteCount: order.decision.byteCount) {
             // To wait for an owner that takes nothing would help nobody.

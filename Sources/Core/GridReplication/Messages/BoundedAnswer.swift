@@ -7,6 +7,11 @@ package enum BoundedAnswer: Hashable, Sendable {
     case complete(ReplicaAnswer)
     /// It cannot be proven, because of these members.
     case incomplete([NodeID])
+
+    /// The same for a member that knows no labels.
+    package var withoutLabel: BoundedAnswer {
+        if case .complete(let answer) = self { .complete(answer.withoutLabel) } else { self }
+    }
 }
 
 extension WireWriter {

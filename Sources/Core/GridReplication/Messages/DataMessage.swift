@@ -80,13 +80,27 @@ package enum DataKind {
     package static let bundleAnswer: UInt8 = 67
     /// A batch like ``replicate``, with a list of keys and their ``ValueDelta`` before its entries; answered by ``replicated``.
     package static let replicateWithDeltas: UInt8 = 68
+    /// Tags that are invalidated, and the stamp of their fence.
+    package static let invalidation: UInt8 = 70
+    /// The answer to that.
+    package static let invalidationAnswer: UInt8 = 71
+    /// Fences of tags, perhaps none, and the digest of all that the sender has.
+    package static let fences: UInt8 = 72
+    /// The digests of the receiver's fences, unless they are the same now.
+    package static let fencesAnswer: UInt8 = 73
+    /// A ``ChangeQuestion``.
+    package static let changes: UInt8 = 74
+    /// The answer to that: a ``ChangePage``.
+    package static let changesAnswer: UInt8 = 75
+    /// The sender has changes for the receiver's next question; it has no content, and nobody answers.
+    package static let nudge: UInt8 = 76
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
 
     /// Whether a kind is an answer that this version knows.
     package static func isAnswer(_ kind: UInt8) -> Bool {
-        !isRequest(kind) && (replicated...bundleAnswer).contains(kind)
+        !isRequest(kind) && (replicated...changesAnswer).contains(kind) && kind != replicateWithDeltas + 1
             && kind != news && kind != replicateIndirectly && kind != trace
     }
 }
@@ -180,6 +194,9 @@ package enum ReplicaAnswer: Hashable, Sendable {
         case .nothing: nil
         }
     }
+
+    /// The same for a member that knows no labels.
+    package var withoutLabel: ReplicaAnswer { form.map { .held($0.withoutLabel) } ?? self }
 }
 
 /// How an owner answered an update or a transaction that was sent to it for a decision.

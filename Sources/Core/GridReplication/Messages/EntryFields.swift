@@ -13,13 +13,15 @@ package import GridWire
 ///
 /// The fields in brackets are there when the flags say so. With the flag `extended` a counted extension area precedes the value: a
 /// list of fields, each a number and counted bytes. A reader ignores an even field that it does not know; with an odd one it
-/// cannot serve the entry, and skips it. Field 1 is reserved for a type other than string, and field 2 for tags.
+/// cannot serve the entry, and skips it. Field 1 is reserved for a type other than string, and field 3, which is empty, says that the bytes begin with
+/// an ``EntryLabel``; the full count is then that of the value behind it.
 private enum EntryFlags {
     static let tombstone: UInt8 = 1
     static let expires: UInt8 = 2
     static let compressed: UInt8 = 4
     static let extended: UInt8 = 8
     static let known: UInt8 = 15
+    static let labelField: UInt8 = 3
 }
 
 /// The longest value that a message may claim to hold; the store checks its own, smaller limit.
@@ -40,10 +42,15 @@ extension WireWriter {
         write(metadata.version.origin.rawValue)
         var flags: UInt8 = metadata.isTombstone ? EntryFlags.tombstone : 0
         if metadata.expiry != nil { flags |= EntryFlags.expires }
-        if case .lz4 = metadata.encoding { flags |= EntryFlags.compressed }
+        if metadata.encoding != .raw { flags |= EntryFlags.compressed }
+        if metadata.isLabelled { flags |= EntryFlags.extended }
         write(flags)
         if let expiry = metadata.expiry { write(expiry.milliseconds) }
-        if case .lz4(let byteCount) = metadata.encoding { writeCount(byteCount) }
+        if metadata.encoding != .raw { writeCount(metadata.valueByteCount(storedByteCount: stored.count)) }
+        if metadata.isLabelled {
+            let area = [EntryFlags.labelField, 0]
+            writeCountedBytes(area.span)
+        }
         writeCountedBytes(stored)
     }
 }
@@ -78,7 +85,7 @@ extension WireReader {
             let byteCount = try readCount(of: "uncompressed value", maximum: maximumStoredByteCount)
             encoding = .lz4(uncompressedByteCount: byteCount)
         }
-        if flags & EntryFlags.extended != 0, try !skipExtensionArea() {
+        if flags & EntryFlags.extended != 0, try !readExtensionArea(amending: &encoding) {
             // What is held under the key is outdated all the same.
             return .tombstone(version: version.predecessor)
         }
@@ -86,12 +93,19 @@ extension WireReader {
         return EntryMetadata(version: version, expiry: expiry, encoding: encoding)
     }
 
-    /// Returns whether the entry can be served without the fields of its extension area.
+    /// Returns whether the entry can be served without the fields of its extension area that are not known.
     @_lifetime(self: copy self)
-    private mutating func skipExtensionArea() throws(WireError) -> Bool {
+    private mutating func readExtensionArea(amending encoding: inout EntryMetadata.Encoding) throws(WireError)
+        -> Bool
+    {
         var area = WireReader(try readCountedBytes("entry extension", maximum: maximumStoredByteCount))
         while area.remainingByteCount > 0 {
-            guard try area.readVariableInteger().isMultiple(of: 2) else { return false }
+            let field = try area.readVariableInteger()
+            if field == EntryFlags.labelField, case .lz4(let byteCount) = encoding {
+                encoding = .labelled(valueByteCount: byteCount)
+            } else if !field.isMultiple(of: 2) {
+                return false
+            }
             _ = try area.readCountedBytes("entry field", maximum: maximumStoredByteCount)
         }
         return true

@@ -13,7 +13,7 @@ extension WireWriter {
     /// Writes everything of an update but its key.
     package mutating func write(_ rule: UpdateRule, operand: Span<UInt8>) {
         write(rule.condition)
-        write(UInt8(rule.reportsPrevious ? 1 : 0))
+        write(rule.labelling.rawValue << 1 | (rule.reportsPrevious ? 1 : 0))
         switch rule.expiry {
         case .never: write(UInt8(0))
         case .keep: write(UInt8(1))
@@ -70,10 +70,16 @@ extension WireReader {
     @_lifetime(self: copy self)
     package mutating func readUpdateRule() throws(WireError) -> UpdateRule {
         let condition = try readCondition()
-        let reportsPrevious = try readUInt8() != 0
+        let flags = try readUInt8()
         let expiry = try readExpiryChange()
-        return UpdateRule(
-            try readAction(), condition: condition, expiry: expiry, reportsPrevious: reportsPrevious)
+        var rule = UpdateRule(
+            try readAction(), condition: condition, expiry: expiry, reportsPrevious: flags & 1 != 0)
+        guard flags > 1 else { return rule }
+        guard let labelling = UpdateRule.Labelling(rawValue: flags >> 1),
+            rule.stores || rule.action == .delete
+        else { throw .invalidValue(field: "update flags", value: UInt64(flags)) }
+        rule.labelling = labelling
+        return rule
     }
 
     @_lifetime(copy self)

@@ -13,6 +13,7 @@ private enum FailureTag {
     static let notReady: UInt8 = 8
     static let stalenessUnproven: UInt8 = 9
     static let outdated: UInt8 = 10
+    static let needsUpgrade: UInt8 = 11
 }
 
 extension WireWriter {
@@ -38,6 +39,8 @@ extension WireWriter {
             write(FailureTag.notReady)
         case .outdated:
             write(FailureTag.outdated)
+        case .needsUpgrade(let members):
+            write(tag: FailureTag.needsUpgrade, 0, 0, members)
         }
     }
 
@@ -68,6 +71,7 @@ extension WireReader {
         case FailureTag.ownersUnreachable:
             return .ownersUnreachable(answered: first, required: second, unreachable: nodes)
         case FailureTag.stalenessUnproven: return .stalenessUnproven(holders: nodes)
+        case FailureTag.needsUpgrade: return .needsUpgrade(members: nodes)
         case FailureTag.invalidKey: return .invalidKey(byteCount: first, maximum: second)
         case FailureTag.valueTooLarge: return .valueTooLarge(byteCount: first, maximum: second)
         case FailureTag.overloaded: return .overloaded(pending: first, maximum: second)

@@ -30,8 +30,9 @@ extension WireWriter {
         case .updated(let result):
             write(result.isApplied ? AnswerTag.applied : AnswerTag.skipped)
             if let version = result.version { write(version) }
-            write(UInt8(result.previous == nil ? 0 : 1))
+            write(UInt8(result.previous == nil ? 0 : result.previous?.label == nil ? 1 : 2))
             if let previous = result.previous { write(previous) }
+            if let label = result.previous?.label { writeCountedBytes(label.span) }
             write(result.edit)
         case .failed(let failure):
             write(AnswerTag.failed)
@@ -107,7 +108,9 @@ extension WireReader {
         switch tag {
         case AnswerTag.skipped, AnswerTag.applied:
             let version = tag == AnswerTag.applied ? try readVersion() : nil
-            let previous = try readUInt8() == 0 ? nil : try readFoundEntry()
+            let form = try readUInt8()
+            var previous = form == 0 ? nil : try readFoundEntry()
+            if form == 2 { previous?.label = [UInt8](copying: try readCountedBytes("label", maximum: 1_024)) }
             return .updated(UpdateResult(version: version, previous: previous, edit: try readEditOutcome()))
         case AnswerTag.failed:
             return .failed(try readOperationFailure())

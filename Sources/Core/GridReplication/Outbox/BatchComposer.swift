@@ -33,6 +33,7 @@ struct BatchComposer {
 
     private let byteLimit: Int
     private let allowsDeltas: Bool
+    private let allowsLabels: Bool
     private var deltas = WireWriter()
     private var entries: WireWriter
     private var entryCount = 0
@@ -43,9 +44,10 @@ struct BatchComposer {
     /// One bucket of the index at a time: a batch of large entries must not outgrow what the owner accepts.
     private static let entriesPerScanStep = 1
 
-    init(byteLimit: Int, allowsDeltas: Bool, itemCount: Int) {
+    init(byteLimit: Int, allowsDeltas: Bool, allowsLabels: Bool, itemCount: Int) {
         entries = WireWriter(reservingByteCount: min(itemCount * 192, byteLimit))
         self.allowsDeltas = allowsDeltas
+        self.allowsLabels = allowsLabels
         self.byteLimit = byteLimit
     }
 
@@ -71,7 +73,7 @@ struct BatchComposer {
                     deltas.write(delta, of: metadata, stored: stored)
                     content.deltaCount += 1
                 } else {
-                    entries.writeEntry(key: key.span, metadata: metadata, stored: stored)
+                    write(key.span, metadata, stored)
                     entryCount += 1
                 }
                 if !isRepetition { noteChange(metadata.version) }
@@ -85,7 +87,7 @@ struct BatchComposer {
             }
             content.keyCount += 1
         case .carried(let key, _, let form, let isRepetition):
-            entries.writeEntry(key: key.span, metadata: form.metadata, stored: form.bytes.span)
+            write(key.span, form.metadata, form.bytes.span)
             if !isRepetition { noteChange(form.metadata.version) }
             entryCount += 1
             content.keyCount += 1
@@ -100,6 +102,15 @@ struct BatchComposer {
         }
     }
 
+    @inline(__always)
+    private mutating func write(_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>) {
+        guard !allowsLabels, metadata.isLabelled else {
+            return entries.writeEntry(key: key, metadata: metadata, stored: stored)
+        }
+        entries.writeEntry(
+            key: key, metadata: .tombstone(version: metadata.version.predecessor), stored: Span())
+    }
+
     private mutating func noteChange(_ version: Version) {
         oldestChange = min(oldestChange ?? version.timestamp, version.timestamp)
     }
@@ -112,7 +123,7 @@ struct BatchComposer {
             cursor = store.scan(slot: delivery.slot, from: position, limit: Self.entriesPerScanStep) {
                 key, metadata, stored in
                 guard selection.contains(KeyVersion(metadata.version, ofKey: key)) else { return }
-                entries.writeEntry(key: key, metadata: metadata, stored: stored)
+                write(key, metadata, stored)
                 entryCount += 1
             }
         }

@@ -217,11 +217,12 @@ package final class Outbox: Sendable {
     /// - Returns: what is in the batch, or `nil` when there was nothing to send; nothing is written then.
     package func writeBatch(
         _ batch: UInt64, from store: ShardedStore, byteLimit: Int, includesSlots: Bool = true,
-        allowsDeltas: Bool = false,
+        allowsDeltas: Bool = false, allowsLabels: Bool = true,
         into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
     ) -> BatchContent? {
         var composer = BatchComposer(
-            byteLimit: byteLimit, allowsDeltas: allowsDeltas, itemCount: state.withLock { $0.waitingCount })
+            byteLimit: byteLimit, allowsDeltas: allowsDeltas, allowsLabels: allowsLabels,
+            itemCount: state.withLock { $0.waitingCount })
         while !composer.isFull {
             let beginsGroup = composer.content.keyCount.isMultiple(of: 16)
             let item = state.withLock { state in

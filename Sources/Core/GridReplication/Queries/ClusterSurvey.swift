@@ -1,5 +1,6 @@
 package import GridCollections
 package import GridIdentity
+package import GridStore
 
 /// What a caller asks of all members, one after the other.
 package enum ClusterSurvey: Hashable, Sendable {
@@ -17,6 +18,13 @@ package enum ClusterSurvey: Hashable, Sendable {
     case custody
     /// Forget every entry of a key space, or of all; unlike the others it goes to all members at once.
     case flush(KeySpace?)
+    /// End every entry with one of these tags; it goes to all members at once.
+    case invalidate([TagID])
+    /// What has changed; it goes to all owners at once.
+    case changes(ChangeQuestion)
+
+    /// How many tags one invalidation may name.
+    package static let maximumTagCount = 1_024
 }
 
 /// A member that serves clients of the Redis protocol.
@@ -45,6 +53,8 @@ package struct SurveyFindings: Hashable, Sendable {
     package var next: KeyCursor?
     /// Whether nothing was flushed, because a member of wire 1.0 takes part: the keys have to be deleted one by one.
     package var isUnsupported = false
+    /// What has changed, if that was asked.
+    package var changes: ChangePage?
 
     package init(keys: [[UInt8]] = [], keyCount: Int = 0, next: KeyCursor? = nil) {
         self.keys = keys

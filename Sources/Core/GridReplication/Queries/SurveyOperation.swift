@@ -43,7 +43,7 @@ package struct SurveyOperation: Sendable {
         case .list(let cursor?, _, _): position = cursor.position(in: table)
         case .draw(let draw): position.member = UInt16((draw >> 16) % UInt64(table.members.count))
         case .list(nil, _, _), .count, .clientAddresses, .custody: break
-        case .flush: preconditionFailure("a flush does not go from member to member")
+        case .flush, .invalidate, .changes: preconditionFailure("\(survey) does not go from member to member")
         }
     }
 
@@ -65,7 +65,7 @@ package struct SurveyOperation: Sendable {
         case .draw(let draw): return .ask(position.member, .draw(draw))
         case .clientAddresses: return .ask(position.member, .clientAddress)
         case .custody: return .ask(position.member, .custody)
-        case .flush: preconditionFailure("a flush does not go from member to member")
+        case .flush, .invalidate, .changes: preconditionFailure("\(survey) does not go from member to member")
         }
     }
 
@@ -88,7 +88,8 @@ package struct SurveyOperation: Sendable {
             findings.custodies.append(MemberCustody(node: node, custody: custody))
             return nextTurn()
         // Whatever a peer says, it is no answer to another question.
-        case (.list, _), (.count, _), (.draw, _), (.clientAddresses, _), (.custody, _), (.flush, _):
+        case (.list, _), (.count, _), (.draw, _), (.clientAddresses, _), (.custody, _), (.flush, _),
+            (.invalidate, _), (.changes, _):
             return fail()
         }
     }
@@ -105,7 +106,7 @@ package struct SurveyOperation: Sendable {
         case .list:
             guard position.isThorough else { return beginAnew() }
             return nextMember()
-        case .count, .custody, .flush: return .failed(silent: silentMembers)
+        case .count, .custody, .flush, .invalidate, .changes: return .failed(silent: silentMembers)
         case .draw, .clientAddresses: return nextTurn()
         }
     }

@@ -108,6 +108,7 @@ package struct EntryUpdate: Hashable, Sendable {
     package var expiry: ExpiryChange
     /// Whether the caller wants to know what was there before.
     package var reportsPrevious: Bool
+    package var labelling = UpdateRule.Labelling.none
 
     package init(
         key: [UInt8], condition: Condition = .always, value: ValueChange, expiry: ExpiryChange = .never,
@@ -118,6 +119,15 @@ package struct EntryUpdate: Hashable, Sendable {
         self.value = value
         self.expiry = expiry
         self.reportsPrevious = reportsPrevious
+    }
+
+    /// Stores `value` with a label, whatever the expiry.
+    package init(
+        key: [UInt8], condition: Condition = .always, value: [UInt8], behind label: EntryLabel,
+        expiry: ExpiryChange
+    ) {
+        self.init(key: key, condition: condition, value: .store(label.bytes + value), expiry: expiry)
+        labelling = .given
     }
 
     /// Whether the change can be made without looking at the current entry.
@@ -150,6 +160,8 @@ package struct FoundEntry: Hashable, Sendable {
     package var isRemoved: Bool
     /// The length of the whole value, if ``value`` is only the part that was asked for.
     package var wholeByteCount: Int?
+    /// The bytes of its ``EntryLabel``, for a loader and for a near copy.
+    package var label: [UInt8]?
 
     package init(value: [UInt8], version: Version, expiry: WallTime?, isRemoved: Bool = false) {
         self.value = value

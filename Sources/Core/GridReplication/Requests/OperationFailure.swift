@@ -24,4 +24,6 @@ package enum OperationFailure: Error, Hashable, Sendable {
     case shuttingDown
     /// The node has not found its cluster yet. Nothing changed; try again later.
     case notReady
+    /// These members run a release without tags, leases and change feeds. Nothing changed.
+    case needsUpgrade(members: [NodeID])
 }

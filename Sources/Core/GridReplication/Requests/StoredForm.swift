@@ -1,5 +1,6 @@
 private import GridCollections
 package import GridStore
+import GridVersioning
 
 /// A copy of what a replica holds under a key: the metadata and the bytes as they are stored.
 package struct StoredForm: Hashable, Sendable {
@@ -22,5 +23,13 @@ package struct StoredForm: Hashable, Sendable {
     package func value(maximumByteCount: Int) -> [UInt8]? {
         guard metadata.encoding != .raw else { return bytes.count <= maximumByteCount ? bytes : nil }
         return metadata.encoding.expanded(bytes.span, maximumByteCount: maximumByteCount)
+    }
+
+    package var label: EntryLabel? { metadata.isLabelled ? EntryLabel(beginning: bytes.span) : nil }
+
+    /// What a member is told that knows no labels: that its own copy is outdated.
+    package var withoutLabel: StoredForm {
+        metadata.isLabelled
+            ? StoredForm(metadata: .tombstone(version: metadata.version.predecessor), bytes: []) : self
     }
 }

@@ -13,10 +13,20 @@ package struct UpdateRule: Hashable, Sendable {
         case overwrite(offset: Int)
     }
 
+    /// What the update has to do with an ``EntryLabel``; the numbers are part of the protocol.
+    package enum Labelling: UInt8, Hashable, Sendable {
+        case none = 0
+        /// What is stored begins with a label.
+        case given = 1
+        /// The same for a loader, which also sees an entry that its label keeps after the expiry.
+        case leasing = 2
+    }
+
     package var action: Action
     package var condition: EntryUpdate.Condition
     package var expiry: EntryUpdate.ExpiryChange
     package var reportsPrevious: Bool
+    package var labelling = Labelling.none
 
     package init(
         _ action: Action, condition: EntryUpdate.Condition = .always,
@@ -84,6 +94,7 @@ extension EntryUpdate {
         self.init(
             key: key, condition: rule.condition, value: value, expiry: rule.expiry,
             reportsPrevious: rule.reportsPrevious)
+        labelling = rule.labelling
     }
 
     package var rule: UpdateRule {
@@ -97,7 +108,9 @@ extension EntryUpdate {
             case .edit(.append): .append
             case .edit(.overwrite(_, let offset)): .overwrite(offset: offset)
             }
-        return UpdateRule(action, condition: condition, expiry: expiry, reportsPrevious: reportsPrevious)
+        var rule = UpdateRule(action, condition: condition, expiry: expiry, reportsPrevious: reportsPrevious)
+        rule.labelling = labelling
+        return rule
     }
 
     /// The bytes that the update brings along; empty for one that brings none.

@@ -14,6 +14,12 @@ extension EntryMetadata.Encoding {
                 guard let value else { return nil }
                 return [UInt8](copying: value)
             }
+        case .labelled(let byteCount):
+            guard let start = EntryLabel.byteCount(beginning: stored) else { return nil }
+            let encoding: Self =
+                stored.count - start == byteCount ? .raw : .lz4(uncompressedByteCount: byteCount)
+            return encoding.expanded(
+                stored.extracting(droppingFirst: start), maximumByteCount: maximumByteCount)
         }
     }
 }

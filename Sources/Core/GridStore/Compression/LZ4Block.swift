@@ -1,4 +1,5 @@
 private import CLZ4
+private import GridCollections
 
 /// Compresses values before they are stored.
 struct ValueCompressor: Sendable {
@@ -19,6 +20,19 @@ struct ValueCompressor: Sendable {
     @inline(__always)
     func isWorthTrying(byteCount: Int) -> Bool {
         byteCount >= thresholdInBytes || dictionary.covers(byteCount: byteCount)
+    }
+
+    /// Calls `body` with a label and `value` as they are to be stored; the label may be empty.
+    func withStoredForm<R, E: Error>(
+        of value: Span<UInt8>, behind label: Span<UInt8>,
+        _ body: (Span<UInt8>, EntryMetadata.Encoding) throws(E) -> R
+    ) throws(E) -> R {
+        try withStoredForm(of: value) { (stored, encoding) throws(E) -> R in
+            guard !label.isEmpty else { return try body(stored, encoding) }
+            var bytes = [UInt8](copying: label)
+            bytes.append(copying: stored)
+            return try body(bytes.span, .labelled(valueByteCount: value.count))
+        }
     }
 
     /// Calls `body` with `value` as it is to be stored: compressed when that saves at least an eighth.

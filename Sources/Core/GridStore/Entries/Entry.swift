@@ -11,12 +11,12 @@ import Synchronization
 ///          8      8   expiry in milliseconds (upper 48 bits, all ones: never), key length (lower 16)
 ///         16      4   origin
 ///         20      4   stored value length
-///         24      1   flags: tombstone, compressed
+///         24      1   flags: tombstone, compressed, labelled, void
 ///         25      1   marks, which change while others read
 ///         26      2   slot
 ///         28      k   key
-///       28+k      4   uncompressed length, only when compressed
-///                 v   value as stored
+///       28+k      4   uncompressed length, only when compressed or labelled
+///                 v   value as stored, behind its label if it has one
 ///
 /// Nothing but the marks changes while the index refers to the entry. A free place keeps the number of the next free one in
 /// its first two bytes. Integers are in machine order.
@@ -39,6 +39,9 @@ import Synchronization
 
     private static let tombstoneFlag: UInt8 = 2
     private static let compressedFlag: UInt8 = 4
+    /// Comes with the flag above, whether or not the value behind the label is compressed.
+    private static let labelledFlag: UInt8 = 8
+    private static let voidFlag: UInt8 = 16
     private static let markOffset = 25
     private static let never: UInt64 = (1 << 48) - 1
 
@@ -70,6 +73,21 @@ import Synchronization
     var keyByteCount: Int { @inline(__always) get { Int(expiryAndKeyLength & 0xFFFF) } }
     var isTombstone: Bool { @inline(__always) get { flags & Self.tombstoneFlag != 0 } }
     var isCompressed: Bool { @inline(__always) get { flags & Self.compressedFlag != 0 } }
+    var isLabelled: Bool { @inline(__always) get { flags & Self.labelledFlag != 0 } }
+    /// Whether it is a tombstone, or has only a label.
+    var isValueless: Bool { @inline(__always) get { flags & (Self.tombstoneFlag | Self.voidFlag) != 0 } }
+
+    var labelByteCount: Int {
+        // The label is read before anything moves.
+        @inline(__always) get {
+            isLabelled ? EntryLabel.byteCount(beginning: unsafe storedBytes.span) ?? 0 : 0
+        }
+    }
+
+    /// Whether a value follows the label as it was written.
+    var isLabelledRawValue: Bool {
+        @inline(__always) get { isLabelled && storedByteCount &- labelByteCount == uncompressedByteCount }
+    }
 
     private var markByte: UnsafeMutablePointer<Atomic<UInt8>> {
         @inline(__always) get {
@@ -140,15 +158,28 @@ import Synchronization
         guard !isTombstone else { return .tombstone(version: version) }
         return EntryMetadata(
             version: version, expiry: WallTime(milliseconds: expiryMilliseconds),
-            encoding: isCompressed ? .lz4(uncompressedByteCount: uncompressedByteCount) : .raw)
+            encoding: !isCompressed
+                ? .raw
+                : isLabelled
+                    ? .labelled(valueByteCount: uncompressedByteCount)
+                    : .lz4(uncompressedByteCount: uncompressedByteCount))
     }
 
     /// Whether the entry is a value that ends by itself.
     var expires: Bool { @inline(__always) get { expiryMilliseconds != Self.never } }
 
-    /// Whether the entry is past its expiry.
+    /// The millisecond from which on an entry that expires is of no use: its expiry, unless its label keeps it.
+    var endMilliseconds: UInt64 {
+        @inline(__always) get {
+            guard _slowPath(isLabelled) else { return expiryMilliseconds }
+            // The label is read before anything moves.
+            return EntryLabel.end(of: unsafe storedBytes.span, expiringAt: expiryMilliseconds)
+        }
+    }
+
+    /// Whether the entry is past its expiry, and no label keeps it.
     @inline(__always)
-    func isExpired(at now: WallTime) -> Bool { expires && expiryMilliseconds <= now.milliseconds }
+    func isExpired(at now: WallTime) -> Bool { expires && endMilliseconds <= now.milliseconds }
 
     /// Whether the entry may be served.
     @inline(__always)
@@ -209,12 +240,30 @@ import Synchronization
         unsafe key.withUnsafeBytes {
             unsafe grid_copy_key(base + Self.headerByteCount, $0.baseAddress, $0.count)
         }
-        if case .lz4(let uncompressedByteCount) = metadata.encoding {
+        if metadata.encoding != .raw {
             unsafe base.storeBytes(
-                of: UInt32(uncompressedByteCount), toByteOffset: Self.headerByteCount + key.count,
+                of: UInt32(metadata.encoding.claimedByteCount),
+                toByteOffset: Self.headerByteCount + key.count,
                 as: UInt32.self)
         }
         unsafe copy(stored, toByteOffset: valueOffset)
+        if _slowPath(metadata.isLabelled) { finishLabel(isVoid: metadata.isVoid) }
+    }
+
+    /// Flags a label that was just written, and gives it a basis if it has none.
+    @inline(never)
+    private func finishLabel(isVoid: Bool) {
+        unsafe base.storeBytes(
+            of: flags | Self.labelledFlag | (isVoid ? Self.voidFlag : 0), toByteOffset: 24, as: UInt8.self)
+        guard EntryLabel.word(at: EntryLabel.basisOffset, in: unsafe storedBytes.span) == 0 else { return }
+        unsafe base.storeBytes(
+            of: timestamp.littleEndian, toByteOffset: valueOffset + EntryLabel.basisOffset, as: UInt64.self)
+    }
+
+    /// Ends the lease in the label, if there is one; no reader may see the entry.
+    func endLease() {
+        guard isLabelled, let offset = EntryLabel.endOffset(in: unsafe storedBytes.span) else { return }
+        unsafe base.storeBytes(of: 0, toByteOffset: valueOffset + offset, as: UInt64.self)
     }
 
     /// Gives the entry a new version and expiry, and leaves its bytes.

@@ -7,6 +7,8 @@ package enum EntryChange: Hashable, Sendable {
     case none
     /// Store the new value.
     case store(version: Version, expiry: WallTime?)
+    /// The same in place of a value that the writer has read: a label stays, as it does with the three edits that follow.
+    case swap(version: Version, expiry: WallTime?)
     /// Store this value, which was made from the old one; it is not compressed, because others wait meanwhile.
     case rewrite([UInt8], version: Version, expiry: WallTime?)
     /// Store the decimal digits of this number.
@@ -20,9 +22,14 @@ package enum EntryChange: Hashable, Sendable {
 
     /// Asks `decide` about what is held, within the lock of its shard.
     init(
-        of held: Entry?, _ dictionary: LZ4Dictionary, readsValue: Bool, at now: WallTime,
-        _ decide: ShardedStore.EntryDecision
+        of held: Entry?, _ dictionary: LZ4Dictionary, _ fences: @autoclosure () -> TagFences,
+        readsValue: Bool,
+        at now: WallTime, _ decide: ShardedStore.EntryDecision
     ) {
+        if let held, held.isInvalidated(by: fences()) {
+            self = decide(.tombstone(version: held.version), nil)
+            return
+        }
         guard let held, held.isLive(at: now), readsValue || held.isRawValue else {
             self = decide(held?.metadata, held?.isLive(at: now) == true ? Span() : nil)
             return

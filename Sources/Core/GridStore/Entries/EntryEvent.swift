@@ -4,7 +4,7 @@ import GridCollections
 package enum EntryEvent: Hashable, Sendable {
     /// The key had none.
     case added
-    /// It was removed after its time had ended.
+    /// It was removed after its time had ended, or after one of its tags was invalidated.
     case expired
     case evicted
 
@@ -21,8 +21,13 @@ extension ShardedStore {
 
 extension EntryTable {
     func tell(_ event: EntryEvent, of entry: Entry) {
-        guard let observer, !entry.isTombstone else { return }
+        guard !entry.isValueless else { return }
         // The key stays in place while the shard is locked.
-        observer(event, unsafe entry.keyBytes.span)
+        observer?(event, unsafe entry.keyBytes.span)
+        guard let endObserver else { return }
+        let isInvalidated = entry.isInvalidated(by: shared.tags)
+        if event == .expired || isInvalidated {
+            endObserver(unsafe entry.keyBytes.span, entry.version, isInvalidated)
+        }
     }
 }

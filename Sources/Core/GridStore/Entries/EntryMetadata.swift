@@ -8,12 +8,14 @@ package struct EntryMetadata: Hashable, Sendable {
         case raw
         /// One LZ4 block that expands to exactly so many bytes.
         case lz4(uncompressedByteCount: Int)
+        /// An ``EntryLabel``, then a value of so many bytes: as it is, or as one LZ4 block if that is shorter.
+        case labelled(valueByteCount: Int)
 
         /// What the bytes say they expand to; zero for raw bytes, which say nothing.
         var claimedByteCount: Int {
             switch self {
             case .raw: 0
-            case .lz4(let uncompressedByteCount): uncompressedByteCount
+            case .lz4(let byteCount), .labelled(let byteCount): byteCount
             }
         }
     }
@@ -46,8 +48,15 @@ package struct EntryMetadata: Hashable, Sendable {
 
     /// The length of the value, of which `storedByteCount` bytes are stored if it is not compressed.
     package func valueByteCount(storedByteCount: Int) -> Int {
-        if case .lz4(let byteCount) = encoding { byteCount } else { storedByteCount }
+        encoding == .raw ? storedByteCount : encoding.claimedByteCount
     }
+
+    /// Whether the stored bytes begin with an ``EntryLabel``.
+    @inline(__always)
+    package var isLabelled: Bool { if case .labelled = encoding { true } else { false } }
+
+    /// Whether there is a label and no value.
+    var isVoid: Bool { isLabelled && expiry == EntryLabel.voidExpiry }
 
     /// Whether a value with this metadata may be served at `now`.
     package func isLive(at now: WallTime) -> Bool {

@@ -26,19 +26,34 @@ struct StoredEntry: ~Escapable, Sendable {
         guard dictionary.covers(byteCount: metadata.encoding.claimedByteCount) else {
             return try body(metadata, stored)
         }
+        guard !metadata.isLabelled else {
+            let bytes = labelAndValue
+            return try body(metadata, bytes.span)
+        }
         let expanded = EntryMetadata(version: metadata.version, expiry: metadata.expiry)
         return try withValue { (value) throws(Failure) in try body(expanded, value) }
     }
+
+    /// A copy of the label with the value behind it, not compressed.
+    var labelAndValue: [UInt8] {
+        var bytes = [UInt8](copying: stored.extracting(first: labelByteCount))
+        withValue { bytes.append(copying: $0) }
+        return bytes
+    }
+
+    private var labelByteCount: Int { metadata.isLabelled ? EntryLabel.byteCount(beginning: stored) ?? 0 : 0 }
 
     /// Calls `body` with the value, not compressed.
     @inline(__always)
     func withValue<Result, Failure: Error>(
         _ body: (Span<UInt8>) throws(Failure) -> Result
     ) throws(Failure) -> Result {
-        guard case .lz4(let uncompressedByteCount) = metadata.encoding else { return try body(stored) }
-        return try withExpandedLZ4(
-            stored, uncompressedByteCount: uncompressedByteCount, dictionary: dictionary
-        ) {
+        guard metadata.encoding != .raw else { return try body(stored) }
+        let (block, byteCount) = (
+            stored.extracting(droppingFirst: labelByteCount), metadata.encoding.claimedByteCount
+        )
+        if metadata.isLabelled, block.count == byteCount { return try body(block) }
+        return try withExpandedLZ4(block, uncompressedByteCount: byteCount, dictionary: dictionary) {
             (value) throws(Failure) in
             guard let value else {
                 preconditionFailure("a compressed value was not checked when it was merged")
@@ -68,9 +83,9 @@ extension Entry {
         let outline = EntryOutline(
             version: version, expiry: metadata.expiry, byteCount: uncompressedByteCount)
         let range = part.range(inByteCount: outline.byteCount)
-        guard isCompressed, !range.isEmpty else {
+        guard isCompressed, !isLabelledRawValue, !range.isEmpty else {
             // As above.
-            body(unsafe storedBytes.span.extracting(range), outline)
+            body(unsafe storedBytes.span.extracting(droppingFirst: labelByteCount).extracting(range), outline)
             return false
         }
         unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: range.upperBound) { room in
@@ -115,7 +130,11 @@ extension Entry {
     ) -> Int {
         let expectedByteCount = min(uncompressedByteCount, target.count)
         // The entry stays in place, and the caller lends `target`.
-        let byteCount = unsafe expandLZ4(storedBytes, dictionary: dictionary, into: target)
+        let block = unsafe UnsafeBufferPointer(rebasing: storedBytes[labelByteCount...])
+        guard !isLabelledRawValue else {
+            return unsafe target.update(fromContentsOf: block.prefix(expectedByteCount))
+        }
+        let byteCount = unsafe expandLZ4(block, dictionary: dictionary, into: target)
         precondition(byteCount == expectedByteCount, "a compressed value was not checked when it was merged")
         return byteCount
     }

@@ -13,7 +13,7 @@ struct PageEnds: BitwiseCopyable {
         if entry.isTombstone {
             deletion = min(deletion, entry.timestamp)
         } else if entry.expires {
-            expiry = min(expiry, entry.expiryMilliseconds)
+            expiry = min(expiry, entry.endMilliseconds)
         }
     }
 
@@ -24,7 +24,7 @@ struct PageEnds: BitwiseCopyable {
     /// Whether the entry has ended when everything has that ends by these bounds.
     @inline(__always)
     func covers(_ entry: Entry) -> Bool {
-        entry.isTombstone ? entry.timestamp <= deletion : entry.expires && entry.expiryMilliseconds <= expiry
+        entry.isTombstone ? entry.timestamp <= deletion : entry.expires && entry.endMilliseconds <= expiry
     }
 
     /// Whether something has ended when everything has that ends by `bounds`.

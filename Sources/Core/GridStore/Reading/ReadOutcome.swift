@@ -10,12 +10,14 @@ enum ReadOutcome {
 
     /// Judges the entry that was found, if one was, and marks a live one as used.
     @inline(__always)
-    init(reading entry: Entry?, _ hasPassed: (WallTime) -> Bool) {
+    init(reading entry: Entry?, _ fences: @autoclosure () -> TagFences, _ hasPassed: (WallTime) -> Bool) {
         guard let entry else {
             self = .absent
             return
         }
-        self = entry.isTombstone ? .deleted : entry.hasExpired(hasPassed) ? .expired : .hit
+        self =
+            entry.isTombstone || entry.isInvalidated(by: fences())
+            ? .deleted : entry.hasExpired(hasPassed) ? .expired : .hit
         if self == .hit { entry.noteUse() }
     }
 }

@@ -13,6 +13,7 @@ final class StoreReader: Sendable {
     private let shards: [LockedShard]
     private let readers: ReaderRegistry
     private let fences: FenceLedger
+    private let tags: TagFences
     private let hotKeys = Locked(HotKeys())
     private let isCounting = Atomic(true)
 
@@ -26,6 +27,7 @@ final class StoreReader: Sendable {
         self.shards = shards
         readers = shared.readers
         fences = shared.fences
+        tags = shared.tags
     }
 
     @inline(__always)
@@ -75,7 +77,8 @@ final class StoreReader: Sendable {
     /// Calls `body` with the entry that the tag leads to if it is a live value of the key, as written; returns whether it is.
     @inline(__always)
     func visitLikelyEntry(
-        of key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ hasPassed: (WallTime) -> Bool,
+        of key: Span<UInt8>, _ fingerprint: KeyFingerprint, expectsLabel: Bool = false,
+        _ hasPassed: (WallTime) -> Bool,
         _ body: (Entry) -> Void
     ) -> Bool {
         let directory = directory(of: fingerprint.slot)
@@ -90,7 +93,9 @@ final class StoreReader: Sendable {
         guard
             _fastPath(
                 entry.timestamp > unsweptFence && entry.hasKey(key) && !entry.hasExpired(hasPassed)
-                    && entry.isRawValue)
+                    && (expectsLabel
+                        ? entry.isLabelledRawValue && !entry.isInvalidated(by: tags) : entry.isRawValue)
+            )
         else { return false }
         body(entry)
         entry.noteUse()
@@ -106,7 +111,7 @@ final class StoreReader: Sendable {
     ) -> Bool {
         func visit(_ entry: Entry?, behind unsweptFence: UInt64) -> ReadOutcome {
             if let entry, fences.hides(entry, behind: unsweptFence) { return .absent }
-            let outcome = ReadOutcome(reading: entry, hasPassed)
+            let outcome = ReadOutcome(reading: entry, tags, hasPassed)
             if outcome == .hit, let entry { body(entry, settings.dictionary) }
             return outcome
         }

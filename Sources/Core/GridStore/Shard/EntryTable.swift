@@ -14,6 +14,7 @@ struct EntryTable: ~Copyable {
         /// The places of newcomers.
         var probationByteCount = 0
         var compressionSavedByteCount = 0
+        var labelledCount = 0
 
         @inline(__always)
         mutating func add(
@@ -23,7 +24,9 @@ struct EntryTable: ~Copyable {
                 tombstoneCount += sign
                 tombstoneByteCount += sign * arena.placeByteCount(of: place)
             } else if entry.isCompressed {
-                compressionSavedByteCount += sign * (entry.uncompressedByteCount - entry.storedByteCount)
+                compressionSavedByteCount +=
+                    sign * (entry.uncompressedByteCount + entry.labelByteCount - entry.storedByteCount)
+                if entry.isLabelled { labelledCount += sign }
             }
             if entry.marks.contains(.newcomer) {
                 probationByteCount += sign * arena.placeByteCount(of: place)
@@ -36,6 +39,9 @@ struct EntryTable: ~Copyable {
     var budget: MemoryBudget
     var digests: DigestLedger
     var observer: EntryEvent.Observer?
+    var endObserver: LabelledEntries.EndObserver?
+    /// Whether an invalidated entry may lie where the ``InvalidationSweep`` has passed.
+    var hasNewInvalidEntries = false
     private(set) var settings: ShardSettings
     private(set) var arena: EntryArena
     private(set) var index: HashIndex
@@ -243,6 +249,7 @@ struct EntryTable: ~Copyable {
         location.entry.copy(to: arena.entry(at: place), marks: location.entry.marks)
         location.bucket.replace(at: location.lane, with: place)
         arena.noteEnd(of: location.entry, at: place)
+        if location.entry.isLabelled { noteLabel(of: location.entry) }
         let spaces = arena.pages[number].keySpaces
         arena.pages[arena.pageNumber(of: place)].keySpaces |= spaces
         retire(location.entry, at: reference, isReusable: false)
@@ -361,6 +368,13 @@ struct EntryTable: ~Copyable {
         if sign < 0, isFlushed(entry), !entry.isTombstone { shared.fences.noteRemoval(from: entry.keySpace) }
         if entry.isTombstone { hasHeldTombstone = true }
         sums.add(entry, at: reference, in: arena, by: sign)
+        if sign > 0, entry.isLabelled { noteLabel(of: entry) }
+    }
+
+    private mutating func noteLabel(of entry: Entry) {
+        // The label is read before anything moves.
+        shared.tags.note(unsafe entry.storedBytes.span)
+        if entry.isInvalidated(by: shared.tags) { hasNewInvalidEntries = true }
     }
 
     /// Adds a value to the account of its key space, or takes it away.

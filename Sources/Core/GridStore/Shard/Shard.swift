@@ -14,6 +14,7 @@ struct Shard: ~Copyable {
     var table: EntryTable
     private var evictor = Evictor()
     private var expiry = ExpirySweep()
+    private var invalidations = InvalidationSweep()
     /// Only the counts of reads that were made within the lock.
     private var reads = StoreStatistics()
 
@@ -40,7 +41,7 @@ struct Shard: ~Copyable {
             let byteCount = Entry.byteCount(
                 keyByteCount: key.count, storedByteCount: value.count, encoding: metadata.encoding)
             // Most writes put a value in place of a value.
-            if !metadata.isTombstone, !location.entry.isTombstone,
+            if !metadata.isTombstone, !location.entry.isValueless,
                 max(byteCount, location.entry.byteCount) <= table.hugeEntryByteCount,
                 let place = table.freePlace(byteCount: byteCount)
             {
@@ -85,7 +86,7 @@ struct Shard: ~Copyable {
         switch change {
         case .none:
             return nil
-        case .store(let version, let expiry):
+        case .store(let version, let expiry), .swap(let version, let expiry):
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
             return try admit(stored, metadata, forKey: key, fingerprint, at: now)
         case .rewrite(let value, let version, let expiry):
@@ -106,11 +107,29 @@ struct Shard: ~Copyable {
         }
     }
 
+    /// The same for a change without a label of its own, which may keep that of the entry if that `isLabelled`.
+    @inline(__always)
+    mutating func make(
+        _ change: EntryChange, overLabel isLabelled: Bool, ofKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint,
+        _ newValue: Span<UInt8>, storedAs stored: Span<UInt8>, _ encoding: EntryMetadata.Encoding,
+        at now: WallTime
+    ) throws(StoreError) -> MergeOutcome? {
+        if _slowPath(isLabelled), let held = liveLocation(of: key, fingerprint, at: now)?.entry,
+            let revised = RevisedEntry(
+                held, by: change, newValue, storedAs: stored, table.settings.dictionary)
+        {
+            let bytes = revised.stored
+            return try admit(bytes.span, revised.metadata, forKey: key, fingerprint, at: now)
+        }
+        return try make(change, ofKey: key, fingerprint, newValue, storedAs: stored, encoding, at: now)
+    }
+
     private func liveLocation(of key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime)
         -> HashIndex.Location?
     {
         guard let location = table.directory.find(key, fingerprint), !table.isFlushed(location.entry),
-            location.entry.isLive(at: now)
+            location.entry.isLive(at: now), !location.entry.isInvalidated(by: table.shared.tags)
         else { return nil }
         return location
     }
@@ -153,6 +172,7 @@ struct Shard: ~Copyable {
     /// Stores the live value of `key` without compression, if there can be room for that.
     mutating func expand(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime) {
         guard let location = liveLocation(of: key, fingerprint, at: now), location.entry.isCompressed,
+            !location.entry.isLabelled,
             canHold(byteCount: Entry.headerByteCount + key.count + location.entry.uncompressedByteCount)
         else { return }
         let value = location.entry.valueCopy(table.settings.dictionary)
@@ -181,12 +201,13 @@ struct Shard: ~Copyable {
         guard byteCount <= min(table.hugeEntryByteCount, Entry.largeByteCount),
             let place = table.freePlace(byteCount: byteCount)
         else {
-            table.changeInPlace(location, fingerprint, to: incoming)
+            table.changeInPlace(location, fingerprint, to: incoming) { $0.endLease() }
             return .applied
         }
         let copy = table.arena.entry(at: place)
         location.entry.copy(to: copy, marks: Self.rewrittenMarks)
         copy.writeVersion(version, expiry: incoming.expiry)
+        copy.endLease()
         table.replace(location, with: copy, at: place)
         table.reclaimIfDue()
         return .applied
@@ -210,8 +231,8 @@ struct Shard: ~Copyable {
         }
         let isHuge = location.map { $0.entry.byteCount > table.hugeEntryByteCount } ?? false
         let isAdded =
-            !metadata.isTombstone
-            && location.map { $0.entry.isTombstone || table.isFlushed($0.entry) } ?? true
+            !metadata.isTombstone && !metadata.isVoid
+            && location.map { $0.entry.isValueless || table.isFlushed($0.entry) } ?? true
         if let location, !isHuge, let place = table.freePlace(byteCount: byteCount) {
             write(stored, metadata, to: place, over: location, forKey: key, fingerprint)
             if isAdded { table.observer?(.added, key) }
@@ -245,7 +266,8 @@ struct Shard: ~Copyable {
         _ stored: Span<UInt8>, _ metadata: EntryMetadata, to place: EntryReference,
         over location: HashIndex.Location?, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint
     ) {
-        let isRewritten = location.map { !$0.entry.isTombstone } ?? false
+        // A lease leaves the judgement of its key to the value that follows it.
+        let isRewritten = metadata.isVoid || location.map { !$0.entry.isValueless } ?? false
         let marks =
             metadata.isTombstone
             ? .held : isRewritten ? Self.rewrittenMarks : evictor.newcomerMarks(fingerprint)
@@ -302,6 +324,9 @@ struct Shard: ~Copyable {
     mutating func sweep(
         budget: Int, at now: WallTime, extendingGraceBy extra: Duration, result: inout SweepResult
     ) -> Bool {
+        guard invalidations.sweep(budget: budget, at: now, result: &result, &evictor, &table) else {
+            return true
+        }
         let hasMore = expiry.sweep(
             budget: budget, at: now, extendingGraceBy: extra, result: &result, &evictor, &table)
         if hasMore { return true }

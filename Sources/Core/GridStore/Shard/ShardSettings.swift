@@ -55,5 +55,6 @@ struct SharedLedgers: Sendable {
     let reserve = MemoryReserve()
     let keySpaces = KeySpaceLedger()
     let fences = FenceLedger()
+    let tags = TagFences()
     let horizon: DeletionHorizon
 }

@@ -121,14 +121,14 @@ extension HTTPResponse {
 
 extension GridCacheError {
     /// Whether the client, or the state of the cluster, is the reason.
-    fileprivate var status: HTTPResponse.Status {
+    var status: HTTPResponse.Status {
         switch self {
-        case .invalidKey, .notText, .notAnInteger, .integerOverflow: .badRequest
+        case .invalidKey, .notText, .notAnInteger, .integerOverflow, .undecodable, .invalidTags: .badRequest
         case .valueTooLarge: .contentTooLarge
-        case .timedOut: .gatewayTimeout
+        case .timedOut, .loadTimedOut: .gatewayTimeout
         case .ownersUnreachable, .stalenessUnproven, .outdated, .clockTooFarAhead, .overloaded, .notReady,
             .shutDown,
-            .invalidOptions, .cannotListen:
+            .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .needsUpgrade:
             .serviceUnavailable
         }
     }

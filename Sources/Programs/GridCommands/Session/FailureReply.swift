@@ -67,6 +67,9 @@ extension CommandError {
             )
         case .shuttingDown:
             self.init("CLUSTERDOWN this node is shutting down; nothing was done")
+        case .needsUpgrade(let members):
+            self.init(
+                "ERR every member must be upgraded first\(Self.list(members, as: "older:")); \(consequence)")
         case .notReady:
             self.init("LOADING this node has not joined its cluster yet; nothing was done, try again")
         }
@@ -100,7 +103,7 @@ extension OperationFailure {
         case .ownersUnreachable: true
         case .clockTooFarAhead: true
         case .stalenessUnproven, .outdated, .invalidKey, .valueTooLarge, .overloaded, .shuttingDown,
-            .notReady:
+            .notReady, .needsUpgrade:
             false
         }
     }

@@ -125,7 +125,7 @@ extension Workspace.Copy {
     fileprivate mutating func apply(_ change: EntryChange, newValue: [UInt8]) {
         switch change {
         case .none: return
-        case .store(let version, let expiry):
+        case .store(let version, let expiry), .swap(let version, let expiry):
             current = FoundEntry(value: newValue, version: version, expiry: expiry)
         case .rewrite(let value, let version, let expiry):
             current = FoundEntry(value: value, version: version, expiry: expiry)
@@ -148,7 +148,10 @@ extension Workspace.Copy {
     fileprivate func change(ofKey key: [UInt8]) -> EntryUpdate? {
         guard isChanged, original != nil || current != nil else { return nil }
         guard let current else { return EntryUpdate(key: key, value: .delete) }
+        // With this condition a value that was made from the original keeps its tags.
+        let condition = isRead ? original.map { EntryUpdate.Condition.ifVersion($0.version) } : nil
         return EntryUpdate(
-            key: key, value: .store(current.value), expiry: current.expiry.map { .at($0) } ?? .never)
+            key: key, condition: condition ?? .always, value: .store(current.value),
+            expiry: current.expiry.map { .at($0) } ?? .never)
     }
 }

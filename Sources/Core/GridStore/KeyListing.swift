@@ -2,15 +2,19 @@ private import GridCollections
 package import GridDeterminism
 package import GridIdentity
 
-/// Going through all keys.
+/// Goes through all keys of a store.
 ///
 /// A place says how much is done: of one shard after the other, and within a shard in the order of ``ScanCursor``. So a key that is
 /// ahead of a place stays ahead of it. In a large shard several buckets may have the same place, and are reported together.
-extension ShardedStore {
+package struct KeyListing {
     /// How many places there are, as a binary logarithm.
     ///
     /// With more, the cursors of very large clusters would be too long for their clients.
     private static let placeBitCount = 22
+
+    private let store: ShardedStore
+
+    package init(of store: ShardedStore) { self.store = store }
 
     /// Calls `body` with every live key in a part of the slots, bucket by bucket from `place` on, until `body` returns `false`
     /// or `bucketLimit` buckets were looked at.
@@ -35,10 +39,12 @@ extension ShardedStore {
                 return index << bitCount | Int(cursor.reversedHash >> UInt64(UInt64.bitWidth - bitCount))
             }
             let next = shards[index].withLock { _ in
-                shards[index].directory.visitBucket(at: cursor, hiding: shared.fences) { entry, _ in
+                shards[index].directory.visitBucket(at: cursor, hiding: store.shared.fences) { entry, _ in
                     let slot = KeySlot(index: entry.slotIndex)
-                    guard part.contains(slot), entry.isLive(at: now) else { return }
-                    entry.withStoredEntry(settings.dictionary) { goesOn = body($0.key, slot) && goesOn }
+                    guard part.contains(slot), entry.isLive(at: now),
+                        !entry.isInvalidated(by: store.shared.tags)
+                    else { return }
+                    entry.withStoredEntry(store.settings.dictionary) { goesOn = body($0.key, slot) && goesOn }
                 }
             }
             visitedCount += 1
@@ -50,7 +56,7 @@ extension ShardedStore {
 
     /// A live key, which one depends on `draw`; `nil` when there is none.
     package func anyKey(_ draw: UInt64, at now: WallTime) -> [UInt8]? {
-        guard liveEntryCount > 0 else { return nil }
+        guard store.liveEntryCount > 0 else { return nil }
         var found: [[UInt8]] = []
         for start in [Int(draw & (1 << Self.placeBitCount - 1)), 0] where found.isEmpty {
             _ = visitKeys(in: .all, from: start, at: now) { key, _ in
@@ -63,6 +69,9 @@ extension ShardedStore {
 
     /// The shards that have slots of a part.
     private func shards(of part: SlotPart) -> [LockedShard] {
-        stride(from: part.index & (shards.count - 1), to: shards.count, by: part.count).map { shards[$0] }
+        let shards = store.shards
+        return stride(from: part.index & (shards.count - 1), to: shards.count, by: part.count).map {
+            shards[$0]
+        }
     }
 }

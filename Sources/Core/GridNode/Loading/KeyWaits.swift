@@ -1,0 +1,72 @@
+package import GridStore
+
+/// Those at this node who wait for a load to end; all threads share it.
+///
+/// An owner hears of every change of the key. Any other node asks the primary for news with its next claim.
+package final class KeyWaits: Sendable {
+    /// Why a waiter is woken.
+    package enum Cause: Hashable, Sendable {
+        /// The key has changed, or one of the waiter's tags was invalidated.
+        case change
+        /// The slots were placed anew: the holder of the lease may be gone, or the primary another one.
+        case placement
+    }
+
+    /// Ends with ``KeyWaits/remove(_:)``.
+    package final class Wait: Sendable {
+        fileprivate let hash: UInt64
+        fileprivate let tags: [TagID]
+        fileprivate let wake: @Sendable (Cause) -> Void
+
+        fileprivate init(hash: UInt64, tags: [TagID], wake: @escaping @Sendable (Cause) -> Void) {
+            self.hash = hash
+            self.tags = tags
+            self.wake = wake
+        }
+    }
+
+    private let waits = FilteredTable<[Wait]>()
+
+    /// From now on `wake` is called, on any thread; it must not change anything itself.
+    package func add(for key: [UInt8], tags: [TagID], wake: @escaping @Sendable (Cause) -> Void) -> Wait {
+        let wait = Wait(hash: HotCache.hash(of: key.span), tags: tags, wake: wake)
+        waits.update(wait.hash) { $0 = ($0 ?? []) + [wait] }
+        return wait
+    }
+
+    package func remove(_ wait: Wait) {
+        waits.update(wait.hash) { others in
+            others?.removeAll { $0 === wait }
+            if others?.isEmpty == true { others = nil }
+        }
+    }
+
+    func isAwaited(_ key: Span<UInt8>) -> Bool { waits.count > 0 && waits[HotCache.hash(of: key)] != nil }
+
+    @inline(__always)
+    func noteChange(ofKey key: Span<UInt8>) {
+        if _slowPath(waits.count > 0) { noteChange(of: HotCache.hash(of: key)) }
+    }
+
+    func noteChange(ofKeysOf decision: Decision) {
+        guard waits.count > 0, decision.isUpdate else { return }
+        for key in decision.keys { noteChange(ofKey: key.span) }
+    }
+
+    /// The key with this hash has changed.
+    func noteChange(of hash: UInt64) {
+        for wait in waits[hash] ?? [] { wait.wake(.change) }
+    }
+
+    func noteInvalidation(of tags: [TagID]) {
+        guard waits.count > 0 else { return }
+        for wait in waits.values.joined() where wait.tags.contains(where: tags.contains) {
+            wait.wake(.change)
+        }
+    }
+
+    func wakeAll(because cause: Cause) {
+        guard waits.count > 0 else { return }
+        for wait in waits.values.joined() { wait.wake(cause) }
+    }
+}

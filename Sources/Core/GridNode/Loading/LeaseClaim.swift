@@ -1,0 +1,190 @@
+package import GridDeterminism
+import GridIdentity
+import GridPlacement
+package import GridReplication
+package import GridStore
+import GridVersioning
+
+/// Gets the value of a key, or the turn to load it.
+///
+/// A lease is an entry: one without a value, or the stale value with a mark in its label. So the primary orders it like any change,
+/// and it is replicated and handed off. Whatever replaces it ends the lease, because the result is stored only over that version.
+///
+///     claim if absent ──► granted
+///           │ the entry
+///           ├──► found       it will do
+///           ├──► busy        another holder has time left
+///           └──► claim if that version ──► granted, or the entry again
+///
+/// Source: Nishtala et al., "Scaling Memcache at Facebook" (NSDI 2013), section 3.2.1.
+package struct LeaseClaim: Sendable {
+    package enum Step: Sendable {
+        /// Have this decided, and pass the answer to ``LeaseClaim/receive(_:at:accepting:)``.
+        case send(EntryUpdate)
+        case found(FoundEntry)
+        case granted(Lease)
+        /// Wait for ``KeyWaits``, but no longer than this.
+        case busy(for: Duration)
+        case failed(OperationFailure)
+    }
+
+    /// After how long a waiter looks again in any case, because news can be lost.
+    private static let longestWait = Duration.seconds(2)
+    /// How long a holder that is no member here is taken to have joined just now.
+    private static let joiningTime = Duration.seconds(2)
+    private static let maximumAttemptCount = 8
+
+    /// What the result is to be stored with.
+    package let label: EntryLabel
+
+    private let replica: Replica
+    private let key: [UInt8]
+    private let duration: Duration
+    private var replaced: FoundEntry?
+    private var attemptCount = 0
+
+    /// Prepares a claim; the load must not have begun, because invalidations count from now on.
+    package init(
+        of key: [UInt8], tags: [TagID], staleWindow: Duration, for duration: Duration, at replica: Replica,
+        wall: WallTime
+    ) {
+        label = replica.tags.label(tags, staleWindow: staleWindow, at: wall)
+        self.replica = replica
+        self.key = key
+        self.duration = duration
+    }
+
+    /// An update that changes nothing, and reports the entry as a loader sees it.
+    package static func look(at key: [UInt8]) -> EntryUpdate {
+        let never = Version(timestamp: .zero, origin: OriginTag(rawValue: 0))
+        var update = EntryUpdate(
+            key: key, condition: .ifVersion(never), value: .delete, reportsPrevious: true)
+        update.labelling = .leasing
+        return update
+    }
+
+    /// The first step.
+    package mutating func begin(at wall: WallTime) -> Step { claim(over: nil, at: wall) }
+
+    /// Takes the answer to what was sent; `isAcceptable` says whether an entry makes a load needless.
+    package mutating func receive(
+        _ answer: CacheAnswer, at wall: WallTime, accepting isAcceptable: (FoundEntry) -> Bool
+    ) -> Step {
+        guard case .updated(let result) = answer else {
+            if case .failed(let failure) = answer { return .failed(failure) }
+            preconditionFailure("a claim was answered with \(answer)")
+        }
+        if let version = result.version {
+            return .granted(Lease(key: key, version: version, label: label, replaced: replaced))
+        }
+        if let entry = result.previous {
+            if isAcceptable(entry) { return .found(entry) }
+            if let rest = remainingLease(of: entry, at: wall), !PlantedDefect.sharedLease.isPlanted {
+                return .busy(for: min(rest, Self.longestWait))
+            }
+        }
+        guard attemptCount < Self.maximumAttemptCount else { return .busy(for: .milliseconds(10)) }
+        return claim(over: result.previous, at: wall)
+    }
+
+    private mutating func claim(over entry: FoundEntry?, at wall: WallTime) -> Step {
+        let ownership = replica.ownership
+        guard let index = ownership.localIndex else { return .failed(.notReady) }
+        attemptCount += 1
+        replaced = entry.flatMap { $0.standing(at: wall).hasValue ? $0 : nil }
+        // A value that stays keeps its basis, or an invalidation that is under way would miss it.
+        var leased = replaced?.parsedLabel ?? label
+        leased.mark = .lease(
+            holder: OriginTag(of: ownership.table.members[Int(index)].id), end: wall + duration)
+        var update = EntryUpdate(
+            leasing: key, if: entry.map { .ifVersion($0.version) } ?? .ifAbsent, replaced, behind: leased)
+        update.reportsPrevious = true
+        return .send(update)
+    }
+
+    private func remainingLease(of entry: FoundEntry, at wall: WallTime) -> Duration? {
+        guard case .lease(let holder, var end) = entry.parsedLabel?.mark else { return nil }
+        if !replica.ownership.table.members.contains(where: { OriginTag(of: $0.id) == holder }) {
+            end = min(end, entry.version.timestamp.wall + Self.joiningTime)
+        }
+        return wall < end ? end.elapsed(since: wall) : nil
+    }
+}
+
+/// The turn to load one key; each of its updates is applied only if nothing has changed the key since.
+package struct Lease: Sendable {
+    package let key: [UInt8]
+    let version: Version
+    package let label: EntryLabel
+    /// The value that is kept under the lease.
+    let replaced: FoundEntry?
+
+    /// Stores the result.
+    package func fill(with value: [UInt8], expiry: EntryUpdate.ExpiryChange) -> EntryUpdate {
+        var update = EntryUpdate(key: key, condition: condition, value: value, behind: label, expiry: expiry)
+        update.labelling = .leasing
+        return update
+    }
+
+    /// Stores that the origin has no value, until `end`; without one it deletes the entry.
+    package func fill(withAbsenceUntil end: WallTime?) -> EntryUpdate {
+        guard let end else {
+            var update = EntryUpdate(key: key, condition: condition, value: .delete)
+            update.labelling = .leasing
+            return update
+        }
+        var marked = EntryLabel(tags: label.tags, basis: label.basis)
+        marked.mark = .absence(end: end)
+        return EntryUpdate(leasing: key, if: condition, nil, behind: marked)
+    }
+
+    /// Passes the turn on, and leaves what was there.
+    package var release: EntryUpdate {
+        guard let replaced else { return fill(withAbsenceUntil: nil) }
+        var restored = replaced.parsedLabel ?? label
+        restored.mark = nil
+        return EntryUpdate(leasing: key, if: condition, replaced, behind: restored)
+    }
+
+    private var condition: EntryUpdate.Condition {
+        PlantedDefect.unconditionalFill.isPlanted ? .always : .ifVersion(version)
+    }
+}
+
+extension EntryUpdate {
+    /// Stores the value and the expiry of `entry`, or no value, behind a label.
+    fileprivate init(
+        leasing key: [UInt8], if condition: Condition, _ entry: FoundEntry?, behind label: EntryLabel
+    ) {
+        let expiry: WallTime? = if let entry { entry.expiry } else { EntryLabel.voidExpiry }
+        self.init(
+            key: key, condition: condition, value: entry?.value ?? [], behind: label,
+            expiry: expiry.map { .at($0) } ?? .never)
+        labelling = .leasing
+    }
+}
+
+extension FoundEntry {
+    /// What an entry is to a loader.
+    package enum Standing: Hashable, Sendable {
+        case fresh
+        /// It expired so long ago, and is still kept.
+        case stale(for: Duration)
+        /// The origin had no value a short while ago.
+        case absent
+        /// It says nothing about the value.
+        case nothing
+
+        var hasValue: Bool { self != .absent && self != .nothing }
+    }
+
+    var parsedLabel: EntryLabel? { label.flatMap { EntryLabel(beginning: $0.span) } }
+
+    package func standing(at wall: WallTime) -> Standing {
+        guard let expiry, expiry <= wall else { return .fresh }
+        guard let label = parsedLabel else { return .nothing }
+        if case .absence(let end) = label.mark { return wall < end ? .absent : .nothing }
+        let age = wall.elapsed(since: expiry)
+        return expiry != EntryLabel.voidExpiry && age < label.staleWindow ? .stale(for: age) : .nothing
+    }
+}

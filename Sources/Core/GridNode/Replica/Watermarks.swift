@@ -1,0 +1,59 @@
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridVersioning
+
+/// What this node tells owners about the writes that it accepted for them.
+struct Watermarks {
+    let replica: Replica
+
+    /// Has everything compared that this node holds of another member's slots, unless that was begun after `stamp` already.
+    ///
+    /// That includes leftovers: a member that has left may have handed its entries to this node, under another placement.
+    func compare(with outbox: Outbox, since stamp: HybridTimestamp, at wall: WallTime) -> Outbox.Admission {
+        let ownership = replica.ownership
+        guard let peer = ownership.table.index(of: outbox.peer) else { return .queued }
+        return outbox.enqueue(
+            comparing: ownership.shares(of: replica.slots.drainingSlots)[Int(peer)].union(
+                SlotSet(ownership.slots(sharedWith: peer))),
+            since: stamp, at: replica.clock.stamp(at: wall))
+    }
+
+    /// What this node says to the owner behind `outbox`.
+    func watermark(for outbox: Outbox, at wall: WallTime) -> Watermark {
+        // Read first: whoever joins through this node from now on stamps his writes later.
+        let now = replica.clock.stamp(at: wall)
+        let ownership = replica.ownership
+        guard !replica.isPlacementDue, ownership.outboxes.contains(where: { $0 === outbox }),
+            let arrival = replica.refusedCopies.arrival(
+                at: now, { deliveredStamp(of: ownership, at: now) >= $0 })
+        else { return .none }
+        let (delivered, compared) = outbox.watermark(at: now, replica.directWrites)
+        return Watermark(
+            placement: ownership.table.fingerprint, placedAt: max(ownership.placedAt, arrival),
+            delivered: delivered, compared: compared)
+    }
+
+    /// How far the writes have got that this node accepted, or `nil` while nobody can say.
+    func progress(at wall: WallTime) -> HorizonAgreement.Progress? {
+        let now = replica.clock.stamp(at: wall)
+        let ownership = replica.ownership
+        let delivered = deliveredStamp(of: ownership, at: now)
+        guard !replica.isPlacementDue,
+            let arrival = replica.refusedCopies.arrival(at: now, { delivered >= $0 })
+        else {
+            return nil
+        }
+        return HorizonAgreement.Progress(
+            placement: ownership.table.fingerprint, placedAt: max(ownership.placedAt, arrival),
+            delivered: delivered)
+    }
+
+    /// Up to which stamp everything that this node accepted has reached all owners.
+    private func deliveredStamp(of ownership: Ownership, at now: HybridTimestamp) -> HybridTimestamp {
+        ownership.outboxes.reduce(now) { least, outbox in
+            outbox.map { min(least, $0.watermark(at: now, replica.directWrites).delivered) } ?? least
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package import GridDeterminism
+package import GridVersioning
+
+/// What an entry carries in front of its value: its tags, and the state of a load.
+///
+///     ┌───────────┬──────┬──────────────┬───────┬────────┬───────┬──────────┐
+///     │ tag count │ mark │ stale window │ basis │ tags   │ [end] │ [holder] │
+///     │ 1         │ 1    │ 6            │ 8     │ 8 each │ 8     │ 4        │
+///     └───────────┴──────┴──────────────┴───────┴────────┴───────┴──────────┘
+///
+/// Integers are little-endian, times are milliseconds, and the fields in brackets are there unless the mark is 0.
+///
+/// A label can keep its entry in the store after the expiry. Ordinary requests find nothing then, and only loaders see it.
+package struct EntryLabel: Hashable, Sendable {
+    /// The state of a load.
+    package enum Mark: Hashable, Sendable {
+        /// A member is loading the value, and others wait for it until `end`.
+        case lease(holder: OriginTag, end: WallTime)
+        /// The origin has no value, which is believed until `end`.
+        case absence(end: WallTime)
+    }
+
+    /// How many tags an entry may have beside that of its namespace.
+    package static let maximumTagCount = 32
+    /// The expiry of an entry that has a label and no value.
+    package static var voidExpiry: WallTime { WallTime(milliseconds: 1) }
+
+    /// A load that outlasts its lease may still store its result, unless another has taken over.
+    private static var leaseGraceInMilliseconds: UInt64 { 60_000 }
+    static var basisOffset: Int { 8 }
+    private static var tagOffset: Int { 16 }
+    private static var markByteCount: Int { 12 }
+    private static var leaseMark: UInt8 { 1 }
+    private static var absenceMark: UInt8 { 2 }
+
+    package var tags: [TagID]
+    /// When the value was current: an invalidation of a tag at or after this stamp ends the entry.
+    ///
+    /// The store replaces zero by the stamp of the write.
+    package var basis: HybridTimestamp
+    /// How long after its expiry the value is kept.
+    package var staleWindow: Duration
+    package var mark: Mark?
+
+    /// - Precondition: there are at most ``maximumTagCount`` tags and that of a namespace.
+    package init(tags: [TagID], basis: HybridTimestamp = .zero, staleWindow: Duration = .zero) {
+        precondition(tags.count <= Self.maximumTagCount + 1, "a label of \(tags.count) tags")
+        self.tags = tags
+        self.basis = basis
+        self.staleWindow = staleWindow
+    }
+
+    /// Reads the label that `bytes` begin with; `nil` when there is none.
+    package init?(beginning bytes: Span<UInt8>) {
+        guard Self.byteCount(beginning: bytes) != nil else { return nil }
+        tags = (0..<Int(bytes[0])).compactMap { TagID(rawValue: Self.tag($0, in: bytes)) }
+        basis = HybridTimestamp(packed: Self.word(at: Self.basisOffset, in: bytes))
+        staleWindow = .milliseconds(Self.word(at: 0, in: bytes) >> 16)
+        guard let offset = Self.endOffset(in: bytes) else { return }
+        let end = WallTime(milliseconds: Self.word(at: offset, in: bytes))
+        let holder = OriginTag(rawValue: UInt32(Self.word(at: offset + 4, in: bytes) >> 32))
+        guard end.milliseconds > 0 else { return }
+        mark = bytes[1] == Self.leaseMark ? .lease(holder: holder, end: end) : .absence(end: end)
+    }
+
+    /// The label as it is stored and sent.
+    package var bytes: [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(Self.tagOffset + 8 * tags.count + Self.markByteCount)
+        func append(_ word: UInt64, byteCount: Int = 8) {
+            for index in 0..<byteCount { bytes.append(UInt8(truncatingIfNeeded: word >> UInt64(8 * index))) }
+        }
+        let (kind, end, holder): (UInt8, UInt64, UInt32) =
+            switch mark {
+            case nil: (0, 0, 0)
+            case .lease(let holder, let end): (Self.leaseMark, end.milliseconds, holder.rawValue)
+            case .absence(let end): (Self.absenceMark, end.milliseconds, 0)
+            }
+        bytes += [UInt8(tags.count), kind]
+        append(min(staleWindow.wholeMilliseconds, WallTime.maximum.milliseconds), byteCount: 6)
+        append(basis.packed)
+        for tag in tags { append(tag.rawValue) }
+        guard mark != nil else { return bytes }
+        append(end)
+        append(UInt64(holder), byteCount: 4)
+        return bytes
+    }
+
+    // MARK: Reading in place
+
+    /// The length of the label that `bytes` begin with; `nil` when they are no label.
+    @inline(__always)
+    package static func byteCount(beginning bytes: Span<UInt8>) -> Int? {
+        guard bytes.count >= tagOffset, Int(bytes[0]) <= maximumTagCount + 1, bytes[1] <= absenceMark else {
+            return nil
+        }
+        let byteCount = tagOffset &+ 8 &* Int(bytes[0]) &+ (bytes[1] == 0 ? 0 : markByteCount)
+        return byteCount <= bytes.count ? byteCount : nil
+    }
+
+    /// Until which millisecond an entry with this label and expiry is kept.
+    static func end(of label: Span<UInt8>, expiringAt expiry: UInt64) -> UInt64 {
+        let staleEnd = expiry + word(at: 0, in: label) >> 16
+        guard let offset = endOffset(in: label) else { return staleEnd }
+        let end = WallTime(milliseconds: word(at: offset, in: label)).milliseconds
+        return max(staleEnd, end + (label[1] == leaseMark ? leaseGraceInMilliseconds : 0))
+    }
+
+    /// Where the end of the mark lies, if there is a mark.
+    static func endOffset(in label: Span<UInt8>) -> Int? {
+        label[1] == 0 ? nil : tagOffset + 8 * Int(label[0])
+    }
+
+    @inline(__always)
+    static func tag(_ index: Int, in label: Span<UInt8>) -> UInt64 {
+        word(at: tagOffset &+ 8 &* index, in: label)
+    }
+
+    @inline(__always)
+    static func word(at offset: Int, in label: Span<UInt8>) -> UInt64 {
+        // The load checks its bounds.
+        UInt64(littleEndian: unsafe label.bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self))
+    }
+}

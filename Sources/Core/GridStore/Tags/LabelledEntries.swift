@@ -1,0 +1,112 @@
+private import GridCollections
+package import GridDeterminism
+import GridIdentity
+package import GridVersioning
+
+/// What a store does with entries that have an ``EntryLabel``.
+package struct LabelledEntries {
+    /// Hears that a value has left the store because it had expired or was invalidated.
+    ///
+    /// It is called within the lock of a shard, so it must be brief and must not call the store.
+    package typealias EndObserver = @Sendable (_ key: Span<UInt8>, Version, _ isInvalidated: Bool) -> Void
+
+    private let store: ShardedStore
+
+    package init(of store: ShardedStore) { self.store = store }
+
+    package var fences: TagFences { store.shared.tags }
+
+    /// From now on `observer` hears of the end of every value, with a label or without.
+    package func observeEnds(_ observer: @escaping EndObserver) {
+        for shard in store.shards { shard.withLock { $0.table.endObserver = observer } }
+    }
+
+    /// Reads as ``ShardedStore/visitValue(forKey:_:hasPassed:_:)`` does, but is fastest for an entry with a label.
+    package func visitValue(
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, hasPassed: (WallTime) -> Bool,
+        _ body: (Span<UInt8>) -> Void
+    ) -> Bool {
+        store.reader.visitLikelyEntry(of: key, fingerprint, expectsLabel: true, hasPassed) {
+            // The entry stays in place during the visit.
+            body(unsafe $0.storedBytes.span.extracting(last: $0.uncompressedByteCount))
+        } || store.visitValue(forKey: key, fingerprint, hasPassed: hasPassed, body)
+    }
+
+    /// Changes an entry as ``ShardedStore/update(forKey:_:at:newValue:readsValue:compresses:decide:)`` does.
+    ///
+    /// `operand` is a label and the new value, or empty. With `seesKept`, an entry that its label keeps counts as live, and the
+    /// decision is given the label in front of the value.
+    package func update(
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, operand: Span<UInt8>,
+        seesKept: Bool, decide: ShardedStore.EntryDecision
+    ) throws(StoreError) {
+        try store.check(key: key, valueByteCount: operand.count)
+        guard let labelByteCount = operand.isEmpty ? 0 : EntryLabel.byteCount(beginning: operand) else {
+            throw .corruptCompression(claimedByteCount: operand.count)
+        }
+        let (label, value) = (
+            operand.extracting(first: labelByteCount), operand.extracting(droppingFirst: labelByteCount)
+        )
+        defer { store.trim(afterWriting: key, at: now) }
+        try store.compressor.withStoredForm(of: value, behind: label) {
+            (stored, encoding) throws(StoreError) in
+            try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
+                let change = change(of: store.heldEntry(key, fingerprint), seesKept, at: now, decide)
+                _ = try shard.make(
+                    change, ofKey: key, fingerprint, value, storedAs: stored, encoding, at: now)
+            }
+        }
+    }
+
+    /// Merges an entry of another replica, after checking that its bytes are what they claim.
+    func merge(
+        _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
+        refillsEvicted: Bool, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        let byteCount = metadata.encoding.claimedByteCount
+        guard let labelByteCount = EntryLabel.byteCount(beginning: stored) else {
+            throw .corruptCompression(claimedByteCount: byteCount)
+        }
+        let value = stored.extracting(droppingFirst: labelByteCount)
+        if value.count != byteCount { try store.check(block: value, claimedByteCount: byteCount) }
+        func merge(_ stored: Span<UInt8>, _: EntryMetadata.Encoding) throws(StoreError) -> MergeOutcome {
+            try store.mergeChecked(
+                stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now)
+        }
+        guard value.count == byteCount, store.settings.dictionary.covers(byteCount: byteCount) else {
+            return try merge(stored, metadata.encoding)
+        }
+        return try store.compressor.withStoredForm(
+            of: value, behind: stored.extracting(first: labelByteCount), merge)
+    }
+
+    private func change(
+        of held: Entry?, _ seesKept: Bool, at now: WallTime, _ decide: ShardedStore.EntryDecision
+    ) -> EntryChange {
+        let dictionary = store.settings.dictionary
+        guard seesKept, let held, held.isLabelled, !held.isExpired(at: now), !held.isInvalidated(by: fences)
+        else { return EntryChange(of: held, dictionary, fences, readsValue: true, at: now, decide) }
+        held.noteUse()
+        let bytes = held.withStoredEntry(dictionary) { $0.labelAndValue }
+        return decide(held.metadata, bytes.span)
+    }
+}
+
+extension Entry {
+    /// Whether one of its tags was invalidated since the value was current.
+    @inline(__always)
+    func isInvalidated(by fences: @autoclosure () -> TagFences) -> Bool {
+        // The label is read before anything moves.
+        isLabelled && fences().covers(unsafe storedBytes.span)
+    }
+
+    /// Calls `body` with the entry as it is replicated: an invalidated one is a tombstone.
+    @inline(__always)
+    func visitPortableForm(
+        _ dictionary: LZ4Dictionary, _ fences: @autoclosure () -> TagFences,
+        _ body: (EntryMetadata, Span<UInt8>) -> Void
+    ) {
+        guard !isInvalidated(by: fences()) else { return body(.tombstone(version: version), Span()) }
+        withStoredEntry(dictionary) { $0.withPortableForm(body) }
+    }
+}

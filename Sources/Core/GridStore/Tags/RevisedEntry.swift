@@ -1,0 +1,40 @@
+private import GridCollections
+import GridDeterminism
+import GridVersioning
+
+/// What a change that builds on a labelled value makes of it: the tags and their basis stay, and a lease ends.
+struct RevisedEntry {
+    let metadata: EntryMetadata
+    let stored: [UInt8]
+
+    /// `nil` for a change that replaces the label, or leaves the value as it is.
+    ///
+    /// `block` is what `newValue` is stored as, if it is stored as a whole.
+    init?(
+        _ held: Entry, by change: EntryChange, _ newValue: Span<UInt8>, storedAs block: Span<UInt8>,
+        _ dictionary: LZ4Dictionary
+    ) {
+        var value: [UInt8]
+        let (version, expiry): (Version, WallTime?)
+        var byteCount: Int?
+        switch change {
+        case .none, .store, .changeExpiry, .delete:
+            return nil
+        case .swap(let new, let end):
+            (value, version, expiry, byteCount) = ([UInt8](copying: block), new, end, newValue.count)
+        case .rewrite(let bytes, let new, let end):
+            (value, version, expiry) = (bytes, new, end)
+        case .number(let number, let new, let end):
+            (value, version, expiry) = (Array(String(number).utf8), new, end)
+        case .splice(let offset, let new, let end):
+            (value, version, expiry) = (held.valueCopy(dictionary), new, end)
+            value.splice(newValue, at: offset)
+        }
+        // The label is read before anything moves.
+        guard var label = EntryLabel(beginning: unsafe held.storedBytes.span) else { return nil }
+        label.mark = nil
+        metadata = EntryMetadata(
+            version: version, expiry: expiry, encoding: .labelled(valueByteCount: byteCount ?? value.count))
+        stored = label.bytes + value
+    }
+}

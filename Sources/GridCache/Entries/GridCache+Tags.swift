@@ -1,0 +1,48 @@
+internal import GridReplication
+internal import GridStore
+
+// Entries that are invalidated together.
+extension GridCache {
+    /// Stores `value` under `key` with up to 32 tags of 1 to 1,024 bytes, in place of the value and the tags that were there.
+    ///
+    /// - Returns: the version of the write.
+    /// - Throws: ``GridCacheError/invalidTags(_:)``, and what ``set(_:to:expiring:concern:)`` throws.
+    @discardableResult
+    public func set(
+        _ key: some CacheBytes, to value: some CacheBytes, tags: [String],
+        expiring expiry: Expiry = .standard,
+        concern: WriteConcern? = nil
+    ) async throws(GridCacheError) -> EntryVersion {
+        guard !tags.isEmpty else { return try await set(key, to: value, expiring: expiry, concern: concern) }
+        let update = EntryUpdate(
+            key: key.copiedBytes, value: value.copiedBytes,
+            behind: EntryLabel(tags: try TagID.all(named: tags)),
+            expiry: expiryChange(expiry, of: key))
+        return try await write(update, concern)
+    }
+
+    /// Ends every entry with this tag on every member, and discards the loads with it that are under way.
+    ///
+    /// It takes about one round trip, however many entries there are. A member that does not answer is told when it is back.
+    ///
+    /// - Throws: ``GridCacheError``; the tag may have been invalidated all the same, and trying again is safe.
+    public func invalidate(tag: String) async throws(GridCacheError) { try await invalidate(tags: [tag]) }
+
+    /// Invalidates up to 1,024 tags at once, as ``invalidate(tag:)`` does.
+    public func invalidate(tags: [String]) async throws(GridCacheError) {
+        let ids = try TagID.all(named: tags, atMost: ClusterSurvey.maximumTagCount)
+        if !ids.isEmpty { _ = try await find(.invalidate(ids)) }
+    }
+}
+
+extension TagID {
+    static func all(named names: [String], atMost maximum: Int = EntryLabel.maximumTagCount)
+        throws(GridCacheError)
+        -> [TagID]
+    {
+        if let problem = problem(withByteCounts: names.map(\.utf8.count), atMost: maximum) {
+            throw .invalidTags(problem)
+        }
+        return names.map { $0.withCacheBytes { TagID(tag: $0) } }
+    }
+}

@@ -1,0 +1,59 @@
+private import GridCollections
+
+/// Something that names a value in a ``CacheNamespace``: a string, an integer or bytes.
+///
+/// A type whose `description` identifies it conforms in one line:
+///
+///     extension UUID: @retroactive CacheKey {}
+public protocol CacheKey: Hashable, Sendable {
+    /// Calls `body` with the bytes of the key, which are borrowed until it returns.
+    func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result
+}
+
+extension CacheKey where Self: CustomStringConvertible {
+    /// Calls `body` with the UTF-8 bytes of the description.
+    @inlinable
+    public func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
+        description.withCacheBytes(body)
+    }
+}
+
+extension CacheKey where Self: FixedWidthInteger {
+    /// Calls `body` with the decimal digits.
+    @inlinable
+    public func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
+        guard let number = Int64(exactly: self) else { return description.withCacheBytes(body) }
+        var result: Result?
+        number.visitDigits { result = body($0) }
+        guard let result else { preconditionFailure("a number has no digits") }
+        return result
+    }
+}
+
+extension Int64 {
+    @usableFromInline
+    func visitDigits(_ body: (Span<UInt8>) -> Void) {
+        let digits = DecimalDigits(self)
+        body(digits.span)
+    }
+}
+
+extension String: CacheKey {
+    /// Calls `body` with the UTF-8 bytes.
+    @inlinable
+    public func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result { withCacheBytes(body) }
+}
+
+extension Array: CacheKey where Element == UInt8 {
+    /// Calls `body` with the elements.
+    @inlinable
+    public func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result { withCacheBytes(body) }
+}
+
+extension Substring: CacheKey {}
+extension Int: CacheKey {}
+extension Int32: CacheKey {}
+extension Int64: CacheKey {}
+extension UInt: CacheKey {}
+extension UInt32: CacheKey {}
+extension UInt64: CacheKey {}

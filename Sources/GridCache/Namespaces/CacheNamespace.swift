@@ -1,0 +1,164 @@
+internal import GridNode
+internal import GridReplication
+internal import GridStore
+
+/// The values of one type under one name, with their own defaults and statistics.
+///
+///     let users = cache.namespace("users", of: User.self, expiring: .after(.seconds(300)))
+///     let user = try await users.get(id, tags: ["team:7"]) { try await database.user(id) }
+///
+/// A value is kept under the key `name:key`, where clients of a sidecar can read and delete it. See <doc:LoadingValues>.
+public struct CacheNamespace<Value: Sendable>: Sendable {
+    @usableFromInline let entries: NamespaceEntries
+    @usableFromInline let codec: CacheCodec<Value>
+
+    /// The name of the namespace.
+    public var name: String { entries.state.name }
+
+    /// What all handles of this name have done on this member.
+    public var statistics: NamespaceStatistics { entries.state.statistics }
+
+    // MARK: Reading
+
+    /// The value of `key`, or `nil` when there is none.
+    ///
+    /// - Throws: ``GridCacheError/undecodable(key:reason:)``, and other cases of ``GridCacheError`` when the owners cannot be asked.
+    @inlinable
+    public func get(_ key: some CacheKey) async throws(GridCacheError) -> Value? {
+        if let value = localValue(of: key) { return value }
+        return try await value(named: name(of: key))
+    }
+
+    /// The values of those keys that have one.
+    ///
+    /// - Throws: ``GridCacheError``, as ``get(_:)`` does.
+    public func get<Key: CacheKey>(keys: [Key]) async throws(GridCacheError) -> [Key: Value] {
+        var values: [Key: Value] = [:]
+        let rest = readLocally(keys, into: &values)
+        let fetched = try await rest.concurrentMap { (key) throws(GridCacheError) in
+            try await value(named: name(of: key))
+        }
+        for (key, value) in zip(rest, fetched) { values[key] = value }
+        return values
+    }
+
+    // MARK: Writing
+
+    /// Stores `value` under `key`, in place of the value and the tags that were there; a load that is under way is discarded.
+    ///
+    /// - Throws: what the codec throws, and ``GridCacheError``.
+    @discardableResult
+    public func set(
+        _ key: some CacheKey, to value: Value, tags: [String] = [], expiring expiry: Expiry? = nil
+    ) async throws -> EntryVersion {
+        let (name, cache) = (name(of: key), entries.cache)
+        let label = EntryLabel(tags: try entries.tags(named: tags), staleWindow: entries.options.staleWindow)
+        let update = EntryUpdate(
+            key: name, value: try codec.encode(value), behind: label,
+            expiry: cache.expiryChange(expiry ?? entries.expiry, of: name))
+        return try await cache.write(update, nil)
+    }
+
+    /// Stores many values, several at a time; it is not atomic.
+    ///
+    /// - Throws: the first error; any of the values may have been stored then.
+    public func set(_ values: [some CacheKey: Value], tags: [String] = [], expiring expiry: Expiry? = nil)
+        async throws
+    {
+        _ = try await Array(values).concurrentMap {
+            try await set($0.key, to: $0.value, tags: tags, expiring: expiry)
+        }
+    }
+
+    /// Replaces the value of `key` by what `transform` makes of it; `nil` stands for no value.
+    ///
+    ///     try await visits.update(page) { ($0 ?? 0) + 1 }
+    ///
+    /// If another writer comes in between, `transform` is called again. A value that is there keeps its tags, and its expiry
+    /// unless `expiry` is given; `tags` are for a new one.
+    ///
+    /// - Returns: the new value.
+    /// - Throws: what `transform` or the codec throws, and ``GridCacheError``.
+    @discardableResult
+    public func update(
+        _ key: some CacheKey, tags: [String] = [], expiring expiry: Expiry? = nil,
+        _ transform: (Value?) async throws -> Value?
+    ) async throws -> Value? {
+        let (name, cache) = (name(of: key), entries.cache)
+        let label = cache.replica.tags.label(
+            try entries.tags(named: tags), staleWindow: entries.options.staleWindow, at: cache.wall)
+        var new: Value?
+        let revision = EntryRevision(
+            cache: cache, key: name, expiry: expiry, standardExpiry: entries.expiry, label: label)
+        _ = try await revision.carryOut { bytes in
+            new = try await transform(bytes.map { try decoded($0, named: name) })
+            return try new.map(codec.encode)
+        }
+        return new
+    }
+
+    /// Deletes `key`, with a stale value or a remembered absence; a load that is under way is discarded.
+    ///
+    /// - Throws: ``GridCacheError``, as ``GridCache/GridCache/set(_:to:expiring:concern:)`` does.
+    @discardableResult
+    public func delete(_ key: some CacheKey) async throws(GridCacheError) -> EntryVersion {
+        try await entries.cache.delete(name(of: key))
+    }
+
+    /// Deletes many keys, several at a time; it is not atomic.
+    ///
+    /// - Throws: the first ``GridCacheError``; any of the keys may have been deleted then.
+    public func delete(keys: [some CacheKey]) async throws(GridCacheError) {
+        try await entries.cache.delete(keys.map { name(of: $0) })
+    }
+
+    /// Ends every value that was stored through the namespace, in about one round trip however many there are.
+    ///
+    /// - Throws: ``GridCacheError``, as ``GridCache/GridCache/invalidate(tag:)`` does.
+    public func clear() async throws(GridCacheError) { try await entries.cache.clear(namespace: name) }
+
+    // MARK: Steps
+
+    @inlinable
+    func name(of key: some CacheKey) -> [UInt8] { key.withKeyBytes { entries.name(of: $0) } }
+
+    /// A value that does not decode is left to the slow path, which counts it.
+    @inlinable
+    func localValue(of key: some CacheKey) -> Value? {
+        guard let bytes = key.withKeyBytes({ entries.localValue(forKey: $0) }),
+            let value = try? codec.decode(bytes)
+        else { return nil }
+        entries.countHit()
+        return value
+    }
+
+    /// Returns the other keys, each once.
+    func readLocally<Key: CacheKey>(_ keys: [Key], into values: inout [Key: Value]) -> [Key] {
+        var seen: Set<Key> = []
+        return keys.filter { key in
+            guard seen.insert(key).inserted else { return false }
+            values[key] = localValue(of: key)
+            return values[key] == nil
+        }
+    }
+
+    @usableFromInline
+    func value(named name: [UInt8]) async throws(GridCacheError) -> Value? {
+        guard let entry = try await entries.entry(named: name) else {
+            entries.state.count(.miss)
+            return nil
+        }
+        let value = try decoded(entry.value, named: name)
+        entries.state.count(.hit)
+        return value
+    }
+
+    func decoded(_ bytes: [UInt8], named name: [UInt8]) throws(GridCacheError) -> Value {
+        do {
+            return try codec.decode(bytes)
+        } catch {
+            entries.state.count(.decodeFailure)
+            throw .undecodable(key: String(decoding: name, as: UTF8.self), reason: "\(error)")
+        }
+    }
+}

@@ -1,0 +1,119 @@
+internal import GridCollections
+internal import GridDeterminism
+internal import GridDriver
+internal import GridNode
+internal import GridReplication
+internal import GridStore
+
+/// A namespace without its type: its keys, labels and expiries, and its values as bytes.
+@usableFromInline
+final class NamespaceEntries: Sendable {
+    let cache: GridCache
+    let state: NamespaceState
+    let options: NamespaceOptions
+    let expiry: Expiry
+    let tag: TagID
+
+    private let prefix: [UInt8]
+    private let problems: [String]
+    private let replica: Replica
+    private let isLocalReadEnough: Bool
+    private let isClockReal: Bool
+    /// From how long before its expiry on a value needs more than to be read, in milliseconds.
+    private let lead: UInt64
+
+    init(of cache: GridCache, name: String, expiring expiry: Expiry, _ options: NamespaceOptions) {
+        self.cache = cache
+        self.options = options
+        self.expiry = expiry
+        state = cache.namespaceStates.state(of: name)
+        tag = name.withCacheBytes { TagID(namespace: $0) }
+        prefix = Array(name.utf8) + [UInt8(ascii: ":")]
+        problems = options.problems(expiring: expiry)
+        replica = cache.replica
+        isLocalReadEnough = problems.isEmpty && cache.options.readLevel == .one
+        isClockReal = if case .system = cache.clock { true } else { false }
+        let sliding: Duration =
+            if options.slidesExpiry, case .after(let time) = expiry { time - time / 8 } else { .zero }
+        lead = max(options.refreshAhead, sliding, .zero).wholeMilliseconds
+    }
+
+    // MARK: Names and labels
+
+    /// The key under which the cluster keeps a value.
+    @usableFromInline
+    func name(of key: Span<UInt8>) -> [UInt8] {
+        var name = prefix
+        name.append(copying: key)
+        return name
+    }
+
+    func checkOptions() throws(GridCacheError) {
+        guard problems.isEmpty else {
+            throw .invalidOptions(problems.map { "namespace \(state.name): \($0)" })
+        }
+    }
+
+    /// These tags, and that of the namespace.
+    func tags(named names: [String]) throws(GridCacheError) -> [TagID] {
+        try checkOptions()
+        return [tag] + (try TagID.all(named: names))
+    }
+
+    // MARK: Reading
+
+    /// A copy of the value, if this member holds one that needs nothing but to be read.
+    @usableFromInline
+    func localValue(forKey key: Span<UInt8>) -> [UInt8]? {
+        guard isLocalReadEnough else { return nil }
+        let wall = isClockReal ? nil : cache.wall
+        let byteCount = prefix.count &+ key.count
+        return unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: byteCount) { room in
+            // The room is large enough for both, and both are copied before it is read.
+            let name = unsafe UnsafeMutableBufferPointer(start: room.baseAddress, count: byteCount)
+            let start = unsafe prefix.withUnsafeBufferPointer { unsafe name.initialize(fromContentsOf: $0) }
+            _ = unsafe key.withUnsafeBufferPointer { unsafe name[start...].initialize(fromContentsOf: $0) }
+            var value: [UInt8]?
+            _ = replica.visitLocalLabelledValue(forKey: unsafe UnsafeBufferPointer(name).span) { expiry in
+                let time = WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead))
+                return wall.map { time <= $0 } ?? replica.hasPassed(time)
+            } _: {
+                value = unsafe $0.withUnsafeBufferPointer { unsafe [UInt8]($0) }
+            }
+            return value
+        }
+    }
+
+    @usableFromInline
+    func countHit() { state.countHit() }
+
+    /// The live entry under a name, from whichever member has it; a sliding expiry is renewed.
+    func entry(named name: [UInt8]) async throws(GridCacheError) -> FoundEntry? {
+        try checkOptions()
+        let (level, wall) = (cache.options.readLevel, cache.wall)
+        let known =
+            level != .one
+            ? nil
+            : replica.localAnswer(forKey: name.span, at: wall)
+                ?? replica.nearCopy(ofKey: name.span, at: wall).map { .found($0) }
+        var entry: FoundEntry?
+        if case .found(let found) = known { entry = found }
+        if known == nil { entry = try await cache.fetch(.read(key: name, level: level.core)) }
+        guard options.slidesExpiry, case .after(let time) = expiry, let end = entry?.expiry,
+            time - end.elapsed(since: wall) >= time / 8
+        else { return entry }
+        let renewal = EntryUpdate(
+            key: name, condition: .ifExpiry(.earlier), value: .keep, expiry: .at(wall + time))
+        if case .updated(let result) = await cache.perform(.update(renewal, concern: .one)), result.isApplied
+        {
+            entry?.expiry = wall + time
+        }
+        return entry
+    }
+
+    /// Whether an entry has a value that is to be reloaded, although it may be served.
+    func isDueForRefresh(_ entry: FoundEntry, at wall: WallTime) -> Bool {
+        guard let expiry = entry.expiry, entry.standing(at: wall) != .absent else { return false }
+        return expiry - options.refreshAhead <= wall
+    }
+}

@@ -1,0 +1,86 @@
+private import GridCollections
+private import Synchronization
+
+/// What one namespace has done on this member since it started.
+public struct NamespaceStatistics: Hashable, Sendable {
+    /// The name of the namespace.
+    public var name = ""
+    /// Reads that found a fresh value, or a remembered absence.
+    public var hitCount: UInt64 = 0
+    /// Reads that were given a value after its expiry.
+    public var staleHitCount: UInt64 = 0
+    /// All other reads; with a loader, they have loaded or waited for a load.
+    public var missCount: UInt64 = 0
+    /// Values that could not be decoded.
+    public var decodeFailureCount: UInt64 = 0
+    /// Calls of a loader that have ended; one call of a bulk loader counts once.
+    public var loadCount: UInt64 = 0
+    /// Those that threw.
+    public var loadFailureCount: UInt64 = 0
+    /// Loaded values that were not stored, because a write, a delete or an invalidation overtook the load.
+    public var overtakenLoadCount: UInt64 = 0
+    /// Loaded values that were not stored, because they are too large or the cluster could not be reached.
+    public var storeFailureCount: UInt64 = 0
+    /// The time that all loads took together.
+    public var totalLoadTime = Duration.zero
+}
+
+/// What all handles of one namespace share on one member.
+final class NamespaceState: Sendable {
+    enum Event: Int {
+        case hit, staleHit, miss, decodeFailure, load, loadFailure, overtakenLoad, storeFailure,
+            loadMillisecond
+    }
+
+    let name: String
+    let flights = Flights()
+    let permits = LoadPermits()
+
+    private let counts = InlineArray<9, Atomic<UInt64>> { _ in Atomic(0) }
+    /// Sixteen counters of hits, a cache line apart, so that threads seldom share one.
+    private let hits = InlineArray<128, Atomic<UInt64>> { _ in Atomic(0) }
+
+    init(name: String) { self.name = name }
+
+    func count(_ event: Event, times: UInt64 = 1) {
+        counts[event.rawValue].wrappingAdd(times, ordering: .relaxed)
+    }
+
+    /// The same for a hit of the fast path.
+    @inline(__always)
+    func countHit() {
+        var marker: UInt8 = 0
+        // Only the address is used: each thread has a stack of its own.
+        let address = unsafe withUnsafePointer(to: &marker) { UInt(bitPattern: $0) }
+        hits[Int(((address >> 16) &* 0x9E37_79B9_7F4A_7C15) >> 60) &* 8].wrappingAdd(1, ordering: .relaxed)
+    }
+
+    var statistics: NamespaceStatistics {
+        func count(of event: Event) -> UInt64 { counts[event.rawValue].load(ordering: .relaxed) }
+        return NamespaceStatistics(
+            name: name,
+            hitCount: hits.indices.reduce(count(of: .hit)) { $0 + hits[$1].load(ordering: .relaxed) },
+            staleHitCount: count(of: .staleHit), missCount: count(of: .miss),
+            decodeFailureCount: count(of: .decodeFailure), loadCount: count(of: .load),
+            loadFailureCount: count(of: .loadFailure), overtakenLoadCount: count(of: .overtakenLoad),
+            storeFailureCount: count(of: .storeFailure),
+            totalLoadTime: .milliseconds(count(of: .loadMillisecond)))
+    }
+}
+
+/// The namespaces that a member has used.
+final class NamespaceRegistry: Sendable {
+    private let states = Locked<[[UInt8]: NamespaceState]>([:])
+
+    var statistics: [NamespaceStatistics] {
+        states.withLock { Array($0.values) }.map(\.statistics).sorted { $0.name < $1.name }
+    }
+
+    func state(of name: String) -> NamespaceState {
+        states.withLock { states in
+            let state = states[Array(name.utf8)] ?? NamespaceState(name: name)
+            states[Array(name.utf8)] = state
+            return state
+        }
+    }
+}
