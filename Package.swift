@@ -121,7 +121,7 @@ let library: [Target] = [
         ])
 ]
 
-let examples: [Target] = ["Embedded", "TwoMembers"].map { name in
+let examples: [Target] = ["Embedded", "Stampede", "TwoMembers"].map { name in
     .executableTarget(
         name: name, dependencies: ["GridCache"], path: "Sources/Examples/\(name)", swiftSettings: memorySafe)
 }
@@ -185,15 +185,22 @@ let programs: [Target] = [
     module(
         "Sources/Programs", "GridAdmin",
         [
-            "CMicroHTTPD", "GridCache", "GridCollections", "GridDeterminism", "GridDocument", "GridDriver",
+            "CMicroHTTPD", "GridCache", "GridCollections", "GridConfiguration", "GridDeterminism",
+            "GridDocument", "GridDriver",
             "GridHTTPClient",
             "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication", "GridRuntime",
-            "GridSidecar",
+            "GridSidecar", "GridTLS", "GridTransport",
             .target(name: "GridHTTP3", condition: .when(traits: ["QUIC"])),
         ], resources: dashboardParts.map { .embedInCode("Page/\($0)") }),
     module(
         "Sources", "GridCacheConfiguration",
         ["GridCache", "GridConfiguration", "GridIdentity", "GridReplication", "GridYAML"]),
+    module(
+        "Sources", "GridCacheOperations",
+        [
+            "GridAdmin", "GridCache", "GridCollections", "GridConfiguration", "GridDriver", "GridIdentity",
+            "GridRuntime",
+        ]),
     .executableTarget(
         name: "gridcached",
         dependencies: [
@@ -342,7 +349,7 @@ let testing: [Target] = [
     tests(
         "Programs", "gridcached",
         [
-            "GridCacheConfiguration", "GridCollections", "GridCommands", "GridConfiguration",
+            "GridAdmin", "GridCacheConfiguration", "GridCollections", "GridCommands", "GridConfiguration",
             "GridDeterminism", "GridDriver",
             "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridRuntime", "GridSidecar",
             "GridStore", "GridTLS",
@@ -365,6 +372,12 @@ let testing: [Target] = [
     .testTarget(
         name: "GridCacheConfigurationTests", dependencies: ["GridCache", "GridCacheConfiguration"],
         path: "Tests/GridCacheConfigurationTests", swiftSettings: strict),
+    .testTarget(
+        name: "GridCacheOperationsTests",
+        dependencies: [
+            "GridCache", "GridCacheOperations", "GridCacheTesting", "GridCollections", "GridHTTPClient",
+        ],
+        path: "Tests/GridCacheOperationsTests", swiftSettings: strict),
     .testTarget(
         name: "GridCacheTestingTests", dependencies: ["GridCache", "GridCacheTesting"],
         path: "Tests/GridCacheTestingTests", swiftSettings: strict),
@@ -390,6 +403,7 @@ let package = Package(
     products: [
         .library(name: "GridCache", targets: ["GridCache"]),
         .library(name: "GridCacheConfiguration", targets: ["GridCacheConfiguration"]),
+        .library(name: "GridCacheOperations", targets: ["GridCacheOperations"]),
         .library(name: "GridCacheTesting", targets: ["GridCacheTesting"]),
         .executable(name: "gridcached", targets: ["gridcached"]),
         .executable(name: "gridctl", targets: ["gridctl"]),

@@ -21,6 +21,30 @@ extension GridCache {
         return try await write(update, concern)
     }
 
+    package enum StoreCondition: Sendable {
+        case always, ifAbsent, ifPresent
+        case ifVersion(EntryVersion)
+    }
+
+    /// Any store, with tags or without; returns `nil` when the condition does not hold.
+    package func store(
+        _ key: [UInt8], _ value: [UInt8], tags: [String], if condition: StoreCondition,
+        expiring expiry: Expiry
+    ) async throws(GridCacheError) -> EntryVersion? {
+        var update = EntryUpdate(key: key, value: .store(value), expiry: expiryChange(expiry, of: key))
+        if !tags.isEmpty {
+            let label = EntryLabel(tags: try TagID.all(named: tags))
+            update = EntryUpdate(key: key, value: value, behind: label, expiry: update.expiry)
+        }
+        switch condition {
+        case .always: return try await write(update, nil)
+        case .ifAbsent: update.condition = .ifAbsent
+        case .ifPresent: update.condition = .ifPresent
+        case .ifVersion(let version): update.condition = .ifVersion(version.core)
+        }
+        return try await decide(update, nil).version.map(EntryVersion.init)
+    }
+
     /// Ends every entry with this tag on every member, and discards the loads with it that are under way.
     ///
     /// It takes about one round trip, however many entries there are. A member that does not answer is told when it is back.

@@ -54,6 +54,10 @@ static inline CURLcode cgrid_curl_exchange(
     curl_easy_setopt(transfer, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(transfer, CURLOPT_HTTPHEADER, fields);
     curl_easy_setopt(transfer, CURLOPT_TIMEOUT_MS, timeout);
+    if (!timeout) {
+        curl_easy_setopt(transfer, CURLOPT_LOW_SPEED_LIMIT, 1L);
+        curl_easy_setopt(transfer, CURLOPT_LOW_SPEED_TIME, 60L);
+    }
     curl_easy_setopt(transfer, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(transfer, CURLOPT_ERRORBUFFER, answer->problem);
     curl_easy_setopt(transfer, CURLOPT_WRITEFUNCTION, receive);

@@ -31,3 +31,9 @@ static inline int cgrid_http_descriptor(struct MHD_Connection *connection) {
 static inline struct MHD_Response *cgrid_http_response(const void *bytes, size_t byte_count) {
     return MHD_create_response_from_buffer(byte_count, (void *)bytes, MHD_RESPMEM_MUST_COPY);
 }
+
+// A response whose body `read` gives piece by piece, until it returns -1; null when memory is short.
+static inline struct MHD_Response *cgrid_http_stream(
+    MHD_ContentReaderCallback read, MHD_ContentReaderFreeCallback release, void *context) {
+    return MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, 16384, read, context, release);
+}

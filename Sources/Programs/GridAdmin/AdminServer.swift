@@ -64,7 +64,8 @@ package final class AdminServer: Sendable {
         for node: AdministeredNode, observer: @escaping @Sendable (HTTPExchange) -> Void = { _ in }
     ) async throws(SocketError) {
         let routes = Routes(
-            node: node, source: metricSource(for: node), history: history, readiness: readiness)
+            node: node, source: metricSource(for: node), history: history, readiness: readiness,
+            changes: ChangeRoute(cache: node.cache))
         node.cache.host.observeMembers { [history, clock] change in history.append(change, at: clock.wall) }
         let refusal: @Sendable (HTTPRequest) -> HTTPResponse? = { [self] request in
             policy.withLock { $0 }.refusal(of: request)

@@ -7,7 +7,7 @@ private import CCURL
 /// This is the one file that touches libcurl.
 ///
 /// Memory safety: every pointer is valid for the one call to which it is handed; the library passes back the pointer to the
-/// received bytes during that call only, with the length of what it has received.
+/// receiver during that call only, with the length of what it has received.
 package struct HTTPCall: Sendable {
     /// What the server answered.
     package struct Answer: Hashable, Sendable {
@@ -23,6 +23,10 @@ package struct HTTPCall: Sendable {
         package let details: String
     }
 
+    private struct Receiver {
+        let receive: ([UInt8]) -> Bool
+    }
+
     /// Answers of this length are cut off: nobody here asks for that much.
     private static let maximumAnswerByteCount = 256 << 20
 
@@ -32,6 +36,7 @@ package struct HTTPCall: Sendable {
     package let fields: [String]
     /// `nil` for a request without one.
     package let body: [UInt8]?
+    /// For the whole call; zero for none, and then a minute of silence ends it.
     package var timeout = Duration.seconds(10)
 
     package init(_ method: String, _ url: String, fields: [String] = [], body: [UInt8]? = nil) {
@@ -43,30 +48,37 @@ package struct HTTPCall: Sendable {
 
     /// Sends the request and waits for the answer, on the calling thread.
     package func answer() throws(Failure) -> Answer {
+        var received: [UInt8] = []
+        let answer = try answer { bytes in
+            guard received.count + bytes.count <= Self.maximumAnswerByteCount else { return false }
+            received += bytes
+            return true
+        }
+        return Answer(status: answer.status, body: received, pause: answer.pause)
+    }
+
+    /// The same, but the body goes to `receive` as it arrives, which ends the call with a failure by returning `false`.
+    package func answer(_ receive: ([UInt8]) -> Bool) throws(Failure) -> Answer {
         var lines: UnsafeMutablePointer<curl_slist>?
         for field in fields { unsafe lines = curl_slist_append(lines, field) }
         defer { unsafe curl_slist_free_all(lines) }
-        var received: [UInt8] = []
         var answer = cgrid_curl_answer()
         let milliseconds = Int(timeout / .milliseconds(1))
-        let result = unsafe withUnsafeMutablePointer(to: &received) { received in
-            unsafe (body ?? []).withUnsafeBytes { bytes in
-                // Even an empty body has an address, so that the request says that it is empty.
-                let start = unsafe bytes.baseAddress ?? UnsafeRawPointer(received)
-                return unsafe cgrid_curl_exchange(
-                    method, url, lines, body == nil ? nil : start, bytes.count, milliseconds,
-                    { bytes, size, count, context in
-                        guard let body = unsafe context?.assumingMemoryBound(to: [UInt8].self) else {
-                            return 0
-                        }
-                        guard unsafe body.pointee.count + size * count <= HTTPCall.maximumAnswerByteCount
-                        else {
-                            return 0
-                        }
-                        unsafe body.pointee.append(
-                            contentsOf: UnsafeRawBufferPointer(start: bytes, count: size * count))
-                        return size * count
-                    }, received, &answer)
+        let result = withoutActuallyEscaping(receive) { receive in
+            var receiver = Receiver(receive: receive)
+            return unsafe withUnsafeMutablePointer(to: &receiver) { receiver in
+                unsafe (body ?? []).withUnsafeBytes { bytes in
+                    // Even an empty body has an address, so that the request says that it is empty.
+                    let start = unsafe bytes.baseAddress ?? UnsafeRawPointer(receiver)
+                    return unsafe cgrid_curl_exchange(
+                        method, url, lines, body == nil ? nil : start, bytes.count, milliseconds,
+                        { bytes, size, count, context in
+                            let part = unsafe [UInt8](
+                                UnsafeRawBufferPointer(start: bytes, count: size * count))
+                            return unsafe context?.assumingMemoryBound(to: Receiver.self).pointee.receive(
+                                part) == true ? part.count : 0
+                        }, receiver, &answer)
+                }
             }
         }
         guard result == CURLE_OK else {
@@ -76,7 +88,7 @@ package struct HTTPCall: Sendable {
             throw Failure(details: details.isEmpty ? "libcurl error \(result.rawValue)" : details)
         }
         return Answer(
-            status: answer.status, body: received,
+            status: answer.status, body: [],
             pause: answer.retry_after > 0 ? .seconds(answer.retry_after) : nil)
     }
 }

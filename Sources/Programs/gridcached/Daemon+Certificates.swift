@@ -1,3 +1,4 @@
+import GridAdmin
 import GridDeterminism
 import GridDriver
 import GridRuntime

@@ -1,3 +1,4 @@
+import GridAdmin
 import GridCollections
 import GridConfiguration
 import GridDeterminism
@@ -6,7 +7,7 @@ import GridRuntime
 /// Writes what happens to standard error, one line for each event, without blocking the caller.
 ///
 /// The name of an event and of its fields stay the same from version to version, so that programs can look for them.
-final class EventLog: Sendable {
+final class EventLog: EventSink {
     typealias Level = SidecarConfiguration.Log.Level
 
     /// How much may wait for a slow reader: several thousand lines.

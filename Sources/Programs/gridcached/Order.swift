@@ -1,3 +1,4 @@
+import GridAdmin
 import GridConfiguration
 import GridMembership
 import GridRuntime

@@ -72,6 +72,12 @@ extension CommandSpecification {
             "Shows a node's activity, refreshed periodically."
         ) { arguments throws(CommandProblem) in try TopCommand(arguments).run() },
         CommandSpecification(
+            "watch", followedBy: Operand(placeholder: "PREFIX", isRequired: false),
+            ofNode + [output] + WatchCommand.options,
+            "Prints the changes of the keys with a prefix, or of all keys, in the whole cluster. A gap event means "
+                + "that changes may have been missed."
+        ) { arguments throws(CommandProblem) in try WatchCommand(arguments).run() },
+        CommandSpecification(
             "bench", BenchCommand.options + [output],
             "Measures a node's throughput and latency over the Redis protocol. Writes keys with the prefix "
                 + "gridctl-bench: and a TTL of one minute. TLS is not supported: for a node with resp.tls, "
@@ -105,6 +111,18 @@ extension CommandSpecification {
             "Makes a node hand off its slots, leave the cluster and exit, as SIGTERM does. Returns when the "
                 + "node has exited."
         ) { arguments throws(CommandProblem) in try NodeCommand(arguments).leave() },
+        CommandSpecification(
+            "invalidate", followedBy: Operand(placeholder: "TAG"), ofNode,
+            "Invalidates all entries with a tag, in the whole cluster."
+        ) { arguments throws(CommandProblem) in
+            try NodeCommand(arguments).invalidate(arguments.operand, among: "tags")
+        },
+        CommandSpecification(
+            "clear", followedBy: Operand(placeholder: "NAMESPACE"), ofNode,
+            "Invalidates all values of a namespace, in the whole cluster."
+        ) { arguments throws(CommandProblem) in
+            try NodeCommand(arguments).invalidate(arguments.operand, among: "namespaces")
+        },
         CommandSpecification(
             "log-level",
             followedBy: Operand(

@@ -49,6 +49,8 @@ struct CommandArguments: Equatable, Sendable {
 
     subscript(name: String) -> String? { typed[name] }
 
+    func contains(_ name: String) -> Bool { typed.contains(name) }
+
     /// Whether the output is for programs.
     var wantsJSON: Bool {
         get throws(CommandProblem) {

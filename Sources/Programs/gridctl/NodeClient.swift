@@ -5,6 +5,8 @@ import GridYAML
 
 /// Asks a node by its HTTP port.
 struct NodeClient: Equatable {
+    private static let maximumLineByteCount = 16 << 20
+
     /// Where the node listens, such as `http://127.0.0.1:7980`.
     let address: String
     /// What the node wants to be shown; `nil` for nothing.
@@ -16,27 +18,62 @@ struct NodeClient: Equatable {
     @discardableResult
     func ask(_ path: String, by method: String = "GET", body: String? = nil) throws(CommandProblem) -> [UInt8]
     {
-        let fields = token.map { ["Authorization: Bearer \($0)"] } ?? []
         let answer: HTTPCall.Answer
         do throws(HTTPCall.Failure) {
             answer = try HTTPCall(method, address + path, fields: fields, body: body.map { Array($0.utf8) })
                 .answer()
         } catch {
-            throw CommandProblem(
-                message:
-                    "no reply from \(address): \(error.details); set --address to a node's http.bind_addr"
-            )
+            throw silence(error)
         }
-        guard answer.status != 401 else {
+        try requireSuccess(status: answer.status, body: answer.body)
+        return answer.body
+    }
+
+    /// Gives each line of an endless answer to `receive`, until that returns `false`.
+    ///
+    /// - Throws: why the answer has ended before that.
+    func follow(_ path: String, _ receive: ([UInt8]) -> Bool) throws(CommandProblem) {
+        var call = HTTPCall("GET", address + path, fields: fields)
+        call.timeout = .zero
+        var (line, first, isDone) = ([UInt8](), [UInt8]?.none, false)
+        let status: Int
+        do throws(HTTPCall.Failure) {
+            status = try call.answer { bytes in
+                for byte in bytes where !isDone {
+                    guard byte == UInt8(ascii: "\n") else {
+                        line.append(byte)
+                        continue
+                    }
+                    first = first ?? line
+                    isDone = !receive(exchange(&line, with: []))
+                }
+                return !isDone && line.count <= Self.maximumLineByteCount
+            }.status
+        } catch {
+            if isDone { return }
+            throw silence(error)
+        }
+        try requireSuccess(status: status, body: first ?? line)
+        throw CommandProblem(message: "\(address) has ended the stream")
+    }
+
+    private var fields: [String] { token.map { ["Authorization: Bearer \($0)"] } ?? [] }
+
+    private func silence(_ failure: HTTPCall.Failure) -> CommandProblem {
+        CommandProblem(
+            message: "no reply from \(address): \(failure.details); set --address to a node's http.bind_addr")
+    }
+
+    private func requireSuccess(status: Int, body: [UInt8]) throws(CommandProblem) {
+        guard status != 401 else {
             throw CommandProblem(
                 message: "\(address) requires a valid token; set --token-file to its http.token_file")
         }
-        guard (200...204).contains(answer.status) else {
+        guard (200...204).contains(status) else {
             let text =
-                String(decoding: answer.body, as: UTF8.self).split(separator: "\n").first ?? "no reason given"
-            throw CommandProblem(message: "\(address) replied with HTTP \(answer.status): \(text)")
+                String(decoding: body, as: UTF8.self).split(separator: "\n").first ?? "no reason given"
+            throw CommandProblem(message: "\(address) replied with HTTP \(status): \(text)")
         }
-        return answer.body
     }
 
     /// Whether anybody answers there, whatever it says.

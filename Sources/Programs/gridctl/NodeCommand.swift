@@ -121,6 +121,12 @@ struct NodeCommand: Equatable {
         throw CommandProblem(message: "the node is still running after \(Self.leavingPatience) seconds")
     }
 
+    /// Invalidates one of the `tags` or `namespaces`.
+    func invalidate(_ name: String, among kind: String) throws(CommandProblem) -> CommandResult {
+        try client.ask("/v1/\(kind)/\(PercentCoding.segment(name.utf8))", by: "DELETE")
+        return CommandResult(text: "")
+    }
+
     /// Prints the level of the log, or sets it if there is one to set.
     func logLevel(_ level: String) throws(CommandProblem) -> CommandResult {
         guard !level.isEmpty else { return CommandResult(text: try json("/v1/log-level")) }

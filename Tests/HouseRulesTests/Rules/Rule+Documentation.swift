@@ -40,7 +40,8 @@ extension Rule {
     }
 
     static let events = Rule(
-        "Every event that gridcached logs is explained", in: .swift(in: "Sources/Programs/gridcached"),
+        "Every event that gridcached logs is explained",
+        in: .swift(in: "Sources/Programs/gridcached", "Sources/Programs/GridAdmin/Logging"),
         instead: "add it to the table of events in RunningTheSidecar.md"
     ) { file, repository in
         let page = repository["Sources/GridCache/GridCache.docc/RunningTheSidecar.md"]?.text ?? ""

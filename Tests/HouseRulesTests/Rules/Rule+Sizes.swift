@@ -24,7 +24,7 @@ extension Rule {
     static let maximumTypeLineCount = 800
 
     static let longTypes: [LongType] = [
-        LongType("GridCache.GridCache", atMost: 900, "the public API, with its documentation"),
+        LongType("GridCache.GridCache", atMost: 1_100, "the public API, with its documentation"),
         LongType("GridCommands.CommandTable", atMost: 2_500, "static handlers that share no state"),
         LongType("GridSimulator.Inspector", atMost: 1_050, "feeds every checker from one view of the run"),
         LongType(

@@ -1,7 +1,7 @@
 import GridDeterminism
 import Testing
 
-@testable import gridcached
+@testable import GridAdmin
 
 @Suite("Repeated lines of the log")
 struct RepetitionLimiterTests {

@@ -1,3 +1,4 @@
+import GridAdmin
 import Testing
 
 @testable import gridcached

@@ -8,6 +8,7 @@ import GridTLS
 import GridTransport
 import Testing
 
+@testable import GridAdmin
 @testable import gridcached
 
 @Suite("Lines of the log")

@@ -103,6 +103,9 @@ final class HTTP3Access: Sendable {
 
     extension HTTP3Response {
         fileprivate init(_ response: HTTPResponse) {
+            let response =
+                response.stream == nil
+                ? response : .text(.badRequest, "event streams are served at http.bind_addr only")
             self.init(
                 status: response.status.rawValue, fields: response.fields.map { ($0.name, $0.value) },
                 body: response.body)

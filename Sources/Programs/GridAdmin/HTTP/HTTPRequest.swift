@@ -10,13 +10,14 @@ package struct HTTPRequest: Hashable, Sendable {
         case host = "Host"
         case ifMatch = "If-Match"
         case ifNoneMatch = "If-None-Match"
+        case lastEventID = "Last-Event-ID"
         case traceParent = "traceparent"
     }
 
     package let method: String
     /// The path as it was sent: percent-encoded, without the query.
     package let path: Substring
-    /// The parameters of the query, decoded; of several with one name the first.
+    /// The parameters of the query, decoded; of several with one name the first, and what does not decode is all name.
     package let parameters: [String: String]
     package let fields: [Field: String]
     /// Which trace the client says the request belongs to.
@@ -35,10 +36,10 @@ package struct HTTPRequest: Hashable, Sendable {
     }
 
     private static func parameters(of query: Substring) -> [String: String] {
-        let pairs = query.split(separator: "&").compactMap { field -> (String, String)? in
+        let pairs = query.split(separator: "&").map { field -> (String, String) in
             let parts = field.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard let name = PercentCoding.text(parts[0]), let value = PercentCoding.text(parts.last ?? "")
-            else { return nil }
+            else { return (String(field), "") }
             return (name, parts.count > 1 ? value : "")
         }
         return Dictionary(pairs) { first, _ in first }

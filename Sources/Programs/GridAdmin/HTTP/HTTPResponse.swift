@@ -27,6 +27,8 @@ package struct HTTPResponse: Hashable, Sendable {
     package let status: Status
     package private(set) var fields: [Field]
     package let body: [UInt8]
+    /// In place of the body.
+    package internal(set) var stream: HTTPStream?
 
     package init(_ status: Status, contentType: String? = nil, body: [UInt8] = []) {
         self.status = status

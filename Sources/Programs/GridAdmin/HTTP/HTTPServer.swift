@@ -17,6 +17,7 @@ private import Synchronization
 @safe package final class HTTPServer: Sendable {
     /// How often slow connections are looked for.
     private static let inspectionInterval = Duration.seconds(1)
+    private static let fillerInterval = Duration.seconds(2)
 
     /// Where the server listens, with the port that the system picked if it was asked to.
     package let boundAddress: NodeAddress
@@ -62,11 +63,33 @@ private import Synchronization
         inspector.submit { [deadlines] in deadlines.enforce(on: inspector, every: Self.inspectionInterval) }
         await withDiscardingTaskGroup { group in
             for await reception in receptions {
-                group.addTask { reception.answer(await response(reception.request)) }
+                group.addTask { [limits, deadlines] in
+                    let answer = await response(reception.request)
+                    guard let stream = answer.stream else { return reception.answer(answer) }
+                    let buffer = StreamBuffer()
+                    reception.answer(answer, from: buffer) {
+                        deadlines.grant(
+                            limits.transferTimeout, to: $0, isIdle: false, at: SystemClock().monotonic)
+                    }
+                    await Self.feed(buffer, from: stream, timedBy: inspector)
+                }
             }
         }
         unsafe MHD_stop_daemon(daemon)
         unsafe Unmanaged.passUnretained(service).release()
+    }
+
+    /// Returns when the stream has ended, the client is gone, or the task is cancelled.
+    private static func feed(_ buffer: StreamBuffer, from stream: HTTPStream, timedBy loop: EventLoop) async {
+        await withTaskGroup { group in
+            group.addTask { await stream.produce(buffer) }
+            group.addTask {
+                while await loop.sleep(for: fillerInterval), buffer.keepAlive(with: stream.filler) {}
+            }
+            await group.next()
+            group.cancelAll()
+        }
+        buffer.end()
     }
 
     private func start(_ service: Service) throws(SocketError) -> OpaquePointer {
@@ -222,6 +245,7 @@ private final class Service: Sendable {
     var refusal: HTTPResponse?
     /// Whether the connection is closed after the response.
     var endsConnection = false
+    private var stream: (buffer: StreamBuffer, onProgress: @Sendable (Int32) -> Void)?
     private let target: String
     private let connection: OpaquePointer
 
@@ -265,12 +289,55 @@ private final class Service: Sendable {
         unsafe MHD_resume_connection(connection)
     }
 
+    /// The same with a body from `buffer`; `onProgress` is given the descriptor whenever the client has room for more.
+    func answer(
+        _ response: HTTPResponse, from buffer: StreamBuffer, onProgress: @escaping @Sendable (Int32) -> Void
+    ) {
+        stream = (buffer, onProgress)
+        let context = unsafe Unmanaged.passRetained(self)
+        let message = unsafe cgrid_http_stream(
+            { context, _, room, byteCount in
+                unsafe Reception.from(context: context).takeUnretainedValue()
+                    .read(into: UnsafeMutableRawBufferPointer(start: room, count: byteCount))
+            },
+            { context in unsafe Reception.from(context: context).takeRetainedValue().stream?.buffer.end() },
+            context.toOpaque())
+        if unsafe message == nil {
+            unsafe context.release()
+            buffer.end()
+        }
+        _ = unsafe queue(response, as: message)
+        unsafe MHD_resume_connection(connection)
+    }
+
+    private static func from(context: UnsafeMutableRawPointer?) -> Unmanaged<Reception> {
+        guard let context = unsafe context else { preconditionFailure("a stream without its context") }
+        return unsafe Unmanaged.fromOpaque(context)
+    }
+
+    /// On the thread of the server; returns how many bytes were written, or -1 at the end.
+    private func read(into room: UnsafeMutableRawBufferPointer) -> Int {
+        stream?.onProgress(unsafe cgrid_http_descriptor(connection))
+        let bytes = stream?.buffer.read(upTo: room.count) {
+            suspend()
+            // A suspended connection is not closed.
+            return { [self] in unsafe MHD_resume_connection(connection) }
+        }
+        guard let bytes else { return -1 }
+        unsafe room.copyBytes(from: bytes)
+        return bytes.count
+    }
+
     /// Has the response sent; without memory for it the connection ends.
     func queue(_ response: HTTPResponse) -> MHD_Result {
-        isAnswered = true
         let message = unsafe response.body.withUnsafeBytes { bytes in
             unsafe cgrid_http_response(bytes.baseAddress, bytes.count)
         }
+        return unsafe queue(response, as: message)
+    }
+
+    private func queue(_ response: HTTPResponse, as message: OpaquePointer?) -> MHD_Result {
+        isAnswered = true
         guard let message = unsafe message else { return .NO }
         defer { unsafe MHD_destroy_response(message) }
         for field in response.fields { unsafe MHD_add_response_header(message, field.name, field.value) }

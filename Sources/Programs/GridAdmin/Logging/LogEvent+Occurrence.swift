@@ -1,10 +1,9 @@
-import GridAdmin
 import GridConfiguration
 import GridDeterminism
 import GridDriver
-import GridIdentity
+package import GridIdentity
 import GridLink
-import GridMembership
+package import GridMembership
 import GridNode
 import GridSidecar
 import GridTransport
@@ -55,7 +54,7 @@ extension LogEvent {
     }
 
     /// The line for a node that begins to serve although it has found nobody.
-    init(aloneWithSeeds seeds: [NodeAddress]) {
+    package init(aloneWithSeeds seeds: [NodeAddress]) {
         self = LogEvent(.warn, "node.alone").with(
             "seeds", seeds.map { "\($0)" }.joined(separator: ",")
         ).with(
@@ -66,7 +65,7 @@ extension LogEvent {
     }
 
     /// The line for a node that the others have given up too often.
-    init(heldDown member: Member) {
+    package init(heldDown member: Member) {
         self = LogEvent(.warn, "node.held_down").with("node", member.id.name).with(
             "reason",
             "this node was declared dead several times; it owns no slots until it has been stable for a while"

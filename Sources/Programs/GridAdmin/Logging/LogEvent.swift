@@ -1,33 +1,33 @@
-import GridConfiguration
-import GridDeterminism
+package import GridConfiguration
+package import GridDeterminism
 import GridDocument
 
 /// Something worth a line in the log.
-struct LogEvent: Hashable, Sendable {
+package struct LogEvent: Hashable, Sendable {
     /// A value of a field.
-    enum Value: Hashable, Sendable {
+    package enum Value: Hashable, Sendable {
         case text(String)
         /// A whole number in decimal digits, of whatever size: epochs of peers take all 64 bits.
         case number(digits: String)
     }
 
-    let level: SidecarConfiguration.Log.Level
+    package let level: SidecarConfiguration.Log.Level
     /// What happened, as `subject.verb`.
-    let name: String
+    package let name: String
     /// The particulars, in the order in which they are written.
-    private(set) var fields: [(name: String, value: Value)] = []
+    package private(set) var fields: [(name: String, value: Value)] = []
 
-    init(_ level: SidecarConfiguration.Log.Level, _ name: String) {
+    package init(_ level: SidecarConfiguration.Log.Level, _ name: String) {
         self.level = level
         self.name = name
     }
 
     /// The event with one more field.
-    func with(_ name: String, _ text: some CustomStringConvertible) -> LogEvent {
+    package func with(_ name: String, _ text: some CustomStringConvertible) -> LogEvent {
         with(name, .text(text.description))
     }
 
-    func with(_ name: String, _ number: some BinaryInteger) -> LogEvent {
+    package func with(_ name: String, _ number: some BinaryInteger) -> LogEvent {
         with(name, .number(digits: number.description))
     }
 
@@ -38,7 +38,7 @@ struct LogEvent: Hashable, Sendable {
     }
 
     /// The event as a line for people: `2026-01-31T12:00:00.000Z info node.ready members=3`.
-    func text(at time: WallTime) -> String {
+    package func text(at time: WallTime) -> String {
         fields.reduce("\(time.timestamp) \(level.rawValue) \(name)") { line, field in
             switch field.value {
             case .number(let digits): line + " \(field.name)=\(digits)"
@@ -48,7 +48,7 @@ struct LogEvent: Hashable, Sendable {
     }
 
     /// The event as a line for programs: one JSON object.
-    func json(at time: WallTime) -> String {
+    package func json(at time: WallTime) -> String {
         let start =
             #"{"time":"\#(time.timestamp)","level":"\#(level.rawValue)","event":\#(JSONText.quoted(name))"#
         return fields.reduce(start) { line, field in
@@ -59,12 +59,12 @@ struct LogEvent: Hashable, Sendable {
         } + "}"
     }
 
-    static func == (left: LogEvent, right: LogEvent) -> Bool {
+    package static func == (left: LogEvent, right: LogEvent) -> Bool {
         left.level == right.level && left.name == right.name
             && left.fields.elementsEqual(right.fields) { $0.name == $1.name && $0.value == $1.value }
     }
 
-    func hash(into hasher: inout Hasher) {
+    package func hash(into hasher: inout Hasher) {
         hasher.combine(name)
     }
 }

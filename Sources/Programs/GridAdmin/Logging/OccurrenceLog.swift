@@ -1,20 +1,28 @@
 import GridCollections
-import GridConfiguration
-import GridDriver
+package import GridConfiguration
+package import GridDriver
 import GridRuntime
-import GridSidecar
+package import GridSidecar
+
+/// Where events go.
+package protocol EventSink: Sendable {
+    /// The least important events that are written.
+    var level: SidecarConfiguration.Log.Level { get }
+
+    func write(_ event: LogEvent)
+}
 
 /// Writes what the node and the server for Redis clients report to the log, from any of its threads, leaving out what repeats itself.
-final class OccurrenceLog: Sendable {
-    private let log: EventLog
+package final class OccurrenceLog: Sendable {
+    private let log: any EventSink
     private let clock = SystemClock()
     private let limiter = Locked(RepetitionLimiter())
 
-    init(_ log: EventLog) {
+    package init(_ log: any EventSink) {
         self.log = log
     }
 
-    func write(_ occurrence: NodeOccurrence) {
+    package func write(_ occurrence: NodeOccurrence) {
         // The loop that serves the peer waits for this.
         if case .traced = occurrence, log.level > .debug { return }
         guard let event = LogEvent(occurrence) else { return }
@@ -25,7 +33,7 @@ final class OccurrenceLog: Sendable {
         }
     }
 
-    func write(_ occurrence: ServerOccurrence) {
+    package func write(_ occurrence: ServerOccurrence) {
         write(LogEvent(occurrence), repeating: LogEvent.repeatedKind(of: occurrence))
     }
 

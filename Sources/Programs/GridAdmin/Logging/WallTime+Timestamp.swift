@@ -1,8 +1,8 @@
-import GridDeterminism
+package import GridDeterminism
 
 extension WallTime {
     /// The time in UTC with milliseconds, as RFC 3339 writes it.
-    var timestamp: String {
+    package var timestamp: String {
         let days = milliseconds / 86_400_000
         let ofDay = milliseconds % 86_400_000
         let (year, month, day) = Self.date(ofDay: days)

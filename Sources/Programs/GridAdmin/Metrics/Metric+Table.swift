@@ -7,7 +7,8 @@ private import GridSidecar
 
 extension Metric {
     /// Every metric, in the order of the answers and of the reference.
-    package static let all = members + entries + replication + clients + http + process
+    package static let all = ofMember + clients + http + process
+    static let ofMember = members + entries + loading + replication
 
     private static let members = [
         Metric(.gauge, "gridcache_ready", "Whether this node serves requests: 1 or 0.") {
@@ -78,6 +79,73 @@ extension Metric {
         ) { .count($0.cache.returnCount) },
         Metric(.counter, "gridcache_expirations_total", "Entries removed because they expired.") {
             .count($0.cache.expirationCount)
+        },
+    ]
+
+    private static let loading = [
+        Metric(
+            .counter, "gridcache_invalidations_total",
+            "Invalidations of tags and namespaces applied on this node."
+        ) {
+            .count($0.cache.invalidationCount)
+        },
+        Metric(.gauge, "gridcache_tag_bytes", "Memory used for remembering invalidations.") {
+            .count($0.cache.tagByteCount)
+        },
+        Metric(.gauge, "gridcache_watchers", "Watchers of changes on this node.") {
+            .count($0.cache.watcherCount)
+        },
+        Metric(.gauge, "gridcache_change_bytes", "Memory used by the change log and the buffers of watchers.")
+        {
+            .count($0.cache.changeByteCount)
+        },
+        Metric(
+            .counter, "gridcache_namespace_hits_total", by: "namespace",
+            "Reads that found a fresh value or a cached absence."
+        ) {
+            $0.cache.namespaces.map { ($0.name, .count($0.hitCount)) }
+        },
+        Metric(
+            .counter, "gridcache_namespace_stale_hits_total", by: "namespace",
+            "Reads that were served a value after its expiry."
+        ) {
+            $0.cache.namespaces.map { ($0.name, .count($0.staleHitCount)) }
+        },
+        Metric(
+            .counter, "gridcache_namespace_misses_total", by: "namespace", "Reads that found no usable value."
+        ) {
+            $0.cache.namespaces.map { ($0.name, .count($0.missCount)) }
+        },
+        Metric(
+            .counter, "gridcache_namespace_decode_failures_total", by: "namespace",
+            "Values that could not be decoded."
+        ) {
+            $0.cache.namespaces.map { ($0.name, .count($0.decodeFailureCount)) }
+        },
+        Metric(.counter, "gridcache_namespace_loads_total", by: "namespace", "Loader calls.") {
+            $0.cache.namespaces.map { ($0.name, .count($0.loadCount)) }
+        },
+        Metric(
+            .counter, "gridcache_namespace_load_failures_total", by: "namespace", "Loader calls that threw."
+        ) {
+            $0.cache.namespaces.map { ($0.name, .count($0.loadFailureCount)) }
+        },
+        Metric(
+            .counter, "gridcache_namespace_overtaken_loads_total", by: "namespace",
+            "Loaded values discarded because of a write, delete or invalidation."
+        ) {
+            $0.cache.namespaces.map { ($0.name, .count($0.overtakenLoadCount)) }
+        },
+        Metric(
+            .counter, "gridcache_namespace_store_failures_total", by: "namespace",
+            "Loaded values that could not be stored."
+        ) {
+            $0.cache.namespaces.map { ($0.name, .count($0.storeFailureCount)) }
+        },
+        Metric(
+            .counter, "gridcache_namespace_load_seconds_total", by: "namespace", "Time spent in loader calls."
+        ) {
+            $0.cache.namespaces.map { ($0.name, .seconds($0.totalLoadTime)) }
         },
     ]
 

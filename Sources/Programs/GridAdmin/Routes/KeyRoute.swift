@@ -13,10 +13,12 @@ struct KeyRoute {
             return .text(.badRequest, "the key is not percent-encoded: '/' is %2F, and '%' is %25")
         }
         // A parameter that is mistyped must not let an entry live for ever.
-        if let name = request.parameters.keys.first(where: { $0 != "ttl" || request.method != "PUT" }) {
+        if let name = request.parameters.keys.first(where: {
+            !["ttl", "tags"].contains($0) || request.method != "PUT"
+        }) {
             return .text(
                 .badRequest,
-                "unknown parameter '\(name)' for \(request.method); PUT takes ttl, such as ttl=60s")
+                "unknown parameter '\(name)' for \(request.method); PUT takes ttl, such as ttl=60s, and tags")
         }
         do throws(GridCacheError) {
             return switch request.method {
@@ -55,14 +57,18 @@ struct KeyRoute {
             }
             expiry = .after(duration)
         }
+        let condition: GridCache.StoreCondition
         switch Precondition(request) {
-        case .none: return .stored(try await cache.set(key, to: request.body, expiring: expiry))
-        case .absent: return .stored(try await cache.setIfAbsent(key, to: request.body, expiring: expiry))
-        case .present: return .stored(try await cache.setIfPresent(key, to: request.body, expiring: expiry))
-        case .version(let version):
-            return .stored(try await cache.set(key, to: request.body, ifVersion: version, expiring: expiry))
+        case .none: condition = .always
+        case .absent: condition = .ifAbsent
+        case .present: condition = .ifPresent
+        case .version(let version): condition = .ifVersion(version)
         case .unknown: return .unknownPrecondition
         }
+        let tags = request.parameters["tags"]?.split(separator: ",", omittingEmptySubsequences: false).map(
+            String.init)
+        return .stored(
+            try await cache.store(key, request.body, tags: tags ?? [], if: condition, expiring: expiry))
     }
 
     private func delete(_ key: [UInt8], _ request: HTTPRequest) async throws(GridCacheError) -> HTTPResponse {

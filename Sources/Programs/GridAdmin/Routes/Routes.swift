@@ -10,23 +10,31 @@ struct Routes: Sendable {
     private static let pulseLimit = Duration.seconds(5)
     /// Who left that long ago is not expected back.
     private static let longestRestart = Duration.seconds(600)
-    /// What a key follows.
-    static let pathsOfKeys = ["/v1/keys/", "/v1/owners/"]
+    /// What a key or a name follows.
+    static let pathsOfKeys = ["/v1/keys/", "/v1/owners/", "/v1/tags/", "/v1/namespaces/"]
     /// The other paths that there are.
     static let paths = ControlRoute.paths.union([
-        "/", "/livez", "/readyz", "/metrics", "/v1/cluster", "/v1/ring", "/v1/safe-to-stop", "/v1/stats",
+        "/", "/livez", "/readyz", "/metrics", "/v1/changes", "/v1/cluster", "/v1/ring", "/v1/safe-to-stop",
+        "/v1/stats",
     ])
 
     let node: AdministeredNode
     let source: MetricSource
     let history: EventHistory
     let readiness: ReadinessProbe
+    let changes: ChangeRoute
 
     func response(to request: HTTPRequest) async -> HTTPResponse {
         let path = request.path
         if let key = path.suffix(behind: "/v1/keys/") {
             return await KeyRoute(cache: node.cache).response(to: request, encodedKey: key)
         }
+        for (prefix, isOfNamespace) in [("/v1/tags/", false), ("/v1/namespaces/", true)] {
+            guard let name = path.suffix(behind: prefix) else { continue }
+            return await InvalidationRoute(cache: node.cache, isOfNamespace: isOfNamespace).response(
+                to: request, encodedName: name)
+        }
+        if path == "/v1/changes" { return await changes.response(to: request) }
         if ControlRoute.paths.contains(path) {
             let clientCount = Int(node.clients?.statistics.connectedClientCount ?? 0)
             return ControlRoute(controls: node.controls, readiness: readiness, clientCount: clientCount)

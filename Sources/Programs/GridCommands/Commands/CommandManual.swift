@@ -49,6 +49,8 @@ struct CommandManual {
         setnx key value: Sets a value only if the key does not exist.
         setrange key offset value: Overwrites part of a value.
         strlen key: Returns the length of a value in bytes.
+        tag.invalidate tag …: Invalidates all entries with these tags, in all databases.
+        tag.set key value [NX | XX] [GET] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL] TAGS tag …: Sets a value with up to 32 tags.
         substr key start end: Alias of GETRANGE.
         # generic
         copy key newkey [DB index] [REPLACE]: Copies a value to another key.

@@ -126,7 +126,7 @@ extension StringOptions {
             .store, condition: condition, expiry: expiry ?? standard, reportsPrevious: returnsPrevious)
     }
 
-    fileprivate var reply: PendingReply {
+    var reply: PendingReply {
         returnsPrevious ? .previousValue : condition == .always ? .okay : .okayOrNull
     }
 }

@@ -24,20 +24,29 @@ struct StringOptions: Hashable, Sendable {
     private(set) var expiry: EntryUpdate.ExpiryChange?
 
     /// Reads the options of `request` that begin at argument `start`.
+    @inline(__always)
     init(
         _ request: RESPRequest, from start: Int, for command: Command, at now: WallTime
     ) throws(CommandError) {
         // The hot path: no options.
         guard request.count > start else { return }
+        self = try StringOptions(request, in: start..<request.count, for: command, at: now)
+    }
+
+    /// Reads the options among these arguments.
+    init(_ request: RESPRequest, in indices: Range<Int>, for command: Command, at now: WallTime)
+        throws(CommandError)
+    {
+        let (start, end) = (indices.lowerBound, indices.upperBound)
         var kind: ExpiryKind?
         var amountIndex: Int?
         var index = start
-        while index < request.count {
+        while index < end {
             if command == .set, readFlag(request, at: index) {
                 index += 1
                 continue
             }
-            if command == .set, request.isKeyword("IFEQ", at: index), index + 1 < request.count,
+            if command == .set, request.isKeyword("IFEQ", at: index), index + 1 < end,
                 condition == .always, expectedValue == nil
             {
                 expectedValue = request.bytes(at: index + 1)
@@ -53,7 +62,7 @@ struct StringOptions: Hashable, Sendable {
             case .keep, .persist:
                 index += 1
             case .relative, .absolute:
-                guard index + 1 < request.count else { throw .syntax }
+                guard index + 1 < end else { throw .syntax }
                 amountIndex = index + 1
                 index += 2
             }

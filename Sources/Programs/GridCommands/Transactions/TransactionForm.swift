@@ -101,7 +101,9 @@ struct TransactionPlan: Sendable {
             switch request {
             case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key, _):
                 steps.append(.read(key: key))
-            case .update(let update, _): steps.append(.update(update))
+            case .update(let update, _):
+                guard update.labelling == .none else { return .isAboutMore }
+                steps.append(.update(update))
             case .transaction: return .dependsOnEntries
             }
         }

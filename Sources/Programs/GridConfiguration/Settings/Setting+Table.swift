@@ -54,8 +54,8 @@ extension Setting {
             "zone", \.node.zone, .optionalName,
             "Failure domain of this node; replicas are spread across zones."),
         Setting(
-            "weight", \.node.weight, .count(in: 1...Int(RingMember.maximumWeight)),
-            "This node's share of the keys, relative to the other members."),
+            "weight", \.node.weight, .count(in: 0...Int(RingMember.maximumWeight)),
+            "This node's share of the keys, relative to the other members; with 0 it owns nothing."),
         Setting(
             "insecure", \.network.isInsecure, .boolean,
             "Allow unauthenticated listeners on non-loopback addresses, and world-readable secret files."),
