@@ -26,7 +26,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Labelled entries, the invalidation of tags, change feeds, and members that own nothing.
     package static let labels = Capabilities(rawValue: 128)
 
-    /// Not a capability: the member wants no slots. It is said here because a weight on the wire is at least 1.
+    /// Not a capability: the member wants no slots, which a weight on the wire cannot say, being at least 1.
     package static let ownsNothing = Capabilities(rawValue: 256)
 
     /// What this code understands.

@@ -52,7 +52,7 @@ extension ShardedStore {
         var isNeeded = [Bool](repeating: false, count: shards.count)
         for update in updates { isNeeded[shard(of: update.slot).number] = true }
         var lockedShards = LockedShards(count: shards.count)
-        var saved: [Int: SavedEntry]?
+        var saved: [SavedEntry?]?
         lockedShards.lock(shards.filter { isNeeded[$0.number] }[...]) { lockedShards in
             for (index, update) in updates.enumerated() {
                 let (fingerprint, stored, encoding) = prepared[index]
@@ -97,12 +97,14 @@ extension ShardedStore {
     /// Copies the live entries on which the updates after `first` depend, by the first of these updates for each key.
     private func save(
         _ updates: [PlannedUpdate], after first: Int, at now: WallTime, fingerprint: (Int) -> KeyFingerprint
-    ) -> [Int: SavedEntry] {
-        guard updates[(first + 1)...].contains(where: { !$0.isBlind }) else { return [:] }
-        var (saved, seen) = ([Int: SavedEntry](), Set([updates[first].key]))
+    ) -> [SavedEntry?] {
+        var saved = [SavedEntry?](repeating: nil, count: updates.count)
+        guard updates[(first + 1)...].contains(where: { !$0.isBlind }) else { return saved }
+        var seen = OrderedKeyMap<Bool>()
+        seen.updateValue(true, forKey: updates[first].key)
         for index in updates.indices.dropFirst(first + 1) {
             let update = updates[index]
-            guard seen.insert(update.key).inserted, !update.isBlind,
+            guard seen.updateValue(true, forKey: update.key) == nil, !update.isBlind,
                 let entry = heldEntry(update.key.span, fingerprint(index)), entry.isLive(at: now),
                 // While there is room, an edit of a large value does not pay for a copy.
                 entry.byteCount < Entry.largeByteCount || hasEvicted(near: update.slot)

@@ -58,7 +58,7 @@ struct HandoffTests {
     private func joined() -> Handoff {
         var handoff = Handoff(replica: replica, configuration: NodeConfiguration(identity: identity(0)))
         var effects = NodeEffects()
-        handoff.publish(makeOwnership(local: 0, count: 3), at: start, into: &effects)
+        handoff.publish(makeOwnership(local: 0, count: 3), hasLeft: false, at: start, into: &effects)
         // Without the poll, as beside members that do not answer it.
         handoff.unsettleEverything(at: start)
         return handoff

@@ -40,7 +40,7 @@ private import Synchronization
     private let changeCount = Atomic<UInt64>(0)
     /// The latest basis that was seen with a tag; tags share places.
     private let bases = InlineArray<512, Atomic<UInt64>> { _ in Atomic(0) }
-    /// Of each segment; empty before the first fence. Whoever changes a bucket holds this lock.
+    /// Of each segment; empty before the first fence, and locked by whoever changes a bucket.
     private let sums = Locked<[UInt64]>([])
 
     package init() {}

@@ -1,0 +1,154 @@
+import GridCache
+import GridCacheTesting
+import Testing
+
+@Suite("Namespaces, tags and members without slots", .timeLimit(.minutes(3)))
+struct NamespaceTests {
+    private struct User: Codable, Equatable {
+        var name: String
+    }
+
+    @Test("A value that does not decode is an error for a read, and a counted miss for a loader")
+    func decoding() async throws {
+        let cache = try TestCluster.ofFour()[0].cache
+        let users = cache.namespace("users", of: User.self)
+        try await cache.set("users:7", to: #"{"title": 1}"#)
+
+        let error = await #expect(throws: GridCacheError.self) { try await users.get(7) }
+        #expect("\(try #require(error))".contains("users:7"))
+        #expect(try await users.get(7) { User(name: "new") } == User(name: "new"))
+        #expect(try await cache.get("users:7", as: String.self) == #"{"name":"new"}"#)
+        #expect((users.statistics.decodeFailureCount, users.statistics.missCount) == (2, 1))
+    }
+
+    @Test("Updates through all members lose nothing, and keep tags and expiry")
+    func update() async throws {
+        let cluster = try TestCluster.ofFour()
+        try await cluster[0].cache.namespace("c", of: Int.self).set(
+            "k", to: 0, tags: ["t"], expiring: .after(.seconds(50)))
+
+        try await withThrowingDiscardingTaskGroup { group in
+            for number in 0..<20 {
+                group.addTask {
+                    try await cluster[number % 4].cache.namespace("c", of: Int.self).update("k") {
+                        ($0 ?? 0) + 1
+                    }
+                }
+            }
+        }
+        cluster.advance(by: .seconds(1))
+
+        let entry = try #require(try await cluster[1].cache.entry("c:k"))
+        #expect(entry.value == Array("20".utf8))
+        #expect(try #require(entry.timeToLive) < .seconds(50))
+        try await cluster[2].cache.invalidate(tag: "t")
+        #expect(try await cluster[1].cache.get("c:k") == nil)
+    }
+
+    @Test("Reads renew a sliding expiry, and a write may keep the expiry")
+    func expiries() async throws {
+        let cluster = try TestCluster.ofFour()
+        var options = NamespaceOptions()
+        options.slidesExpiry = true
+        let cache = cluster[0].cache
+        let sessions = cache.namespace("s", of: String.self, expiring: .after(.seconds(2)), options: options)
+        try await sessions.set("k", to: "v")
+        try await cache.set(["kept": "old", "other": "old"], expiring: .after(.seconds(3)))
+        try await cache.setKeepingExpiry("kept", to: "new")
+        try await cache.delete(["other"])
+        #expect(try await cache.get("kept", as: String.self) == "new")
+        #expect(try await cache.get("other") == nil)
+
+        for _ in 0..<4 {
+            cluster.advance(by: .seconds(1))
+            #expect(try await sessions.get("k") == "v")
+        }
+        #expect(try await cache.get("kept") == nil)
+        cluster.advance(by: .seconds(2))
+        #expect(try await sessions.get("k") == nil)
+    }
+
+    @Test("An invalidation reaches every member and near cache, and spares other and later entries")
+    func invalidation() async throws {
+        let cluster = try TestCluster.ofFour { $0.hotCacheCapacity = 64 }
+        for key in 0..<10 {
+            try await cluster.texts(at: key % 4).set(key, to: "v", tags: ["all", "mod \(key % 2)"])
+        }
+        func keys(at member: Int) async throws -> [Int] {
+            try await cluster.texts(at: member).get(keys: Array(0..<10)).keys.sorted()
+        }
+        for round in 0..<40 { _ = try await keys(at: round % 4) }
+
+        try await cluster[0].cache.invalidate(tag: "mod 1")
+        for member in 0..<4 { #expect(try await keys(at: member) == [0, 2, 4, 6, 8]) }
+        try await cluster.texts(at: 1).clear()
+        try await cluster.texts(at: 2).set(3, to: "later", tags: ["mod 1"])
+        cluster.advance(by: .seconds(2))
+        for member in 0..<4 { #expect(try await keys(at: member) == [3]) }
+    }
+
+    @Test("An invalidation on one side of a partition holds after the healing, also at a restarted member")
+    func partition() async throws {
+        let cluster = try TestCluster.ofFour()
+        for key in 0..<20 { try await cluster[0].cache.set("k\(key)", to: "v", tags: ["t"], concern: .all) }
+        cluster.partition([0, 1], [2, 3])
+        cluster.advance(by: .seconds(15))
+
+        try await cluster[0].cache.invalidate(tag: "t")
+        cluster[1].crash()
+        cluster[1].restart()
+        cluster.heal()
+        try cluster.settle()
+
+        for member in cluster.members {
+            for key in 0..<20 { #expect(try await member.cache.get("k\(key)") == nil) }
+        }
+    }
+
+    @Test("Too many tags and wrong options are refused with the reason")
+    func refusals() async throws {
+        let cluster = try TestCluster(memberCount: 1)
+
+        await #expect(throws: GridCacheError.invalidTags("at most 32 tags are allowed, not 33")) {
+            try await cluster.texts(at: 0).set("k", to: "v", tags: (0..<33).map { "\($0)" })
+        }
+        await #expect(throws: GridCacheError.invalidTags("a tag must have 1 to 1024 bytes, not 0")) {
+            try await cluster[0].cache.invalidate(tag: "")
+        }
+        await #expect(
+            throws: GridCacheError.invalidOptions([
+                "namespace n: maximumConcurrentLoadCount must be at least 1, not 0"
+            ])
+        ) {
+            try await cluster.texts(at: 0) { $0.maximumConcurrentLoadCount = 0 }.get("k") { "v" }
+        }
+    }
+
+    @Test("A member of weight 0 serves callers, and comes and goes without moving a slot")
+    func guest() async throws {
+        var options = [GridCache.Options](repeating: GridCache.Options(), count: 4)
+        for index in options.indices {
+            (options[index].replicaCount, options[index].weight) = (2, index == 3 ? 0 : 1)
+        }
+        let cluster = try TestCluster(members: options)
+        for key in 0..<20 { #expect(try await cluster.texts(at: 3).get(key) { "v" } == "v") }
+        try cluster.settle()
+        func slots() -> [[Int]] {
+            (0..<3).map { cluster[$0].cache.statistics }.map {
+                [$0.ownedSlotCount, $0.settledSlotCount, $0.entryCount]
+            }
+        }
+        let before = slots()
+
+        cluster[3].leave()
+        cluster.advance(by: .seconds(2))
+        #expect(slots() == before)
+        cluster[3].restart()
+        try await cluster[3].cache.waitUntilReady()
+
+        #expect(slots() == before)
+        #expect(try await cluster.texts(at: 3).get(keys: Array(0..<20)).count == 20)
+        #expect(
+            (cluster[3].cache.statistics.ownedSlotCount, cluster[3].cache.statistics.entryCount) == (0, 0))
+    }
+}
