@@ -26,6 +26,8 @@ enum Command {
     case flooding(FloodingCommand)
     case tearing(TearingCommand)
     case embedded(EmbeddedCommand)
+    case loading(LoadingCommand)
+    case tags(TagsCommand)
     case receiving(ReceivingCommand)
     case help(String)
 
@@ -60,6 +62,8 @@ enum Command {
         case "flooding": self = .flooding(FloodingCommand())
         case "tearing": self = .tearing(try TearingCommand(arguments))
         case "embedded": self = .embedded(EmbeddedCommand())
+        case "loading": self = .loading(try LoadingCommand(arguments))
+        case "tags": self = .tags(try TagsCommand(arguments))
         case "receiving": self = .receiving(try ReceivingCommand(arguments))
         default: preconditionFailure("'\(arguments.description.name)' is described, but not implemented")
         }
@@ -85,6 +89,8 @@ enum Command {
         case .flooding(let command): try command.run()
         case .tearing(let command): try await command.run()
         case .embedded(let command): try await command.run()
+        case .loading(let command): try await command.run()
+        case .tags(let command): try await command.run()
         case .receiving(let command): try command.run()
         case .help(let text): print(text)
         }

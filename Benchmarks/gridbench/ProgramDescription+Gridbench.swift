@@ -71,6 +71,19 @@ extension ProgramDescription {
         CommandDescription(
             "embedded", [], "Time the calls of the library for keys that its own member holds."),
         CommandDescription(
+            "loading",
+            [
+                CommandOption("--only", "NAME", "Only 'plain get' or 'loader hit'."),
+                CommandOption("--rounds", "N", "Number of rounds of 16,384 calls (default: 100)."),
+            ], "Time a loader's local hit beside a plain get."),
+        CommandDescription(
+            "tags",
+            [
+                CommandOption(
+                    "--entries", "N", "Number of entries, and of distinct tags (default: 1000000)."),
+                CommandOption("--watchers", "N", "Number of watchers (default: 10000)."),
+            ], "Measure invalidations and watchers at scale, on four members with two copies."),
+        CommandDescription(
             "compression", [],
             "Show what compression saves and costs, also with a dictionary. Each line of standard "
                 + "input is a value."),
