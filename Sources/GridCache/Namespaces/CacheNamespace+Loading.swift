@@ -13,6 +13,7 @@ extension CacheNamespace {
     ///   - key: the key within the namespace.
     ///   - tags: up to 32 tags for the loaded value.
     ///   - load: reads the value from its origin, in a task of its own.
+    /// - Returns: the cached or loaded value.
     /// - Throws: what `load` or the codec throws, `CancellationError`, ``GridCacheError/loadTimedOut(after:)``, and
     ///   ``GridCacheError`` for an invalid key, tag or option.
     @inlinable
