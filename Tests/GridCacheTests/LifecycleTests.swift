@@ -12,7 +12,7 @@ struct LifecycleTests {
         options.clusterName = ""
         options.listenAddress = "nowhere"
         options.seeds = ["127.0.0.1:0", "also nowhere"]
-        options.weight = 0
+        options.weight = -1
         options.replicaCount = 9
         options.shardCount = 3
         options.memoryLimitInBytes = 1

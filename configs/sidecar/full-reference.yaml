@@ -32,8 +32,8 @@ min_initial_members: 1
 # Allowed: a name of at most 255 bytes without control characters.
 zone: ""
 
-# This node's share of the keys, relative to the other members.
-# Allowed: an integer from 1 to 100.
+# This node's share of the keys, relative to the other members; with 0 it owns nothing.
+# Allowed: an integer from 0 to 100.
 weight: 1
 
 # Allow unauthenticated listeners on non-loopback addresses, and world-readable secret files.

@@ -89,7 +89,8 @@ final class LoadingClient {
             let version = if case .updated(let result) = answer { result.version } else { nil as Version? }
             note("has written: \(version.map { "\($0)" } ?? answer?.account ?? "lost")", at: life, in: world)
             completion(version != nil)
-            if let version, isVisible {
+            // A value that has expired on its way is no change.
+            if let version, isVisible, update.expiry.isAfter(version.timestamp.wall) {
                 for watcher in watchers {
                     watcher.expect(version, of: update.key, begunAt: beganAt, at: world.now)
                 }
@@ -125,6 +126,7 @@ final class LoadingClient {
                 PlaneCalls.perform(.update(update, concern: .one), at: life, plane: number, in: world) {
                     answer, world in
                     guard let answer else { return self.rest(in: world) }
+                    self.note("has claimed \(update.condition): \(answer.account)", at: life, in: world)
                     let wall = world.members[life.member].wall(at: world.now)
                     take(claim.receive(answer, at: wall) { $0.standing(at: wall) == .fresh }, in: world)
                 }
@@ -185,5 +187,11 @@ final class LoadingClient {
             followed >= 0, origin.tag(of: followed) == origin.tag(of: key)
         else { return }
         world.note("loaded-\(key): loader \(number) at \(life.id.name) \(text())", .key, by: life.member)
+    }
+}
+
+extension EntryUpdate.ExpiryChange {
+    fileprivate func isAfter(_ wall: WallTime) -> Bool {
+        if case .at(let end) = self { wall < end } else { true }
     }
 }

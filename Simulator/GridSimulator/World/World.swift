@@ -66,7 +66,7 @@ package final class World {
 
     /// The key whose copies are followed: every change of what a member holds of it becomes a line of the account.
     @safe @exclusivity(unchecked) package var followedKey: Int?
-    private var followedHoldings: [Holding] = []
+    private let follower = KeyFollower()
 
     /// Takes down what a page about the run shows; `nil` in a swarm.
     @safe @exclusivity(unchecked) package var recorder: Recorder?
@@ -151,7 +151,7 @@ package final class World {
         {
             eventCount += 1
             handle(event)
-            if let followedKey, followedKey < inspector.keyCount { follow(followedKey) }
+            if let followedKey { follower.follow(followedKey, in: self) }
             recorder?.somethingHappened(in: self)
         }
         if eventCount >= Self.maximumEventCount {
@@ -219,15 +219,6 @@ package final class World {
 
     /// The lives of the members that are repaired when the faults end.
     var core: [MemberLife] { members.compactMap { $0.isInCore ? $0.life : nil } }
-
-    private func follow(_ key: Int) {
-        let holdings = inspector.holdings(of: key, in: self)
-        guard holdings != followedHoldings else { return }
-        followedHoldings = holdings
-        note(
-            "key-\(key): " + holdings.map { "\($0)\($0.isOwner ? " owner" : "")" }.joined(separator: ", "),
-            .key)
-    }
 
     /// Adds a line to the account that people read.
     func note(_ text: @autoclosure () -> String, _ kind: TimelineEntry.Kind = .other, by member: Int? = nil) {

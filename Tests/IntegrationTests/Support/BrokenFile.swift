@@ -23,7 +23,7 @@ enum BrokenFile {
         ),
         (
             "{\"zone\": \"a\", \"weight\": }",
-            "1:25: weight: expected an integer from 1 to 100, found nothing; add a value or remove the key"
+            "1:25: weight: expected an integer from 0 to 100, found nothing; add a value or remove the key"
         ),
         (
             "zone: a\nzone: b",
@@ -91,19 +91,19 @@ enum BrokenFile {
         ),
         (
             "weight:",
-            "1:8: weight: expected an integer from 1 to 100, found nothing; add a value or remove the key"
+            "1:8: weight: expected an integer from 0 to 100, found nothing; add a value or remove the key"
         ),
         (
             "weight: [1, 2]",
-            "1:9: weight: expected an integer from 1 to 100, found a list"
+            "1:9: weight: expected an integer from 0 to 100, found a list"
         ),
         (
             "weight: {a: 1}",
-            "1:9: weight: expected an integer from 1 to 100, found a map"
+            "1:9: weight: expected an integer from 0 to 100, found a map"
         ),
         (
             "weight: -1",
-            "1:9: weight: expected an integer from 1 to 100, found '-1'"
+            "1:9: weight: expected an integer from 0 to 100, found '-1'"
         ),
         (
             "virtual_nodes: 0",

@@ -67,7 +67,7 @@ struct ExpansionTests {
             ("zone: ${A:-${B}}", "1:7: zone: the default of A cannot contain another ${...}"),
             (
                 "weight: ${EMPTY}",
-                "1:9: weight: expected an integer from 1 to 100, found the value of '${EMPTY}'; it is empty"
+                "1:9: weight: expected an integer from 0 to 100, found the value of '${EMPTY}'; it is empty"
             ),
         ])
     func refused(text: String, expected: String) {

@@ -72,9 +72,9 @@ struct MistakeTests {
             ),
             (
                 "weight:",
-                "1:8: weight: expected an integer from 1 to 100, found nothing; add a value or remove the key"
+                "1:8: weight: expected an integer from 0 to 100, found nothing; add a value or remove the key"
             ),
-            ("weight: [1, 2]", "1:9: weight: expected an integer from 1 to 100, found a list"),
+            ("weight: [1, 2]", "1:9: weight: expected an integer from 0 to 100, found a list"),
             (
                 "storage: {shard_count: 4}\nstorage.shard_count: 8",
                 "2:1: storage.shard_count: duplicate setting, first set on line 1"
@@ -148,7 +148,7 @@ struct MistakeTests {
         arguments: [
             (
                 "GRIDCACHE_WEIGHT", "",
-                "GRIDCACHE_WEIGHT: expected an integer from 1 to 100, found an empty string"
+                "GRIDCACHE_WEIGHT: expected an integer from 0 to 100, found an empty string"
             ),
             (
                 "GRIDCACHE_LOG_LEVEL", "trace",
@@ -177,7 +177,7 @@ struct MistakeTests {
         "All mistakes are reported at once: those of the file by position, then variables by name, then flags"
     )
     func together() {
-        var sources = ConfigurationSources(file: "weight: 0\nzoen: a\nttl: x\n")
+        var sources = ConfigurationSources(file: "weight: -1\nzoen: a\nttl: x\n")
         sources.environment = [("GRIDCACHE_ZOEN", "a"), ("GRIDCACHE_TTL", "y")]
         sources.flags += ["--weight", "101", "--zoen", "a"]
 

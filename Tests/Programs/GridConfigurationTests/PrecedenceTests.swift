@@ -70,7 +70,7 @@ struct PrecedenceTests {
 
         #expect(
             sources.problems == [
-                "node.yaml:1:9: weight: expected an integer from 1 to 100, found 'heavy'"
+                "node.yaml:1:9: weight: expected an integer from 0 to 100, found 'heavy'"
             ])
     }
 

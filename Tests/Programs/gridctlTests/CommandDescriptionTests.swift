@@ -17,9 +17,9 @@ struct CommandDescriptionTests {
             #expect(manual.contains("\n.B \(command.synopsis.replacing("-", with: "\\-"))\n"))
         }
         for option in commands.flatMap(\.options) {
-            #expect(program.helpText.contains("\n  \(option.name) \(option.placeholder)  "))
+            #expect(program.helpText.contains("\n  \(option.synopsis)  "))
             #expect(
-                manual.contains("\n.B \(option.name.replacing("-", with: "\\-")) \(option.placeholder)\n"))
+                manual.contains("\n.B \(option.synopsis.replacing("-", with: "\\-"))\n"))
         }
         #expect(Set(commands.map(\.name)).count == commands.count)
     }

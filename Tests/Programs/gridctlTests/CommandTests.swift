@@ -89,8 +89,8 @@ struct CommandTests {
     }
 
     private static let choices =
-        "commands: status, members, ring, stats, hotkeys, key, top, bench, safe-to-stop, drain, resume, leave, "
-        + "log-level, pki, completion, manual, help, version"
+        "commands: status, members, ring, stats, hotkeys, key, top, watch, bench, safe-to-stop, drain, resume, leave, "
+        + "invalidate, clear, log-level, pki, completion, manual, help, version"
 
     @Test(
         "Wrong arguments are named",

@@ -39,6 +39,8 @@ package struct ChangeHub: Sendable {
     private var round: Round?
     private var (isNudged, wasLastShared) = (false, false)
     private var (sharedAt, renewedAt) = (WallTime(milliseconds: 0), WallTime(milliseconds: 0))
+    /// Whether an owner has been silent since the last shared round that all answered.
+    private var wasPartial = false
     private var owners: UInt64 = 0
     /// Those who have got something since they waited.
     private var woken: [Key] = []
@@ -143,12 +145,13 @@ package struct ChangeHub: Sendable {
                 woken.append(key)
                 continue
             }
-            if cursor(of: key).map({ $0.timestamp < since }) == true { lose(key, upTo: page.present) }
+            if cursor(of: key).map({ $0.timestamp < since }) == true { lose(key, in: page) }
         }
         let phase: ChangeWatcher.Phase = round.laggards.isEmpty ? .live : .catchingUp
-        if page.isPartial || page.droppedMask != 0 || phase == .catchingUp {
-            for key in served(in: round) where hasLoss(key, in: page) { lose(key, upTo: page.present) }
+        if page.isPartial || wasPartial || page.droppedMask != 0 || phase == .catchingUp {
+            for key in served(in: round) where hasLoss(key, in: page) { lose(key, in: page) }
         }
+        wasPartial = page.isPartial || wasPartial && phase != .live
         for record in page.records {
             let keys = record.kind == .gap ? served(in: round) : keys(watching: record.key)
             for key in keys { offer(record, to: key, in: phase) }
@@ -192,13 +195,14 @@ package struct ChangeHub: Sendable {
         guard let cursor = cursor(of: key), let bit = watchers.read(key, { $0.filter.interest.bit }) else {
             return page.isPartial
         }
-        return page.isPartial || page.droppedMask & bit != 0 && cursor.timestamp <= page.droppedUpTo
+        return page.isPartial || watchers.read(key, { $0.cursor?.isOpenGap }) == true
+            || page.droppedMask & bit != 0 && cursor.timestamp <= page.droppedUpTo
             || cursor.timestamp.wall > page.askedAt.wall + Self.greatestLead
     }
 
     /// Tells a watcher of a gap, however full its buffer is.
-    private mutating func lose(_ key: Key, upTo position: Version) {
-        append(ChangeRecord(gapAt: position), to: key)
+    private mutating func lose(_ key: Key, in page: ChangePage) {
+        append(ChangeRecord(gapAt: page.gapPosition), to: key)
     }
 
     private mutating func offer(_ record: ChangeRecord, to key: Key, in phase: ChangeWatcher.Phase) {
@@ -227,12 +231,12 @@ package struct ChangeHub: Sendable {
 
     private mutating func finishCatchingUp(_ key: Key, with page: ChangePage) {
         if start(of: key) == nil {
-            _ = watchers.update(key) { $0.start = $0.token ?? page.present }
+            _ = watchers.update(key) { $0.start = $0.token ?? page.gapPosition }
             woken.append(key)
         }
         guard watchers.read(key, { $0.phase }) == .catchingUp else { return }
         let cursor = max(cursor(of: key) ?? page.present, page.end)
-        _ = watchers.update(key) { $0.cursor = cursor }
+        if !page.isPartial { _ = watchers.update(key) { $0.cursor = cursor } }
         guard cursor >= live?.cursor ?? cursor else {
             return move(key, to: watchers.read(key) { $0.isWaiting } == true ? .ready : .paused)
         }
@@ -248,4 +252,22 @@ package struct ChangeHub: Sendable {
         if live?.count == 0 { live = nil }
         if phase == .ready { ready.append(key) }
     }
+}
+
+extension ChangePage {
+    /// Up to where a gap reaches.
+    fileprivate var gapPosition: Version {
+        isPartial ? Version(timestamp: askedAt, origin: .ofOpenGap) : present
+    }
+}
+
+extension Version {
+    /// Whether an owner was silent at this position.
+    ///
+    /// Its clock may not have passed the position, so it may yet log changes before it. The gap is repeated when all have answered.
+    fileprivate var isOpenGap: Bool { origin == .ofOpenGap }
+}
+
+extension OriginTag {
+    fileprivate static var ofOpenGap: OriginTag { OriginTag(rawValue: .max - 1) }
 }

@@ -235,7 +235,7 @@ struct OutboxState: Sendable {
         carriedByteCount +=
             waiting.carriedByteCount(forKey: key) - (former?.carriedByteCount(forKey: key) ?? 0)
         var waiting = waiting
-        if let expiry = waiting.carried?.metadata.expiry { firstExpiry = min(firstExpiry, expiry) }
+        if let expiry = waiting.carried?.end { firstExpiry = min(firstExpiry, expiry) }
         if former == nil {
             waiting.number = mark
             mark += 1
@@ -448,7 +448,9 @@ struct OutboxState: Sendable {
         guard firstExpiry <= wall else { return }
         firstExpiry = .maximum
         for (key, waiting) in keys.elements {
-            guard let metadata = waiting.carried?.metadata, let expiry = metadata.expiry else { continue }
+            guard let metadata = waiting.carried?.metadata, let expiry = waiting.carried?.end else {
+                continue
+            }
             var rest = waiting
             if expiry <= wall {
                 rest.carried = StoredForm(metadata: .tombstone(version: metadata.version), bytes: [])

@@ -1,4 +1,5 @@
 private import GridCollections
+import GridDeterminism
 package import GridStore
 import GridVersioning
 
@@ -26,6 +27,12 @@ package struct StoredForm: Hashable, Sendable {
     }
 
     package var label: EntryLabel? { metadata.isLabelled ? EntryLabel(beginning: bytes.span) : nil }
+
+    /// When the entry is of no more use: at its expiry, unless its label keeps it.
+    var end: WallTime? {
+        guard metadata.isLabelled else { return metadata.expiry }
+        return metadata.expiry.map { EntryLabel.end(beginning: bytes.span, expiringAt: $0) }
+    }
 
     /// What a member is told that knows no labels: that its own copy is outdated.
     package var withoutLabel: StoredForm {

@@ -98,6 +98,12 @@ package struct EntryLabel: Hashable, Sendable {
         return byteCount <= bytes.count ? byteCount : nil
     }
 
+    /// Until when an entry with these bytes and this expiry is kept.
+    package static func end(beginning bytes: Span<UInt8>, expiringAt expiry: WallTime) -> WallTime {
+        guard byteCount(beginning: bytes) != nil else { return expiry }
+        return WallTime(milliseconds: end(of: bytes, expiringAt: expiry.milliseconds))
+    }
+
     /// Until which millisecond an entry with this label and expiry is kept.
     static func end(of label: Span<UInt8>, expiringAt expiry: UInt64) -> UInt64 {
         let staleEnd = expiry + word(at: 0, in: label) >> 16
