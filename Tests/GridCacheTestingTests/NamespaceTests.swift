@@ -105,6 +105,20 @@ struct NamespaceTests {
         }
     }
 
+    @Test("A value is found under `name:key` whatever their lengths")
+    func names() async throws {
+        let cache = try TestCluster(memberCount: 1)[0].cache
+        for (nameCount, keyCount) in [(0, 0), (31, 224), (32, 1), (1, 225)] {
+            let (name, key) = (
+                String(repeating: "n", count: nameCount), String(repeating: "k", count: keyCount)
+            )
+            try await cache.namespace(name, of: Int.self).set(key, to: keyCount)
+
+            #expect(try await cache.namespace(name, of: Int.self).get(key) == keyCount)
+            #expect(try await cache.get("\(name):\(key)", as: String.self) == "\(keyCount)")
+        }
+    }
+
     @Test("Too many tags and wrong options are refused with the reason")
     func refusals() async throws {
         let cluster = try TestCluster(memberCount: 1)

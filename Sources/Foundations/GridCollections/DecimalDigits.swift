@@ -1,7 +1,9 @@
 /// The decimal spelling of an integer, without an allocation.
 package struct DecimalDigits: Sendable {
-    /// Filled from behind.
-    private var bytes = InlineArray<20, UInt8>(repeating: UInt8(ascii: "-"))
+    /// Minus signs, overwritten from behind; `init(repeating:)` would be a loop.
+    private var bytes: InlineArray<20, UInt8> = [
+        45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45, 45,
+    ]
     private var start = 0
 
     package init(_ number: Int64) {

@@ -14,7 +14,13 @@ final class NamespaceEntries: Sendable {
     let expiry: Expiry
     let tag: TagID
 
+    /// A name up to this length is put together on the stack.
+    private static var nameByteCount: Int { 256 }
+
     private let prefix: [UInt8]
+    /// The beginning and the length of the prefix, which a local read copies without touching the array.
+    private let head: SIMD32<UInt8>
+    private let prefixByteCount: Int
     private let problems: [String]
     private let replica: Replica
     private let isLocalReadEnough: Bool
@@ -29,6 +35,8 @@ final class NamespaceEntries: Sendable {
         state = cache.namespaceStates.state(of: name)
         tag = name.withCacheBytes { TagID(namespace: $0) }
         prefix = Array(name.utf8) + [UInt8(ascii: ":")]
+        head = SIMD32((prefix + repeatElement(0, count: 32)).prefix(32))
+        prefixByteCount = prefix.count
         problems = options.problems(expiring: expiry)
         replica = cache.replica
         isLocalReadEnough = problems.isEmpty && cache.options.readLevel == .one
@@ -66,22 +74,38 @@ final class NamespaceEntries: Sendable {
     @usableFromInline
     func localValue(forKey key: Span<UInt8>) -> [UInt8]? {
         guard isLocalReadEnough else { return nil }
-        let wall = isClockReal ? nil : cache.wall
-        let byteCount = prefix.count &+ key.count
-        return unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: byteCount) { room in
-            // The room is large enough for both, and both are copied before it is read.
-            let name = unsafe UnsafeMutableBufferPointer(start: room.baseAddress, count: byteCount)
-            let start = unsafe prefix.withUnsafeBufferPointer { unsafe name.initialize(fromContentsOf: $0) }
-            _ = unsafe key.withUnsafeBufferPointer { unsafe name[start...].initialize(fromContentsOf: $0) }
-            var value: [UInt8]?
-            _ = replica.visitLocalLabelledValue(forKey: unsafe UnsafeBufferPointer(name).span) { expiry in
-                let time = WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead))
-                return wall.map { time <= $0 } ?? replica.hasPassed(time)
-            } _: {
-                value = unsafe $0.withUnsafeBufferPointer { unsafe [UInt8]($0) }
-            }
-            return value
+        guard
+            _fastPath(
+                prefixByteCount <= head.scalarCount && key.count <= Self.nameByteCount - head.scalarCount)
+        else {
+            let name = name(of: key)
+            return localValue(named: name.span)
         }
+        return unsafe withUnsafeTemporaryAllocation(byteCount: Self.nameByteCount, alignment: 16) { room in
+            // The room is large enough for both, and both are copied before it is read.
+            let start = unsafe room.baseAddress.unsafelyUnwrapped
+            unsafe start.storeBytes(of: head, as: SIMD32<UInt8>.self)
+            unsafe key.withUnsafeBytes { bytes in
+                guard let source = bytes.baseAddress else { return }
+                unsafe (start + prefixByteCount).copyMemory(from: source, byteCount: bytes.count)
+            }
+            let name = unsafe UnsafeBufferPointer(
+                start: start.assumingMemoryBound(to: UInt8.self), count: prefixByteCount &+ key.count)
+            return localValue(named: unsafe name.span)
+        }
+    }
+
+    @inline(__always)
+    private func localValue(named name: Span<UInt8>) -> [UInt8]? {
+        let wall = isClockReal ? nil : cache.wall
+        var value: [UInt8]?
+        _ = replica.visitLocalLabelledValue(forKey: name) { expiry in
+            let time = WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead))
+            return wall.map { time <= $0 } ?? replica.hasPassed(time)
+        } _: {
+            value = unsafe $0.withUnsafeBufferPointer { unsafe [UInt8]($0) }
+        }
+        return value
     }
 
     @usableFromInline

@@ -188,6 +188,9 @@ package struct UpdateResult: Hashable, Sendable {
     /// What came of an edit, when the update is one and its condition held.
     package var edit: ValueEdit.Outcome?
 
+    /// Nothing was done.
+    package init() {}
+
     package init(
         version: Version? = nil, previous: FoundEntry? = nil, edit: ValueEdit.Outcome? = nil
     ) {

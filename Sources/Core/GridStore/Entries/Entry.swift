@@ -78,15 +78,17 @@ import Synchronization
     var isValueless: Bool { @inline(__always) get { flags & (Self.tombstoneFlag | Self.voidFlag) != 0 } }
 
     var labelByteCount: Int {
-        // The label is read before anything moves.
-        @inline(__always) get {
-            isLabelled ? EntryLabel.byteCount(beginning: unsafe storedBytes.span) ?? 0 : 0
-        }
+        @inline(__always) get { isLabelled ? label.byteCount : 0 }
+    }
+
+    /// Only of an entry that has one, which was checked before it was stored.
+    var label: StoredLabel {
+        @inline(__always) get { unsafe StoredLabel(base + (Self.headerByteCount &+ keyByteCount &+ 4)) }
     }
 
     /// Whether a value follows the label as it was written.
     var isLabelledRawValue: Bool {
-        @inline(__always) get { isLabelled && storedByteCount &- labelByteCount == uncompressedByteCount }
+        @inline(__always) get { isLabelled && storedByteCount &- label.byteCount == label.valueByteCount }
     }
 
     private var markByte: UnsafeMutablePointer<Atomic<UInt8>> {

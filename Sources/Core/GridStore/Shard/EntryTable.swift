@@ -372,8 +372,7 @@ struct EntryTable: ~Copyable {
     }
 
     private mutating func noteLabel(of entry: Entry) {
-        // The label is read before anything moves.
-        shared.tags.note(unsafe entry.storedBytes.span)
+        shared.tags.note(entry.label)
         if entry.isInvalidated(by: shared.tags) { hasNewInvalidEntries = true }
     }
 

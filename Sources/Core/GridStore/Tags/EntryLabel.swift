@@ -28,8 +28,8 @@ package struct EntryLabel: Hashable, Sendable {
     /// A load that outlasts its lease may still store its result, unless another has taken over.
     private static var leaseGraceInMilliseconds: UInt64 { 60_000 }
     static var basisOffset: Int { 8 }
-    private static var tagOffset: Int { 16 }
-    private static var markByteCount: Int { 12 }
+    fileprivate static var tagOffset: Int { 16 }
+    fileprivate static var markByteCount: Int { 12 }
     private static var leaseMark: UInt8 { 1 }
     private static var absenceMark: UInt8 { 2 }
 
@@ -117,8 +117,7 @@ package struct EntryLabel: Hashable, Sendable {
         label[1] == 0 ? nil : tagOffset + 8 * Int(label[0])
     }
 
-    @inline(__always)
-    static func tag(_ index: Int, in label: Span<UInt8>) -> UInt64 {
+    private static func tag(_ index: Int, in label: Span<UInt8>) -> UInt64 {
         word(at: tagOffset &+ 8 &* index, in: label)
     }
 
@@ -126,5 +125,47 @@ package struct EntryLabel: Hashable, Sendable {
     static func word(at offset: Int, in label: Span<UInt8>) -> UInt64 {
         // The load checks its bounds.
         UInt64(littleEndian: unsafe label.bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self))
+    }
+}
+
+/// The ``EntryLabel`` of an entry in the store, read without checks.
+///
+/// Memory safety: the label was checked before it was stored, follows the length of its value, and stays in place as its entry does.
+@safe struct StoredLabel {
+    private let start: UnsafeRawPointer
+
+    @inline(__always)
+    init(_ start: UnsafeRawPointer) { unsafe self.start = start }
+
+    var tagCount: Int { @inline(__always) get { Int(unsafe start.load(as: UInt8.self)) } }
+
+    var basis: UInt64 { @inline(__always) get { word(at: EntryLabel.basisOffset) } }
+
+    var byteCount: Int {
+        @inline(__always) get {
+            let hasMark = unsafe start.load(fromByteOffset: 1, as: UInt8.self) != 0
+            return EntryLabel.tagOffset &+ 8 &* tagCount &+ (hasMark ? EntryLabel.markByteCount : 0)
+        }
+    }
+
+    /// The length of the value when it is not compressed.
+    var valueByteCount: Int {
+        @inline(__always) get { Int(unsafe start.loadUnaligned(fromByteOffset: -4, as: UInt32.self)) }
+    }
+
+    /// The value, if it is not compressed.
+    var rawValue: UnsafeBufferPointer<UInt8> {
+        @inline(__always) get {
+            unsafe UnsafeBufferPointer(
+                start: (start + byteCount).assumingMemoryBound(to: UInt8.self), count: valueByteCount)
+        }
+    }
+
+    @inline(__always)
+    func tag(_ index: Int) -> UInt64 { word(at: EntryLabel.tagOffset &+ 8 &* index) }
+
+    @inline(__always)
+    private func word(at offset: Int) -> UInt64 {
+        UInt64(littleEndian: unsafe start.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
     }
 }

@@ -28,7 +28,8 @@ package struct LabelledEntries {
     ) -> Bool {
         store.reader.visitLikelyEntry(of: key, fingerprint, expectsLabel: true, hasPassed) {
             // The entry stays in place during the visit.
-            body(unsafe $0.storedBytes.span.extracting(last: $0.uncompressedByteCount))
+            let value = unsafe $0.label.rawValue
+            body(unsafe value.span)
         } || store.visitValue(forKey: key, fingerprint, hasPassed: hasPassed, body)
     }
 
@@ -96,8 +97,7 @@ extension Entry {
     /// Whether one of its tags was invalidated since the value was current.
     @inline(__always)
     func isInvalidated(by fences: @autoclosure () -> TagFences) -> Bool {
-        // The label is read before anything moves.
-        isLabelled && fences().covers(unsafe storedBytes.span)
+        isLabelled && fences().covers(label)
     }
 
     /// Calls `body` with the entry as it is replicated: an invalidated one is a tombstone.

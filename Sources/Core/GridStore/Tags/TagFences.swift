@@ -70,12 +70,12 @@ private import Synchronization
         label.basis != .zero && label.tags.contains { stamp(of: $0.rawValue) >= label.basis.packed }
     }
 
-    /// The same for bytes that begin with a label.
+    /// The same for the label of an entry.
     @inline(__always)
-    func covers(_ label: Span<UInt8>) -> Bool {
-        let basis = EntryLabel.word(at: EntryLabel.basisOffset, in: label)
+    func covers(_ label: StoredLabel) -> Bool {
+        let basis = label.basis
         guard basis <= latest.load(ordering: .acquiring) else { return false }
-        for index in 0..<Int(label[0]) where stamp(of: EntryLabel.tag(index, in: label)) >= basis {
+        for index in 0..<label.tagCount where stamp(of: label.tag(index)) >= basis {
             return true
         }
         return false
@@ -96,10 +96,9 @@ private import Synchronization
         for tag in tags { note(basis: basis.packed, of: tag.rawValue) }
     }
 
-    /// The same for bytes that begin with a label.
-    func note(_ label: Span<UInt8>) {
-        let basis = EntryLabel.word(at: EntryLabel.basisOffset, in: label)
-        for index in 0..<Int(label[0]) { note(basis: basis, of: EntryLabel.tag(index, in: label)) }
+    /// The same for the label of an entry.
+    func note(_ label: StoredLabel) {
+        for index in 0..<label.tagCount { note(basis: label.basis, of: label.tag(index)) }
     }
 
     /// No value with one of these tags that was stored or loaded here has a later basis.
@@ -163,10 +162,11 @@ private import Synchronization
 
     // MARK: Buckets
 
+    @inline(__always)
     private func stamp(of tag: UInt64) -> UInt64 {
         let (segment, number) = Self.place(of: tag)
         guard let words = unsafe words(ofSegment: segment) else { return 0 }
-        let bucket = unsafe words + 16 * number
+        let bucket = unsafe words + 16 &* number
         if let way = unsafe Self.way(of: tag, in: bucket) {
             let stamp = unsafe bucket[way + 8].load(ordering: .acquiring)
             // Otherwise the stamp may be that of another tag.
