@@ -138,6 +138,18 @@ struct NamespaceTests {
         }
     }
 
+    @Test(
+        "A member of weight 0 that reaches no owner does not acknowledge an invalidation", arguments: [0, 30])
+    func isolatedGuest(seconds: Int) async throws {
+        var options = [GridCache.Options](repeating: GridCache.Options(), count: 3)
+        options[2].weight = 0
+        let cluster = try TestCluster(members: options)
+        cluster.partition([0, 1], [2])
+        cluster.advance(by: .seconds(seconds))
+
+        await #expect(throws: GridCacheError.self) { try await cluster[2].cache.invalidate(tag: "t") }
+    }
+
     @Test("A member of weight 0 serves callers, and comes and goes without moving a slot")
     func guest() async throws {
         var options = [GridCache.Options](repeating: GridCache.Options(), count: 4)

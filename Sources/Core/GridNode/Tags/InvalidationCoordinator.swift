@@ -119,6 +119,13 @@ struct InvalidationCoordinator: ~Copyable {
             replica.tags.noteMissed(by: round.ownership.nodes(round.missed))
             let isDisputed =
                 invalidation.isViewDisputed || replica.isPlacementDue || round.ownership !== replica.ownership
+            // A member without slots may end at any time, and its fences with it.
+            let hosts = round.ownership.hosts
+            if round.ownership.isGuest, hosts.allSatisfy(round.missed.contains) {
+                let failure = OperationFailure.ownersUnreachable(
+                    answered: 0, required: 1, unreachable: round.ownership.nodes(hosts))
+                return finish(key, with: failure, over: &rpc)
+            }
             if isDisputed, now.instant < invalidation.patienceEndsAt {
                 guard exchange(&mayRepeat, with: false) else { break }
                 invalidation.isRaised = false
