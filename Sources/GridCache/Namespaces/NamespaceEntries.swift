@@ -103,7 +103,7 @@ final class NamespaceEntries: Sendable {
             let time = WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead))
             return wall.map { time <= $0 } ?? replica.hasPassed(time)
         } _: {
-            // Only the bytes that were just written are read.
+            // The bytes are copied while the entry stays in place.
             value = unsafe $0.withUnsafeBufferPointer { unsafe [UInt8]($0) }
         }
         return value
