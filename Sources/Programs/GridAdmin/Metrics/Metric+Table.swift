@@ -99,55 +99,40 @@ extension Metric {
         {
             .count($0.cache.changeByteCount)
         },
-        Metric(
-            .counter, "gridcache_namespace_hits_total", by: "namespace",
-            "Reads that found a fresh value or a cached absence."
-        ) {
-            $0.cache.namespaces.map { ($0.name, .count($0.hitCount)) }
+        namespaceCounter(
+            "gridcache_namespace_hits_total", "Reads that found a fresh value or a cached absence."
+        ) { .count($0.hitCount) },
+        namespaceCounter(
+            "gridcache_namespace_stale_hits_total", "Reads that were served a value after its expiry."
+        ) { .count($0.staleHitCount) },
+        namespaceCounter("gridcache_namespace_misses_total", "Reads that found no usable value.") {
+            .count($0.missCount)
         },
-        Metric(
-            .counter, "gridcache_namespace_stale_hits_total", by: "namespace",
-            "Reads that were served a value after its expiry."
-        ) {
-            $0.cache.namespaces.map { ($0.name, .count($0.staleHitCount)) }
+        namespaceCounter("gridcache_namespace_decode_failures_total", "Values that could not be decoded.") {
+            .count($0.decodeFailureCount)
         },
-        Metric(
-            .counter, "gridcache_namespace_misses_total", by: "namespace", "Reads that found no usable value."
-        ) {
-            $0.cache.namespaces.map { ($0.name, .count($0.missCount)) }
+        namespaceCounter("gridcache_namespace_loads_total", "Loader calls.") { .count($0.loadCount) },
+        namespaceCounter("gridcache_namespace_load_failures_total", "Loader calls that threw.") {
+            .count($0.loadFailureCount)
         },
-        Metric(
-            .counter, "gridcache_namespace_decode_failures_total", by: "namespace",
-            "Values that could not be decoded."
-        ) {
-            $0.cache.namespaces.map { ($0.name, .count($0.decodeFailureCount)) }
-        },
-        Metric(.counter, "gridcache_namespace_loads_total", by: "namespace", "Loader calls.") {
-            $0.cache.namespaces.map { ($0.name, .count($0.loadCount)) }
-        },
-        Metric(
-            .counter, "gridcache_namespace_load_failures_total", by: "namespace", "Loader calls that threw."
-        ) {
-            $0.cache.namespaces.map { ($0.name, .count($0.loadFailureCount)) }
-        },
-        Metric(
-            .counter, "gridcache_namespace_overtaken_loads_total", by: "namespace",
+        namespaceCounter(
+            "gridcache_namespace_overtaken_loads_total",
             "Loaded values discarded because of a write, delete or invalidation."
-        ) {
-            $0.cache.namespaces.map { ($0.name, .count($0.overtakenLoadCount)) }
-        },
-        Metric(
-            .counter, "gridcache_namespace_store_failures_total", by: "namespace",
-            "Loaded values that could not be stored."
-        ) {
-            $0.cache.namespaces.map { ($0.name, .count($0.storeFailureCount)) }
-        },
-        Metric(
-            .counter, "gridcache_namespace_load_seconds_total", by: "namespace", "Time spent in loader calls."
-        ) {
-            $0.cache.namespaces.map { ($0.name, .seconds($0.totalLoadTime)) }
+        ) { .count($0.overtakenLoadCount) },
+        namespaceCounter(
+            "gridcache_namespace_store_failures_total", "Loaded values that could not be stored."
+        ) { .count($0.storeFailureCount) },
+        namespaceCounter("gridcache_namespace_load_seconds_total", "Time spent in loader calls.") {
+            .seconds($0.totalLoadTime)
         },
     ]
+
+    /// A counter with one series for each namespace.
+    private static func namespaceCounter(
+        _ name: String, _ help: String, _ value: @escaping @Sendable (NamespaceStatistics) -> Value
+    ) -> Metric {
+        Metric(.counter, name, by: "namespace", help) { $0.cache.namespaces.map { ($0.name, value($0)) } }
+    }
 
     private static let replication = [
         Metric(.gauge, "gridcache_owned_slots", "Slots owned by this node, out of 16384.") {
