@@ -1,6 +1,8 @@
-import GridCache
 import GridCacheTesting
 import Testing
+
+@testable import GridCache
+@testable import GridNode
 
 @Suite("Loading values", .timeLimit(.minutes(3)))
 struct LoaderTests {
@@ -21,7 +23,7 @@ struct LoaderTests {
 
     @Test(
         "What overtakes a load wins, and a later caller does not get the old result",
-        arguments: ["delete", "set", "tag", "clear"])
+        arguments: ["delete", "set", "tag", "clear", "expire", "update"])
     func overtaken(by change: String) async throws {
         let cluster = try TestCluster.ofFour()
         for (loader, other) in [(0, 0), (1, 2), (2, 3), (3, 1)] {
@@ -33,6 +35,8 @@ struct LoaderTests {
             await origin.change(to: "second")
             switch change {
             case "delete": try await texts.delete("k")
+            case "expire": try await cluster[other].cache.setExpiry(of: "n:k", to: .after(.zero))
+            case "update": try await texts.update("k") { _ in nil }
             case "set": try await texts.set("k", to: "second")
             case "tag": try await cluster[other].cache.invalidate(tag: "t")
             default: try await texts.clear()
@@ -125,6 +129,59 @@ struct LoaderTests {
         #expect(try await cluster[1].cache.get("n:k") == nil)
         cluster.advance(by: .seconds(2))
         #expect(try await get(at: 1, loading: "there") == "there")
+    }
+
+    @Test("Callers that have waited share a `nil`, and a later one asks the origin again")
+    func sharedAbsence() async throws {
+        let (cluster, origin) = (try TestCluster.ofFour(), Origin(isHolding: true))
+        var calls: [Task<String?, any Error>] = []
+        for member in 0..<4 {
+            let (texts, key) = (cluster.texts(at: member), Array("n:k".utf8))
+            calls.append(Task { try await texts.get("k") { try await origin.load().isEmpty ? "" : nil } })
+            await origin.waitForCall()
+            let waits = cluster[member].cache.replica.waits
+            while member > 0, !waits.isAwaited(key.span), !Task.isCancelled { await Task.yield() }
+        }
+        await origin.release()
+
+        for call in calls { #expect(try await call.value == nil) }
+        #expect(await origin.callCount == 1)
+        #expect(try await cluster.texts(at: 1).get("k") { "there" as String? } == "there")
+    }
+
+    @Test("A lease outlasts the eviction of everything around it")
+    func leaseInFullMemory() async throws {
+        let cluster = try TestCluster.ofFour { $0.memoryLimitInBytes = 256 << 10 }
+        let origin = Origin(isHolding: true)
+        let first = cluster.call(origin, at: 0)
+        await origin.waitForCall()
+        let writer = cluster[cluster.owners(of: "n:k")[0]].cache
+        for number in 0..<12_000 {
+            // Each key is written twice, so that it does not end on probation.
+            try await writer.set("{n:k}\(number / 2)", to: "\(number)", concern: .local)
+        }
+        #expect(writer.statistics.evictionCount > 0)
+        await origin.release()
+
+        #expect(try await first.value == "first")
+        #expect(try await cluster.call(origin, at: 1).value == "first")
+        #expect(await origin.callCount == 1)
+    }
+
+    @Test("A stale value moves to new owners, however old its version is")
+    func staleValueIsHandedOff() async throws {
+        let cluster = try TestCluster.ofFour { $0.tombstoneGracePeriod = .seconds(30) }
+        let (origin, owners) = (Origin("outage"), cluster.owners(of: "n:k"))
+        let stayer = try #require((0..<4).first { !owners.contains($0) })
+        let texts = cluster.texts(at: stayer) { $0.staleIfError = .seconds(600) }
+        try await texts.set("k", to: "old", expiring: .after(.seconds(1)))
+        cluster.advance(by: .seconds(45))
+        for owner in owners {
+            cluster[owner].leave()
+            cluster.advance(by: .seconds(10))
+        }
+
+        #expect(try await texts.get("k") { try await origin.load() } == "old")
     }
 
     @Test("An old value is served while it is reloaded", arguments: [false, true])

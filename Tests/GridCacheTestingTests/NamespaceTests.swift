@@ -45,6 +45,37 @@ struct NamespaceTests {
         #expect(try await cluster[1].cache.get("c:k") == nil)
     }
 
+    @Test("An update adds its tags, and that of the namespace, to those of the value", arguments: 0..<4)
+    func updateAddsTags(member: Int) async throws {
+        let cluster = try TestCluster.ofFour()
+        let (cache, texts) = (cluster[member].cache, cluster.texts(at: member))
+        for key in ["a", "b"] { try await texts.set(key, to: "1", tags: ["old " + key]) }
+        try await cache.set("n:c", to: "1")
+        try await cache.invalidate(tag: "new b")
+
+        for key in ["a", "b", "c"] {
+            try await texts.update(key, tags: ["new " + key]) { $0.map { $0 + "2" } }
+        }
+
+        #expect(try await texts.get(keys: ["a", "b", "c"]) == ["a": "12", "b": "12", "c": "12"])
+        try await cache.invalidate(tags: ["old a", "new b"])
+        #expect(try await texts.get(keys: ["a", "b", "c"]) == ["c": "12"])
+        try await texts.clear()
+        #expect(try await texts.get("c") == nil)
+    }
+
+    @Test("No two namespaces share a key")
+    func distinctKeys() async throws {
+        let cache = try TestCluster.ofFour()[0].cache
+        let places = [("a", "b:c"), ("a:b", "c"), ("a%3Ab", "c")]
+        for (name, key) in places { try await cache.namespace(name, of: String.self).set(key, to: name) }
+
+        for (name, key) in places {
+            #expect(try await cache.namespace(name, of: String.self).get(key) == name)
+        }
+        #expect(try await cache.get("a%3Ab:c") == Array("a:b".utf8))
+    }
+
     @Test("Reads renew a sliding expiry, and a write may keep the expiry")
     func expiries() async throws {
         let cluster = try TestCluster.ofFour()

@@ -44,6 +44,58 @@ extension GridcachedTests {
             }
         }
 
+        @Test("Tags follow a value through copies, scripts and transactions, at every node", arguments: 0..<3)
+        func tagsFollowValues(node: Int) async throws {
+            let client = try await SharedCluster.clients()[node]
+            let script = "return redis.call(unpack(ARGV))"
+            let commands: [[String]] = [
+                ["TAG.SET", "{k}a", "1", "TAGS", "t"], ["COPY", "{k}a", "{k}copy"],
+                ["COPY", "{k}a", "far copy"],
+                ["COPY", "{k}a", "{k}b"], ["RENAME", "{k}b", "{k}renamed"],
+                ["COPY", "{k}a", "{k}b"], ["RENAME", "{k}b", "far renamed"],
+                ["COPY", "{k}a", "{k}edited"],
+                ["EVAL", script, "2", "{k}edited", "{k}a", "INCR", "{k}edited"],
+                ["EVAL", script, "1", "scripted", "TAG.SET", "scripted", "1", "TAGS", "t"],
+                ["MULTI"], ["TAG.SET", "{k}queued", "1", "TAGS", "t"], ["INCR", "{k}queued"], ["EXEC"],
+                ["COPY", "{k}a", "{k}plain"],
+                ["EVAL", "redis.call('GET', KEYS[1]) redis.call('SET', KEYS[1], 'kept')", "1", "{k}plain"],
+            ]
+            for command in commands { _ = try client.pipeline([command]) }
+            let keys = [
+                "{k}a", "{k}copy", "far copy", "{k}renamed", "far renamed", "{k}edited", "scripted",
+                "{k}queued",
+                "{k}plain",
+            ]
+            #expect(
+                try client.pipeline([["MGET"] + keys])
+                    == [.array(["1", "1", "1", "1", "1", "2", "1", "2", "kept"].map { .bulk($0) })])
+
+            _ = try client.call("TAG.INVALIDATE", "t")
+
+            #expect(
+                try client.pipeline([["MGET"] + keys])
+                    == [.array(Array(repeating: .bulk(nil), count: 8) + [.bulk("kept")])])
+        }
+
+        @Test("Every way to delete a missing key is a change")
+        func deletesOfNothing() async throws {
+            let client = try await SharedCluster.nodes[1].connect()
+            let watcher = try await gridctl("watch", "d/", "--count", "5", at: 0)
+            _ = try await watcher.word(after: "watching")
+
+            let replies = try client.pipeline([
+                ["DEL", "d/1"], ["EXPIRE", "d/2", "0"],
+                ["EVAL", "return redis.call('DEL', KEYS[1])", "1", "d/3"],
+                ["EVAL", "return redis.call('UNLINK', KEYS[1], KEYS[2])", "2", "d/{4}a", "d/{4}b"],
+            ])
+
+            #expect(replies == Array(repeating: .integer(0), count: 4))
+            let lines = try await watcher.finish().split(separator: "\n").dropFirst().map {
+                $0.drop { $0 != " " }
+            }
+            #expect(lines.sorted() == ["1", "2", "3", "{4}a", "{4}b"].map { " deleted \"d/\($0)\"" })
+        }
+
         @Test("gridctl watch prints the changes as text, and resumes at another node")
         func watch() async throws {
             let client = try await SharedCluster.nodes[2].connect()

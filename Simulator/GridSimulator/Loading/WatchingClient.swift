@@ -31,7 +31,7 @@ final class WatchingClient {
     private var expected: [Expectation] = []
     private var told: Set<Version> = []
     private var latest: [[UInt8]: (version: Version, at: Instant)] = [:]
-    private var latestGapAt = Instant.zero
+    private var latestGap: (position: Version, heardAt: Instant)?
 
     init(_ number: Int, chance: RandomStream) {
         self.number = number
@@ -93,7 +93,7 @@ final class WatchingClient {
     private func hear(_ record: ChangeRecord, in world: World) {
         token = record.position
         switch record.kind {
-        case .gap: (latestGapAt, latest) = (world.now, [:])
+        case .gap: (latestGap, latest) = ((record.position, world.now), [:])
         case .expired, .invalidated: break
         case .stored, .deleted:
             told.insert(record.version)
@@ -113,7 +113,7 @@ final class WatchingClient {
         expected.removeAll { change in
             if told.remove(change.version) != nil {
                 world.inspector.report(.changes, nil, in: world)
-            } else if change.beganAt <= latestGapAt {
+            } else if isCoveredByGap(change) {
                 world.inspector.excuse(.changes, in: world)
             } else {
                 guard change.acknowledgedAt + Self.longestDelay <= world.now,
@@ -125,6 +125,12 @@ final class WatchingClient {
             }
             return true
         }
+    }
+
+    /// Whether the watcher was told to read again when the change had been made.
+    private func isCoveredByGap(_ change: Expectation) -> Bool {
+        guard let (position, heardAt) = latestGap else { return false }
+        return change.acknowledgedAt <= heardAt || change.beganAt <= heardAt && change.version < position
     }
 
     private func report(_ text: String, _ key: [UInt8], in world: World) {

@@ -12,6 +12,15 @@ extension ShardedStore {
 
     /// A change of one entry among several.
     package struct PlannedUpdate: Sendable {
+        /// What it has to do with an ``EntryLabel``.
+        package enum LabelUse: Sendable {
+            case none
+            /// The decision is given the label, if there is one, in front of the value.
+            case reads
+            /// The new value begins with a label.
+            case stores
+        }
+
         package let key: [UInt8]
         package let slot: KeySlot
         /// What is stored when the decision is ``EntryChange/store(version:expiry:)``.
@@ -20,13 +29,23 @@ extension ShardedStore {
         package let readsValue: Bool
         /// Whether the decision depends on nothing that is held.
         package let isBlind: Bool
+        package let labelUse: LabelUse
 
-        package init(key: [UInt8], newValue: [UInt8] = [], readsValue: Bool = true, isBlind: Bool = false) {
+        package init(
+            key: [UInt8], newValue: [UInt8] = [], readsValue: Bool = true, isBlind: Bool = false,
+            labelUse: LabelUse = .none
+        ) {
             self.key = key
             slot = KeySlot(of: key.span)
             self.newValue = newValue
             self.readsValue = readsValue
             self.isBlind = isBlind
+            self.labelUse = labelUse
+        }
+
+        /// How much of the new value is a label; `nil` when there should be one and is none.
+        fileprivate var labelByteCount: Int? {
+            labelUse == .stores && !newValue.isEmpty ? EntryLabel.byteCount(beginning: newValue.span) : 0
         }
     }
 
@@ -44,7 +63,10 @@ extension ShardedStore {
         // Others do not wait for the compression.
         let prepared = updates.map { update in
             let fingerprint = settings.fingerprint(of: update.key.span, in: update.slot)
-            return compressor.withStoredForm(of: update.newValue.span) { stored, encoding in
+            let (bytes, start) = (update.newValue.span, update.labelByteCount ?? 0)
+            return compressor.withStoredForm(
+                of: bytes.extracting(droppingFirst: start), behind: bytes.extracting(first: start)
+            ) { stored, encoding in
                 (fingerprint, encoding == .raw ? update.newValue : [UInt8](copying: stored), encoding)
             }
         }
@@ -59,7 +81,11 @@ extension ShardedStore {
                 let key = update.key.span
                 do throws(StoreError) {
                     try check(key: key, valueByteCount: update.newValue.count)
-                    if let entry = saved?[index], heldEntry(key, fingerprint) == nil {
+                    guard update.labelByteCount != nil else {
+                        throw .corruptCompression(claimedByteCount: update.newValue.count)
+                    }
+                    if saved?.isEmpty == false, let entry = saved?[index], heldEntry(key, fingerprint) == nil
+                    {
                         let bytes = entry.stored
                         try lockedShards.withShard(shard(of: update.slot).number) {
                             (shard) throws(StoreError) in
@@ -67,15 +93,17 @@ extension ShardedStore {
                         }
                     }
                     let held = heldEntry(key, fingerprint)
-                    let change = EntryChange(
-                        of: held, settings.dictionary, shared.tags, readsValue: update.readsValue, at: now
+                    let change = LabelledEntries(of: self).change(
+                        of: held, showsLabel: update.labelUse == .reads && held?.isLive(at: now) == true,
+                        readsValue: update.readsValue, at: now
                     ) { decide(index, $0, $1) }
                     if saved == nil, change != .none {
                         saved = save(updates, after: index, at: now) { prepared[$0].0 }
                     }
                     try lockedShards.withShard(shard(of: update.slot).number) { (shard) throws(StoreError) in
                         _ = try shard.make(
-                            change, overLabel: held?.isLabelled == true, ofKey: key, fingerprint,
+                            change, overLabel: held?.isLabelled == true && update.labelUse != .stores,
+                            ofKey: key, fingerprint,
                             update.newValue.span, storedAs: stored.span,
                             encoding, at: now)
                     }
@@ -94,12 +122,13 @@ extension ShardedStore {
 
     private typealias SavedEntry = (metadata: EntryMetadata, stored: [UInt8])
 
-    /// Copies the live entries on which the updates after `first` depend, by the first of these updates for each key.
+    /// Copies the live entries on which the updates after `first` depend, by the first of these updates for each key; empty if
+    /// none depends on any.
     private func save(
         _ updates: [PlannedUpdate], after first: Int, at now: WallTime, fingerprint: (Int) -> KeyFingerprint
     ) -> [SavedEntry?] {
+        guard updates[(first + 1)...].contains(where: { !$0.isBlind }) else { return [] }
         var saved = [SavedEntry?](repeating: nil, count: updates.count)
-        guard updates[(first + 1)...].contains(where: { !$0.isBlind }) else { return saved }
         var seen = OrderedKeyMap<Bool>()
         seen.updateValue(true, forKey: updates[first].key)
         for index in updates.indices.dropFirst(first + 1) {

@@ -1,3 +1,4 @@
+internal import GridNode
 internal import GridReplication
 internal import GridStore
 
@@ -11,38 +12,57 @@ struct EntryRevision {
     let expiry: Expiry?
     /// What applies to a new value otherwise.
     var standardExpiry = Expiry.standard
-    /// For a new value; one that is there keeps its own.
-    var label: EntryLabel?
+    /// What the new value gets in addition to the tags that are there.
+    var tags: [TagID] = []
+    var staleWindow = Duration.zero
     var concern: WriteConcern?
 
     /// Returns the new value; `nil` stands for none.
     func carryOut(_ transform: ([UInt8]?) async throws -> [UInt8]?) async throws -> [UInt8]? {
         var current = try await cache.fetch(.orderedRead(key: key))
         for _ in 0..<Self.maximumAttemptCount {
-            let value = try await transform(current?.value)
-            guard var update = update(from: current, to: value) else { return nil }
-            update.reportsPrevious = true
+            let (label, isInvalidated) = try label(replacing: current?.parsedLabel)
+            let source = isInvalidated ? nil : current
+            let value = try await transform(source?.value)
+            var update = update(from: source, to: value, behind: label)
+            update.condition = current.map { .ifVersion($0.version) } ?? .ifAbsent
+            // The previous entry comes without its label.
+            update.reportsPrevious = tags.isEmpty
             let result = try await cache.decide(update, concern)
             if result.isApplied { return value }
-            current = result.previous
             try Task.checkCancellation()
+            current = tags.isEmpty ? result.previous : try await cache.fetch(.orderedRead(key: key))
         }
         throw GridCacheError.contended(attemptCount: Self.maximumAttemptCount)
     }
 
-    private func update(from current: FoundEntry?, to value: [UInt8]?) -> EntryUpdate? {
-        guard let value else {
-            return current.map { EntryUpdate(key: key, condition: .ifVersion($0.version), value: .delete) }
+    /// The label for the new value, unless the one that is held will do, and whether that was invalidated since it was read.
+    private func label(replacing held: EntryLabel?) throws(GridCacheError) -> (
+        EntryLabel?, isInvalidated: Bool
+    ) {
+        let kept = held?.tags ?? []
+        let all = kept + tags.filter { !kept.contains($0) }
+        guard all.count > kept.count else { return (nil, false) }
+        guard all.count <= EntryLabel.maximumTagCount + 1 else {
+            throw .invalidTags(
+                "with those that it has, the value would have more than \(EntryLabel.maximumTagCount) tags")
         }
-        if let current {
-            return EntryUpdate(
-                key: key, condition: .ifVersion(current.version), value: .store(value),
-                expiry: expiry.map { cache.expiryChange($0, of: key) } ?? .keep)
-        }
-        let change = cache.expiryChange(expiry ?? standardExpiry, of: key)
-        guard let label else {
-            return EntryUpdate(key: key, condition: .ifAbsent, value: .store(value), expiry: change)
-        }
-        return EntryUpdate(key: key, condition: .ifAbsent, value: value, behind: label, expiry: change)
+        let keeper = cache.replica.tags
+        // An invalidation of a kept tag either comes here after the new basis, and covers it, or is seen next.
+        var label = keeper.label(all, staleWindow: staleWindow, at: cache.wall)
+        guard held.map(keeper.fences.covers) == true else { return (label, false) }
+        label.tags = tags
+        return (label, true)
+    }
+
+    private func update(from source: FoundEntry?, to value: [UInt8]?, behind label: EntryLabel?)
+        -> EntryUpdate
+    {
+        guard let value else { return EntryUpdate(key: key, value: .delete) }
+        let change =
+            (expiry ?? (source == nil ? standardExpiry : nil)).map { cache.expiryChange($0, of: key) }
+            ?? .keep
+        guard let label else { return EntryUpdate(key: key, value: .store(value), expiry: change) }
+        return EntryUpdate(key: key, value: value, behind: label, expiry: change)
     }
 }

@@ -13,12 +13,7 @@ extension GridCache {
         expiring expiry: Expiry = .standard,
         concern: WriteConcern? = nil
     ) async throws(GridCacheError) -> EntryVersion {
-        guard !tags.isEmpty else { return try await set(key, to: value, expiring: expiry, concern: concern) }
-        let update = EntryUpdate(
-            key: key.copiedBytes, value: value.copiedBytes,
-            behind: EntryLabel(tags: try TagID.all(named: tags)),
-            expiry: expiryChange(expiry, of: key))
-        return try await write(update, concern)
+        try await write(update(key.copiedBytes, value.copiedBytes, tags: tags, expiry), concern)
     }
 
     package enum StoreCondition: Sendable {
@@ -31,11 +26,7 @@ extension GridCache {
         _ key: [UInt8], _ value: [UInt8], tags: [String], if condition: StoreCondition,
         expiring expiry: Expiry
     ) async throws(GridCacheError) -> EntryVersion? {
-        var update = EntryUpdate(key: key, value: .store(value), expiry: expiryChange(expiry, of: key))
-        if !tags.isEmpty {
-            let label = EntryLabel(tags: try TagID.all(named: tags))
-            update = EntryUpdate(key: key, value: value, behind: label, expiry: update.expiry)
-        }
+        var update = try update(key, value, tags: tags, expiry)
         switch condition {
         case .always: return try await write(update, nil)
         case .ifAbsent: update.condition = .ifAbsent
@@ -43,6 +34,15 @@ extension GridCache {
         case .ifVersion(let version): update.condition = .ifVersion(version.core)
         }
         return try await decide(update, nil).version.map(EntryVersion.init)
+    }
+
+    private func update(_ key: [UInt8], _ value: [UInt8], tags: [String], _ expiry: Expiry)
+        throws(GridCacheError) -> EntryUpdate
+    {
+        let change = expiryChange(expiry, of: key)
+        guard !tags.isEmpty else { return EntryUpdate(key: key, value: .store(value), expiry: change) }
+        return EntryUpdate(
+            key: key, value: value, behind: EntryLabel(tags: try TagID.all(named: tags)), expiry: change)
     }
 
     /// Ends every entry with this tag on every member, and discards the loads with it that are under way.

@@ -117,9 +117,12 @@ struct LoadRun: Sendable {
             _ = await perform(lease.release)
             return false
         }
+        // Without negative caching, not even a member whose clock is behind is to believe it.
+        let absenceEnd =
+            entries.options.negativeTimeToLive.map { cache.wall + $0 } ?? cache.wall - .seconds(1)
         let fill =
             value.map { lease.fill(with: $0, expiry: cache.expiryChange(entries.expiry, of: lease.key)) }
-            ?? lease.fill(withAbsenceUntil: entries.options.negativeTimeToLive.map { cache.wall + $0 })
+            ?? lease.fill(withAbsenceUntil: absenceEnd)
         guard let isApplied = await perform(fill) else {
             entries.state.count(.storeFailure)
             return await perform(lease.release) == true

@@ -109,7 +109,9 @@ struct Loader: Sendable {
         let (key, limit) = (keys[index], options.maximumConcurrentLoadCount)
         var number = flights.nextNumber()
         func serve(_ entry: FoundEntry) -> Attempt {
-            guard var finding = finding(in: entry, at: cache.wall) else { return .again }
+            guard var finding = finding(in: entry, at: cache.wall, hasWaited: hasWaited) else {
+                return .again
+            }
             if hasWaited, finding.event == .hit { finding.event = .miss }
             flights.share(finding, for: key, before: number)
             if entries.isDueForRefresh(entry, at: cache.wall) { refresh([index]) }
@@ -124,7 +126,7 @@ struct Loader: Sendable {
             number = flights.nextNumber()
         }
         var run = LoadRun(of: entries, load)
-        let step = await claim(index) { finding(in: $0, at: $1) != nil }
+        let step = await claim(index) { finding(in: $0, at: $1, hasWaited: hasWaited) != nil }
         guard run.add(step, key: key, tags: tags, at: index) else {
             permits.giveBack()
             if case .found(let entry) = step { return serve(entry) }
@@ -213,12 +215,14 @@ struct Loader: Sendable {
     }
 
     /// What an entry gives the caller; `nil` when it has to be loaded.
-    private func finding(in entry: FoundEntry, at wall: WallTime, staleFor bound: Duration? = nil) -> Finding?
-    {
+    private func finding(
+        in entry: FoundEntry, at wall: WallTime, staleFor bound: Duration? = nil, hasWaited: Bool = false
+    ) -> Finding? {
         let finding: Finding? =
             switch entry.standing(at: wall) {
             case .fresh: Finding(value: entry.value, event: .hit)
             case .absent: Finding(value: nil, event: .hit)
+            case .wasAbsent: hasWaited ? Finding(value: nil) : nil
             case .stale(let age) where age < bound ?? options.staleWhileRevalidate:
                 Finding(value: entry.value, event: .staleHit)
             case .stale, .nothing: nil

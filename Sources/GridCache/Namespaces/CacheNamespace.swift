@@ -74,8 +74,8 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     ///
     ///     try await visits.update(page) { ($0 ?? 0) + 1 }
     ///
-    /// If another writer comes in between, `transform` is called again. A value that is there keeps its tags, and its expiry
-    /// unless `expiry` is given; `tags` are for a new one.
+    /// If another writer comes in between, `transform` is called again. A value that is there keeps its tags and gains
+    /// `tags`, and keeps its expiry unless `expiry` is given.
     ///
     /// - Returns: the new value.
     /// - Throws: what `transform` or the codec throws, and ``GridCacheError``.
@@ -85,11 +85,10 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
         _ transform: (Value?) async throws -> Value?
     ) async throws -> Value? {
         let (name, cache) = (name(of: key), entries.cache)
-        let label = cache.replica.tags.label(
-            try entries.tags(named: tags), staleWindow: entries.options.staleWindow, at: cache.wall)
         var new: Value?
         let revision = EntryRevision(
-            cache: cache, key: name, expiry: expiry, standardExpiry: entries.expiry, label: label)
+            cache: cache, key: name, expiry: expiry, standardExpiry: entries.expiry,
+            tags: try entries.tags(named: tags), staleWindow: entries.options.staleWindow)
         _ = try await revision.carryOut { bytes in
             new = try await transform(bytes.map { try decoded($0, named: name) })
             return try new.map(codec.encode)

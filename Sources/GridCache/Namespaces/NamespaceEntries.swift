@@ -34,7 +34,12 @@ final class NamespaceEntries: Sendable {
         self.expiry = expiry
         state = cache.namespaceStates.state(of: name)
         tag = name.withCacheBytes { TagID(namespace: $0) }
-        prefix = Array(name.utf8) + [UInt8(ascii: ":")]
+        // The first colon ends the name, so that no two namespaces share a key.
+        prefix =
+            name.utf8.flatMap {
+                $0 == UInt8(ascii: ":")
+                    ? Array("%3A".utf8) : $0 == UInt8(ascii: "%") ? Array("%25".utf8) : [$0]
+            } + ":".utf8
         head = SIMD32((prefix + repeatElement(0, count: 32)).prefix(32))
         prefixByteCount = prefix.count
         problems = options.problems(expiring: expiry)
@@ -138,7 +143,7 @@ final class NamespaceEntries: Sendable {
 
     /// Whether an entry has a value that is to be reloaded, although it may be served.
     func isDueForRefresh(_ entry: FoundEntry, at wall: WallTime) -> Bool {
-        guard let expiry = entry.expiry, entry.standing(at: wall) != .absent else { return false }
+        guard let expiry = entry.expiry, entry.standing(at: wall).hasValue else { return false }
         return expiry - options.refreshAhead <= wall
     }
 }

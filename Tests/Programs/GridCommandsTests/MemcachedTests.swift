@@ -21,6 +21,16 @@ struct MemcachedTests {
         harness.sendRaw(lines.map { $0 + "\r\n" }.joined())
     }
 
+    @Test(
+        "Deleting a missing item reaches the primary, which may have lent the key to a loader",
+        arguments: ["delete", "md"])
+    func deletingNothing(command: String) {
+        _ = ask("\(command) a")
+
+        let deletion = EntryUpdate(key: Array("a".utf8), condition: .ifPresent, value: .delete)
+        #expect(harness.requests == [.update(deletion, concern: .one)])
+    }
+
     @Test("Items are stored with their flags, under conditions, and read together")
     func storing() {
         #expect(ask("set a 5 0 3", "one") == "STORED\r\n")

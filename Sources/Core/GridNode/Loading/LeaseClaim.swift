@@ -126,13 +126,8 @@ package struct Lease: Sendable {
         return update
     }
 
-    /// Stores that the origin has no value, until `end`; without one it deletes the entry.
-    package func fill(withAbsenceUntil end: WallTime?) -> EntryUpdate {
-        guard let end else {
-            var update = EntryUpdate(key: key, condition: condition, value: .delete)
-            update.labelling = .leasing
-            return update
-        }
+    /// Stores that the origin has no value, which is believed until `end`.
+    package func fill(withAbsenceUntil end: WallTime) -> EntryUpdate {
         var marked = EntryLabel(tags: label.tags, basis: label.basis)
         marked.mark = .absence(end: end)
         return EntryUpdate(leasing: key, if: condition, nil, behind: marked)
@@ -140,7 +135,11 @@ package struct Lease: Sendable {
 
     /// Passes the turn on, and leaves what was there.
     package var release: EntryUpdate {
-        guard let replaced else { return fill(withAbsenceUntil: nil) }
+        guard let replaced else {
+            var update = EntryUpdate(key: key, condition: condition, value: .delete)
+            update.labelling = .leasing
+            return update
+        }
         var restored = replaced.parsedLabel ?? label
         restored.mark = nil
         return EntryUpdate(leasing: key, if: condition, replaced, behind: restored)
@@ -172,18 +171,23 @@ extension FoundEntry {
         case stale(for: Duration)
         /// The origin had no value a short while ago.
         case absent
+        /// The origin had no value at the last load, which only those believe who have waited for it.
+        case wasAbsent
         /// It says nothing about the value.
         case nothing
 
-        var hasValue: Bool { self != .absent && self != .nothing }
+        package var hasValue: Bool {
+            switch self {
+            case .fresh, .stale: true
+            case .absent, .wasAbsent, .nothing: false
+            }
+        }
     }
-
-    var parsedLabel: EntryLabel? { label.flatMap { EntryLabel(beginning: $0.span) } }
 
     package func standing(at wall: WallTime) -> Standing {
         guard let expiry, expiry <= wall else { return .fresh }
         guard let label = parsedLabel else { return .nothing }
-        if case .absence(let end) = label.mark { return wall < end ? .absent : .nothing }
+        if case .absence(let end) = label.mark { return wall < end ? .absent : .wasAbsent }
         let age = wall.elapsed(since: expiry)
         return expiry != EntryLabel.voidExpiry && age < label.staleWindow ? .stale(for: age) : .nothing
     }

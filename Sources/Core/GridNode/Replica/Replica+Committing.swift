@@ -171,15 +171,12 @@ extension Replica {
     }
 
     /// Makes a write that was stamped here known to everything at this node that follows the key.
-    ///
-    /// `kind` is `nil` for one that changes nothing that a client has seen.
     @inline(__always)
-    func commit(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, as kind: ChangeKind?) {
+    func commit(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, as effect: ChangeEffect) {
         counters.count(.accepted)
         hotCache.hearNews(ofKey: key, version)
-        guard let kind else { return waits.noteChange(ofKey: key) }
-        noteChange(ofKey: key, in: slot)
-        changeLog.note(kind, ofKey: key, in: slot, version, store)
+        if effect.isVisible { noteChange(ofKey: key, in: slot) } else { waits.noteChange(ofKey: key) }
+        if let kind = effect.kind { changeLog.note(kind, ofKey: key, in: slot, version, store) }
     }
 
     /// Tells those at this node who watch the key.

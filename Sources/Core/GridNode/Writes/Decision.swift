@@ -59,7 +59,15 @@ enum Decision: Hashable, Sendable {
     }
 
     var labelling: UpdateRule.Labelling {
-        if case .update(let update) = self { update.labelling } else { .none }
+        switch self {
+        case .update(let update): update.labelling
+        case .transaction(let transaction):
+            transaction.steps.contains {
+                if case .update(let update) = $0 { update.labelling != .none } else { false }
+            }
+                ? .given : .none
+        case .read: .none
+        }
     }
 
     /// Whether it is a read that any owner may answer when the primary does not.

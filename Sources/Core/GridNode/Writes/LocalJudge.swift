@@ -105,7 +105,7 @@ package struct LocalJudge: Sendable {
                 && (!lacksEntry || replica.slots.isAlone)
         }
         guard let version = decision.written else { return isMade }
-        replica.commit(version, ofKey: key, in: slot, as: decision.kind)
+        replica.commit(version, ofKey: key, in: slot, as: decision.effect)
         // Asked after the entry was stored: whoever joins later finds it there.
         guard !replica.slots.isAlone else { return true }
         var write = replica.acceptedWrite(ofKey: key, version: version, in: slot, carried: nil)
@@ -135,14 +135,27 @@ package struct LocalJudge: Sendable {
                     ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
                 readsValue: rule.readsValue, compresses: rule.stores
             ) { held, value in
-                isMade = isPermitted(held == nil && !rule.isBlind && store.hasEvicted(near: fingerprint.slot))
-                return isMade
-                    ? decision.decide(held: held, value: value) { replica.nextVersion(at: wall) } : .none
+                guard let change = change(&decision, of: held, value, in: fingerprint.slot, if: isPermitted)
+                else { return .none }
+                isMade = true
+                return change
             }
         } catch {
             throw OperationFailure(error)
         }
         return isMade
+    }
+
+    /// `nil` when a decision is not permitted.
+    @inline(__always)
+    private func change(
+        _ decision: inout UpdateDecision, of held: EntryMetadata?, _ value: Span<UInt8>?, in slot: KeySlot,
+        if isPermitted: OrderJudge.Permission
+    ) -> EntryChange? {
+        let wall = decision.wall
+        guard isPermitted(held == nil && !decision.rule.isBlind && replica.store.hasEvicted(near: slot))
+        else { return nil }
+        return decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
     }
 
     @inline(never)
@@ -156,9 +169,10 @@ package struct LocalJudge: Sendable {
             try LabelledEntries(of: store).update(
                 forKey: key, fingerprint, at: wall, operand: operand, seesKept: rule.labelling == .leasing
             ) { held, value in
-                isMade = isPermitted(held == nil && !rule.isBlind && store.hasEvicted(near: fingerprint.slot))
-                return isMade
-                    ? decision.decide(held: held, value: value) { replica.nextVersion(at: wall) } : .none
+                guard let change = change(&decision, of: held, value, in: fingerprint.slot, if: isPermitted)
+                else { return .none }
+                isMade = true
+                return change
             }
         } catch {
             throw OperationFailure(error)

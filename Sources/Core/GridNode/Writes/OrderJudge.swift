@@ -162,7 +162,7 @@ struct OrderJudge: Sendable {
         return Ruling(
             answer: answer,
             writes: decision.written.map {
-                [write(of: update.key, $0, delta: decision.delta, step: 0, decision.kind)]
+                [write(of: update.key, $0, delta: decision.delta, step: 0, decision.effect)]
             } ?? [])
     }
 
@@ -197,18 +197,18 @@ struct OrderJudge: Sendable {
         let answers = course.answers(
             failures: failures.dropFirst(looks.count).map { $0.map(OperationFailure.init) })
         guard let answers else { return Ruling(answer: .decided(nil), writes: []) }
-        let writes = course.written.compactMap { step, version, kind -> DecidedWrite? in
+        let writes = course.written.compactMap { step, version, effect -> DecidedWrite? in
             if case .failed = answers[step] { return nil }
-            return write(of: transaction.steps[step].key, version, step: step, kind)
+            return write(of: transaction.steps[step].key, version, step: step, effect)
         }
         return Ruling(answer: .decided(answers), writes: writes)
     }
 
     private func write(
-        of key: [UInt8], _ version: Version, delta: ValueDelta? = nil, step: Int, _ kind: ChangeKind?
+        of key: [UInt8], _ version: Version, delta: ValueDelta? = nil, step: Int, _ effect: ChangeEffect
     ) -> DecidedWrite {
         let slot = KeySlot(of: key.span)
-        replica.commit(version, ofKey: key.span, in: slot, as: kind)
+        replica.commit(version, ofKey: key.span, in: slot, as: effect)
         var write = replica.acceptedWrite(ofKey: key.span, version: version, in: slot, carried: nil)
         write.delta = delta
         return DecidedWrite(step: step, key: key, write: write)

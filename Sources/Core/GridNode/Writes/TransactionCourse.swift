@@ -17,7 +17,7 @@ struct TransactionCourse {
     private var answers: [CacheAnswer]
     private var toldByteCount = 0
     /// The steps that stored a version.
-    private(set) var written: [(step: Int, version: Version, kind: ChangeKind?)] = []
+    private(set) var written: [(step: Int, version: Version, effect: ChangeEffect)] = []
 
     init(
         _ transaction: SlotTransaction, watching absences: WatchedAbsences, at wall: WallTime,
@@ -35,10 +35,7 @@ struct TransactionCourse {
     /// What the store is asked about: first the requirements, then the steps.
     var plannedUpdates: [ShardedStore.PlannedUpdate] {
         transaction.requirements.map { ShardedStore.PlannedUpdate(key: $0.key, readsValue: false) }
-            + transaction.steps.map { step in
-                ShardedStore.PlannedUpdate(
-                    key: step.key, newValue: step.operand, readsValue: step.readsValue, isBlind: step.isBlind)
-            }
+            + transaction.steps.map(\.plannedUpdate)
     }
 
     /// Decides the update with this index; each is asked for once, in their order.
@@ -54,12 +51,12 @@ struct TransactionCourse {
         guard !isDeclined else { return .none }
         let number = index - transaction.requirements.count
         var stamped: Version?
-        let (answer, change, kind) = carryOut(transaction.steps[number], held, value) {
+        let (answer, change, effect) = carryOut(transaction.steps[number], held, value) {
             let version = stamp()
             stamped = version
             return version
         }
-        if let stamped { written.append((number, stamped, kind)) }
+        if let stamped { written.append((number, stamped, effect)) }
         answers[number] = answer
         toldByteCount += answer.valueByteCount
         return change
@@ -76,24 +73,26 @@ struct TransactionCourse {
     /// not done.
     private func carryOut(
         _ step: SlotTransaction.Step, _ held: EntryMetadata?, _ value: Span<UInt8>?, _ stamp: () -> Version
-    ) -> (CacheAnswer, EntryChange, ChangeKind?) {
+    ) -> (CacheAnswer, EntryChange, ChangeEffect) {
         guard toldByteCount < maximumAnswerByteCount || !step.tellsValue else {
             return (
-                .failed(.valueTooLarge(byteCount: toldByteCount, maximum: maximumAnswerByteCount)), .none, nil
+                .failed(.valueTooLarge(byteCount: toldByteCount, maximum: maximumAnswerByteCount)), .none,
+                .unseen
             )
         }
         switch step {
         case .read:
-            guard let held, let value else { return (.missing, .none, nil) }
-            let entry = FoundEntry(
-                value: [UInt8](copying: value), version: held.version, expiry: held.expiry)
-            return (.found(entry), .none, nil)
+            guard let held, let value else { return (.missing, .none, .unseen) }
+            return (.found(FoundEntry(held, value, showsLabel: true)), .none, .unseen)
         case .update(let update):
+            var rule = update.rule
+            // Leases are not taken in transactions.
+            if rule.labelling == .leasing { rule.labelling = .given }
             var decision = UpdateDecision(
-                update.rule, operandByteCount: update.operand.count, at: wall,
+                rule, operandByteCount: update.operand.count, at: wall,
                 maximumValueByteCount: maximumValueByteCount)
             let change = decision.decide(held: held, value: value, stamp: stamp)
-            return (.updated(decision.result), change, decision.kind)
+            return (.updated(decision.result), change, decision.effect)
         }
     }
 
@@ -109,9 +108,16 @@ struct TransactionCourse {
 }
 
 extension SlotTransaction.Step {
-    fileprivate var operand: [UInt8] { if case .update(let update) = self { update.operand } else { [] } }
-
-    fileprivate var isBlind: Bool { if case .update(let update) = self { update.isBlind } else { false } }
+    fileprivate var plannedUpdate: ShardedStore.PlannedUpdate {
+        switch self {
+        case .read(let key):
+            ShardedStore.PlannedUpdate(key: key, labelUse: .reads)
+        case .update(let update):
+            ShardedStore.PlannedUpdate(
+                key: update.key, newValue: update.operand, readsValue: readsValue, isBlind: update.isBlind,
+                labelUse: update.labelling == .none ? .none : .stores)
+        }
+    }
 
     /// Whether the answer may contain a value.
     fileprivate var tellsValue: Bool {

@@ -16,8 +16,7 @@ package struct UpdateDecision {
     private(set) var written: Version?
     /// How that version differs from the one before, if that is little.
     private(set) var delta: ValueDelta?
-    /// What clients see of the change; `nil` for nothing.
-    private(set) var kind: ChangeKind?
+    private(set) var effect = ChangeEffect.unseen
 
     package init(_ rule: UpdateRule, operandByteCount: Int, at wall: WallTime, maximumValueByteCount: Int) {
         self.rule = rule
@@ -33,42 +32,34 @@ package struct UpdateDecision {
         -> EntryChange
     {
         if rule.reportsPrevious, let held, let value {
-            result.previous = previous(held, value)
+            result.previous = FoundEntry(held, value, showsLabel: rule.labelling == .leasing)
         }
         let live = value == nil ? nil : held
         let expiry = newExpiry(replacing: live)
+        let isPast = expiry.map { $0 <= wall } ?? false
         guard isConditionMet(by: live, newExpiry: expiry) else {
-            guard case .ifPresent = rule.condition, case .delete = rule.action,
+            guard case .ifPresent = rule.condition, rule.action == .delete || rule.action == .keep && isPast,
                 !PlantedDefect.skippedTombstone.isPlanted
             else { return .none }
-            // A member that is out of reach may hold the key.
+            // A member that is out of reach may hold the key, or a load of it may be under way.
             let version = stamp()
-            written = version
+            (written, effect) = (version, .deletedNothing)
             return .delete(version: version)
         }
         let change = change(of: live, value, to: expiry, stamp)
         guard let written else { return change }
-        let isPast = expiry.map { $0 <= wall } ?? false
-        if case .delete = change { kind = .deleted } else { kind = isPast ? .deleted : .stored }
+        if case .delete = change {
+            effect = live == nil && rule.condition != .always ? .deletedNothing : .deleted
+        } else {
+            effect = isPast ? .deleted : .stored
+        }
         guard case .none = rule.labelling else {
-            // A lease comes and goes unseen.
-            if kind == .deleted, live?.isLive(at: wall) != true { kind = nil }
+            if effect != .stored, live?.isLive(at: wall) != true { effect = .unseen }
             return change
         }
         guard isPast else { return change }
         delta = nil
         return .delete(version: written)
-    }
-
-    /// A loader is given the label in front of the value.
-    private func previous(_ held: EntryMetadata, _ bytes: Span<UInt8>) -> FoundEntry {
-        let start =
-            rule.labelling == .leasing && held.isLabelled ? EntryLabel.byteCount(beginning: bytes) ?? 0 : 0
-        var entry = FoundEntry(
-            value: [UInt8](copying: bytes.extracting(droppingFirst: start)), version: held.version,
-            expiry: held.expiry)
-        if start > 0 { entry.label = [UInt8](copying: bytes.extracting(first: start)) }
-        return entry
     }
 
     private mutating func change(

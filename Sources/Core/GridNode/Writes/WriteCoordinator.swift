@@ -332,7 +332,9 @@ struct WriteCoordinator: ~Copyable {
             rpc.reply(kind: DataKind.orderAnswer, to: request, on: link, at: now) { $0.write(answer) }
         case .legacyPeer(let link, let request):
             let told: UpdateAnswer =
-                if case .decided(let decided, _) = answer { .decided(decided) } else { .notOwner }
+                if case .decided(let decided, _) = answer { .decided(decided.withoutLabels) } else {
+                    .notOwner
+                }
             rpc.reply(kind: DataKind.updateAnswer, to: request, on: link, at: now) { $0.write(told) }
         }
     }

@@ -15,6 +15,7 @@ private enum AnswerTag {
     /// Of a step of a transaction that reads.
     static let missing: UInt8 = 6
     static let found: UInt8 = 7
+    static let foundWithLabel: UInt8 = 8
 }
 
 extension WireWriter {
@@ -40,8 +41,9 @@ extension WireWriter {
         case .missing:
             write(AnswerTag.missing)
         case .found(let entry):
-            write(AnswerTag.found)
+            write(entry.label == nil ? AnswerTag.found : AnswerTag.foundWithLabel)
             write(entry)
+            if let label = entry.label { writeCountedBytes(label.span) }
         case .decided(nil):
             write(AnswerTag.declined)
         case .decided(let answers?):
@@ -109,15 +111,14 @@ extension WireReader {
         case AnswerTag.skipped, AnswerTag.applied:
             let version = tag == AnswerTag.applied ? try readVersion() : nil
             let form = try readUInt8()
-            var previous = form == 0 ? nil : try readFoundEntry()
-            if form == 2 { previous?.label = [UInt8](copying: try readCountedBytes("label", maximum: 1_024)) }
+            let previous = form == 0 ? nil : try readFoundEntry(hasLabel: form == 2)
             return .updated(UpdateResult(version: version, previous: previous, edit: try readEditOutcome()))
         case AnswerTag.failed:
             return .failed(try readOperationFailure())
         case AnswerTag.missing:
             return .missing
-        case AnswerTag.found:
-            return .found(try readFoundEntry())
+        case AnswerTag.found, AnswerTag.foundWithLabel:
+            return .found(try readFoundEntry(hasLabel: tag == AnswerTag.foundWithLabel))
         default:
             throw .invalidValue(field: "update answer", value: UInt64(tag))
         }
@@ -146,10 +147,12 @@ extension WireReader {
     }
 
     @_lifetime(self: copy self)
-    private mutating func readFoundEntry() throws(WireError) -> FoundEntry {
+    private mutating func readFoundEntry(hasLabel: Bool) throws(WireError) -> FoundEntry {
         let version = try readVersion()
         let expiry = WallTime(milliseconds: try readUInt64())
         let value = [UInt8](copying: try readCountedBytes("value", maximum: Int(UInt32.max)))
-        return FoundEntry(value: value, version: version, expiry: expiry == .maximum ? nil : expiry)
+        var entry = FoundEntry(value: value, version: version, expiry: expiry == .maximum ? nil : expiry)
+        if hasLabel { entry.label = [UInt8](copying: try readCountedBytes("label", maximum: 1_024)) }
+        return entry
     }
 }

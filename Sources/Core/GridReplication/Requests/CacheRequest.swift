@@ -132,6 +132,17 @@ package struct EntryUpdate: Hashable, Sendable {
 
     /// Whether the change can be made without looking at the current entry.
     package var isBlind: Bool { rule.isBlind }
+
+    /// Stores the value and the expiry of `entry`, with its tags.
+    package init(key: [UInt8], condition: Condition, storing entry: FoundEntry) {
+        let expiry = entry.expiry.map { ExpiryChange.at($0) } ?? .never
+        guard var label = entry.parsedLabel else {
+            self.init(key: key, condition: condition, value: .store(entry.value), expiry: expiry)
+            return
+        }
+        label.mark = nil
+        self.init(key: key, condition: condition, value: entry.value, behind: label, expiry: expiry)
+    }
 }
 
 /// The cluster's answer to a ``CacheRequest``.
@@ -160,7 +171,7 @@ package struct FoundEntry: Hashable, Sendable {
     package var isRemoved: Bool
     /// The length of the whole value, if ``value`` is only the part that was asked for.
     package var wholeByteCount: Int?
-    /// The bytes of its ``EntryLabel``, for a loader and for a near copy.
+    /// The bytes of its ``EntryLabel``, for a loader, a near copy, and a change that builds on the entry.
     package var label: [UInt8]?
 
     package init(value: [UInt8], version: Version, expiry: WallTime?, isRemoved: Bool = false) {
@@ -175,6 +186,17 @@ package struct FoundEntry: Hashable, Sendable {
         self.init(value: [UInt8](copying: part), version: outline.version, expiry: outline.expiry)
         if part.count < outline.byteCount { wholeByteCount = outline.byteCount }
     }
+
+    /// Copies an entry; with `showsLabel` the bytes begin with its label, if it has one.
+    package init(_ held: EntryMetadata, _ bytes: Span<UInt8>, showsLabel: Bool) {
+        let start = showsLabel && held.isLabelled ? EntryLabel.byteCount(beginning: bytes) ?? 0 : 0
+        self.init(
+            value: [UInt8](copying: bytes.extracting(droppingFirst: start)), version: held.version,
+            expiry: held.expiry)
+        if start > 0 { label = [UInt8](copying: bytes.extracting(first: start)) }
+    }
+
+    package var parsedLabel: EntryLabel? { label.flatMap { EntryLabel(beginning: $0.span) } }
 }
 
 /// How an ``EntryUpdate`` was decided.
@@ -208,6 +230,17 @@ extension CacheAnswer {
         case .updated(let result): result.previous?.value.count ?? 0
         case .decided(let answers): answers?.reduce(0) { $0 + $1.valueByteCount } ?? 0
         case .missing, .failed: 0
+        }
+    }
+
+    /// The same for a member that knows no labels; only the reads of a transaction tell them unasked.
+    package var withoutLabels: CacheAnswer {
+        switch self {
+        case .found(var entry):
+            entry.label = nil
+            return .found(entry)
+        case .decided(let answers): return .decided(answers?.map(\.withoutLabels))
+        case .updated, .missing, .failed: return self
         }
     }
 }

@@ -31,7 +31,7 @@ struct DigestPeriod: Hashable, BitwiseCopyable {
     /// The period in which an entry ends.
     @inline(__always)
     init(of entry: Entry) {
-        let (wall, expiry) = (entry.timestamp >> 16, entry.expiryMilliseconds)
+        let (wall, expiry) = (entry.timestamp >> 16, entry.endMilliseconds)
         guard !entry.isTombstone, entry.expires, expiry > wall else {
             self = entry.isTombstone || entry.expires ? .over : .never
             return

@@ -5,7 +5,7 @@ import GridVersioning
 extension EntryTable {
     /// Remembers that an entry went before its time.
     mutating func noteEviction(of entry: Entry, at now: WallTime) {
-        if !entry.isLive(at: now), shared.horizon.isPastGrace(entry.version, at: now) { return }
+        if !entry.isKept(at: now), shared.horizon.isPastGrace(entry.version, at: now) { return }
         directory.noteEviction()
         digests.noteEviction(of: entry.timestamp, slotIndex: entry.slotIndex)
     }
@@ -26,7 +26,7 @@ extension EntryTable {
 
     /// Whether the entry is to be named in a comparison as of `cutoff`: no node may have forgotten it before.
     func isRemembered(_ entry: Entry, at cutoff: WallTime) -> Bool {
-        entry.isLive(at: cutoff) || !shared.horizon.isPastGrace(entry.version, at: cutoff)
+        entry.isKept(at: cutoff) || !shared.horizon.isPastGrace(entry.version, at: cutoff)
             || PlantedDefect.digestOfExpired.isPlanted
     }
 }

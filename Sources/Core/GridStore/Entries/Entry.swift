@@ -183,6 +183,16 @@ import Synchronization
     @inline(__always)
     func isExpired(at now: WallTime) -> Bool { expires && endMilliseconds <= now.milliseconds }
 
+    /// Whether the entry is a value that has not expired, or is kept by its label.
+    func isKept(at now: WallTime) -> Bool { isLabelled ? !isExpired(at: now) : isLive(at: now) }
+
+    /// Whether a load of the entry is under way.
+    @inline(__always)
+    func isLeased(at now: WallTime) -> Bool {
+        // The label is read before anything moves.
+        isLabelled && EntryLabel.hasLease(unsafe storedBytes.span, at: now)
+    }
+
     /// Whether the entry may be served.
     @inline(__always)
     func isLive(at now: WallTime) -> Bool { !isTombstone && !hasExpired { $0 <= now } }

@@ -53,7 +53,10 @@ struct Shard: ~Copyable {
                 table.reclaimIfDue()
                 return .applied
             }
-        } else if !metadata.isLive(at: now), table.shared.horizon.isPastGrace(metadata.version, at: now) {
+        } else if !metadata.isLive(at: now), table.shared.horizon.isPastGrace(metadata.version, at: now),
+            !metadata.isLabelled
+                || metadata.expiry.map({ EntryLabel.end(beginning: value, expiringAt: $0) <= now }) == true
+        {
             // Nothing is left that it could supersede. Taking it would let two replicas hand it to and fro.
             return .superseded
         } else if table.shared.fences.covers(metadata.version.timestamp.packed, in: KeySpace(of: key)) {

@@ -27,6 +27,8 @@ package struct EntryLabel: Hashable, Sendable {
 
     /// A load that outlasts its lease may still store its result, unless another has taken over.
     private static var leaseGraceInMilliseconds: UInt64 { 60_000 }
+    /// Those who have waited for a load still find that it had no value.
+    private static var absenceGraceInMilliseconds: UInt64 { 5_000 }
     static var basisOffset: Int { 8 }
     fileprivate static var tagOffset: Int { 16 }
     fileprivate static var markByteCount: Int { 12 }
@@ -109,7 +111,14 @@ package struct EntryLabel: Hashable, Sendable {
         let staleEnd = expiry + word(at: 0, in: label) >> 16
         guard let offset = endOffset(in: label) else { return staleEnd }
         let end = WallTime(milliseconds: word(at: offset, in: label)).milliseconds
-        return max(staleEnd, end + (label[1] == leaseMark ? leaseGraceInMilliseconds : 0))
+        return max(
+            staleEnd, end + (label[1] == leaseMark ? leaseGraceInMilliseconds : absenceGraceInMilliseconds))
+    }
+
+    /// Whether a load of the entry with this label is under way.
+    static func hasLease(_ label: Span<UInt8>, at now: WallTime) -> Bool {
+        guard label[1] == leaseMark, let offset = endOffset(in: label) else { return false }
+        return now.milliseconds < word(at: offset, in: label)
     }
 
     /// Where the end of the mark lies, if there is a mark.

@@ -52,7 +52,9 @@ package struct LabelledEntries {
         try store.compressor.withStoredForm(of: value, behind: label) {
             (stored, encoding) throws(StoreError) in
             try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
-                let change = change(of: store.heldEntry(key, fingerprint), seesKept, at: now, decide)
+                let change = change(
+                    of: store.heldEntry(key, fingerprint), showsLabel: seesKept, readsValue: true, at: now,
+                    decide)
                 _ = try shard.make(
                     change, ofKey: key, fingerprint, value, storedAs: stored, encoding, at: now)
             }
@@ -81,12 +83,14 @@ package struct LabelledEntries {
             of: value, behind: stored.extracting(first: labelByteCount), merge)
     }
 
-    private func change(
-        of held: Entry?, _ seesKept: Bool, at now: WallTime, _ decide: ShardedStore.EntryDecision
+    /// Asks `decide`; with `showsLabel` it is given the label in front of the value, also of an entry that is only kept.
+    func change(
+        of held: Entry?, showsLabel: Bool, readsValue: Bool, at now: WallTime,
+        _ decide: ShardedStore.EntryDecision
     ) -> EntryChange {
         let dictionary = store.settings.dictionary
-        guard seesKept, let held, held.isLabelled, !held.isExpired(at: now), !held.isInvalidated(by: fences)
-        else { return EntryChange(of: held, dictionary, fences, readsValue: true, at: now, decide) }
+        guard showsLabel, let held, held.isLabelled, !held.isExpired(at: now), !held.isInvalidated(by: fences)
+        else { return EntryChange(of: held, dictionary, fences, readsValue: readsValue, at: now, decide) }
         held.noteUse()
         let bytes = held.withStoredEntry(dictionary) { $0.labelAndValue }
         return decide(held.metadata, bytes.span)

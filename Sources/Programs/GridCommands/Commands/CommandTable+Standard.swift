@@ -88,7 +88,7 @@ extension CommandTable {
         .init("strlen", arity: 2, [.readsOnly, .isFast], .string, keys: .one, keyed: countValueBytes),
         .init("tag.invalidate", arity: -2, [.writes, .notInScripts], .keyspace, TagCommands.invalidate),
         .init(
-            "tag.set", arity: -5, [.writes, .needsMemory, .notInScripts], .string, keys: .one, TagCommands.set
+            "tag.set", arity: -5, [.writes, .needsMemory], .string, keys: .one, TagCommands.set
         ),
     ]
 

@@ -35,7 +35,9 @@ extension CommandTable {
                     client.reply.writeInteger(0)
                     return .replied
                 }
-                return .perform(client.store(entry, under: target, condition), then: .isApplied)
+                return .perform(
+                    client.change(EntryUpdate(key: target, condition: condition, storing: entry)),
+                    then: .isApplied)
             }
         }
     }
@@ -88,7 +90,8 @@ extension CommandTable {
                 if condition == .always { writeSuccess(&client.reply) } else { client.reply.writeInteger(0) }
                 return .replied
             }
-            return .proceed([client.store(entry, under: target, condition)]) { answers, client in
+            return .proceed([client.change(EntryUpdate(key: target, condition: condition, storing: entry))]) {
+                answers, client in
                 guard answers[0].update.isApplied else {
                     client.reply.writeInteger(0)
                     return .replied
@@ -164,15 +167,5 @@ extension ClientState {
             throw CommandError("ERR only database 0 is available in cluster mode")
         }
         return keySpace
-    }
-
-    /// Stores a copy of an entry, with its expiry.
-    fileprivate func store(
-        _ entry: FoundEntry, under key: [UInt8], _ condition: EntryUpdate.Condition
-    ) -> CacheRequest {
-        change(
-            EntryUpdate(
-                key: key, condition: condition, value: .store(entry.value),
-                expiry: entry.expiry.map { .at($0) } ?? .never))
     }
 }

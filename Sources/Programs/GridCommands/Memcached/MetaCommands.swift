@@ -74,9 +74,16 @@ extension CommandTable {
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
         let meta = try MetaRequest(request, flagsFrom: 2, to: request.count, known: "bCkOq")
-        let unique: UInt64? = try meta.number("C")
+        guard let unique: UInt64 = try meta.number("C") else {
+            let deletion = EntryUpdate(key: meta.key, condition: .ifPresent, value: .delete)
+            return .proceed([client.change(deletion)]) { answers, client in
+                let isApplied = answers[0].update.isApplied
+                client.write(isApplied ? "HD" : "NF", meta, isUsual: isApplied)
+                return .replied
+            }
+        }
         return MemcachedEdit(key: meta.key) { entry, client in
-            guard let entry, unique == nil || entry.casUnique == unique else {
+            guard let entry, entry.casUnique == unique else {
                 client.write(entry == nil ? "NF" : "EX", meta)
                 return .none
             }

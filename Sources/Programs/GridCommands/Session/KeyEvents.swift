@@ -85,7 +85,7 @@ package final class KeyEvents: Sendable {
         }
         switch update.value {
         case .store: add("set", .string, name.span)
-        case .delete: add("del", .generic, name.span)
+        case .delete: if update.condition != .ifAbsent { add("del", .generic, name.span) }
         case .keep:
             if update.expiry == .never,
                 update.condition == .ifExpiry(.present) || result.previous?.expiry != nil

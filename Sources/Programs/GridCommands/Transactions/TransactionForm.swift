@@ -102,7 +102,6 @@ struct TransactionPlan: Sendable {
             case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key, _):
                 steps.append(.read(key: key))
             case .update(let update, _):
-                guard update.labelling == .none else { return .isAboutMore }
                 steps.append(.update(update))
             case .transaction: return .dependsOnEntries
             }

@@ -80,7 +80,12 @@ struct Workspace: Sendable {
             missingKeys.insert(update.key)
             return nil
         }
-        let (rule, operand, current) = (update.rule, update.operand, copies[index].current)
+        let (rule, current) = (update.rule, copies[index].current)
+        var (operand, label) = (update.operand, [UInt8]?.none)
+        if rule.labelling != .none, let byteCount = EntryLabel.byteCount(beginning: operand.span) {
+            label = Array(operand[..<byteCount])
+            operand.removeFirst(byteCount)
+        }
         if !copies[index].isChanged, !rule.isBlind { copies[index].isRead = true }
         changeCount += 1
         // It differs from every other version here, and that is all that matters.
@@ -91,15 +96,19 @@ struct Workspace: Sendable {
         let held = current.map { EntryMetadata(version: $0.version, expiry: $0.expiry) }
         let change = decision.decide(held: held, value: current?.value.span) { version }
         copies[index].apply(change, newValue: operand)
+        if label != nil, decision.result.isApplied {
+            // Only an entry with a label is stored although it has expired.
+            let isPast = copies[index].current?.expiry.map { $0 <= now } ?? false
+            if isPast { copies[index].current = nil } else { copies[index].current?.label = label }
+        }
         return .updated(decision.result)
     }
 
     /// What an owner has to do for a workspace of one key: an update that is not applied if somebody else has changed what was read.
     var singleChange: EntryUpdate? {
         guard var update = copies[0].change(ofKey: keys[0]) else { return nil }
-        if copies[0].isRead {
-            update.condition = copies[0].original.map { .ifVersion($0.version) } ?? .ifAbsent
-        }
+        update.condition =
+            copies[0].isRead ? copies[0].original.map { .ifVersion($0.version) } ?? .ifAbsent : .always
         return update
     }
 
@@ -123,9 +132,12 @@ struct Workspace: Sendable {
 
 extension Workspace.Copy {
     fileprivate mutating func apply(_ change: EntryChange, newValue: [UInt8]) {
+        var label = current?.label
         switch change {
         case .none: return
-        case .store(let version, let expiry), .swap(let version, let expiry):
+        case .store(let version, let expiry):
+            (current, label) = (FoundEntry(value: newValue, version: version, expiry: expiry), nil)
+        case .swap(let version, let expiry):
             current = FoundEntry(value: newValue, version: version, expiry: expiry)
         case .rewrite(let value, let version, let expiry):
             current = FoundEntry(value: value, version: version, expiry: expiry)
@@ -141,17 +153,23 @@ extension Workspace.Copy {
             current?.expiry = expiry
         case .delete: current = nil
         }
+        if label != nil { current?.label = label }
         isChanged = true
     }
 
     /// The update that makes the original what the copy is now.
     fileprivate func change(ofKey key: [UInt8]) -> EntryUpdate? {
-        guard isChanged, original != nil || current != nil else { return nil }
-        guard let current else { return EntryUpdate(key: key, value: .delete) }
-        // With this condition a value that was made from the original keeps its tags.
-        let condition = isRead ? original.map { EntryUpdate.Condition.ifVersion($0.version) } : nil
+        guard isChanged else { return nil }
+        // Also without an original, because a load of the key may be under way.
+        guard let current else {
+            return EntryUpdate(key: key, condition: original == nil ? .ifPresent : .always, value: .delete)
+        }
+        guard current.label == nil, original?.label != nil else {
+            return EntryUpdate(key: key, condition: .always, storing: current)
+        }
+        // A store that is conditional on the version would keep the tags.
         return EntryUpdate(
-            key: key, condition: condition ?? .always, value: .store(current.value),
+            key: key, value: current.value, behind: EntryLabel(tags: []),
             expiry: current.expiry.map { .at($0) } ?? .never)
     }
 }
