@@ -43,6 +43,7 @@ package final class ChangeLog: Sendable {
     private static let maximumByteCount = 16 << 20
     private static let maximumPageByteCount = 256 << 10
 
+    private let audience: Audience
     private let clock: HybridLogicalClock
     private let origin: OriginTag
     /// A 32nd of the memory limit, up to ``maximumByteCount``.
@@ -54,7 +55,8 @@ package final class ChangeLog: Sendable {
     /// Held while interests come or go.
     private let observesEnds = Locked(false)
 
-    init(clock: HybridLogicalClock, origin: OriginTag, memoryLimitInBytes: Int) {
+    init(for audience: Audience, clock: HybridLogicalClock, origin: OriginTag, memoryLimitInBytes: Int) {
+        self.audience = audience
         self.clock = clock
         self.origin = origin
         capacityInBytes = min(memoryLimitInBytes / 32, Self.maximumByteCount)
@@ -73,14 +75,11 @@ package final class ChangeLog: Sendable {
     // MARK: Logging
 
     /// Takes note of a change that was stamped here.
-    @inline(__always)
     func note(
         _ kind: ChangeKind, ofKey key: Span<UInt8>, in slot: KeySlot, _ version: Version,
-        _ store: @autoclosure () -> ShardedStore
+        _ store: ShardedStore
     ) {
-        if _slowPath(lengths.load(ordering: .acquiring) != 0) {
-            log(kind, ofKey: key, in: slot, version, store())
-        }
+        if lengths.load(ordering: .acquiring) != 0 { log(kind, ofKey: key, in: slot, version, store) }
     }
 
     /// Changes of any key may not reach the watchers.
@@ -221,6 +220,7 @@ package final class ChangeLog: Sendable {
         at wall: WallTime
     ) -> [HybridTimestamp?] {
         guard !registrations.isEmpty else { return [] }
+        audience.join()
         return observesEnds.withLock { isObserving in
             if !exchange(&isObserving, with: true) {
                 LabelledEntries(of: store).observeEnds { [self] key, version, isInvalidated in

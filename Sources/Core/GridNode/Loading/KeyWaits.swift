@@ -26,10 +26,14 @@ package final class KeyWaits: Sendable {
     }
 
     private let waits = FilteredTable<[Wait]>()
+    private let audience: Audience
+
+    init(for audience: Audience) { self.audience = audience }
 
     /// From now on `wake` is called, on any thread; it must not change anything itself.
     package func add(for key: [UInt8], tags: [TagID], wake: @escaping @Sendable (Cause) -> Void) -> Wait {
         let wait = Wait(hash: HotCache.hash(of: key.span), tags: tags, wake: wake)
+        audience.join()
         waits.update(wait.hash) { $0 = ($0 ?? []) + [wait] }
         return wait
     }

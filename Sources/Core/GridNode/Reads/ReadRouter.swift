@@ -94,7 +94,8 @@ struct ReadRouter {
     ) -> CacheAnswer? {
         let (key, floor) = (query.key, query.floor)
         guard ownership.owns(slot) else {
-            return isPlain ? replica.nearCopy(ofKey: key.span, at: now.wall).map { .found($0) } : nil
+            return isPlain && replica.hotCache.isEnabled
+                ? replica.nearCopy(ofKey: key.span, at: now.wall).map { .found($0) } : nil
         }
         guard query.level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 else { return nil }
         switch replica.localAnswer(forKey: key.span, part: query.part, at: now.wall) {

@@ -22,14 +22,17 @@ package final class ChangeWatch: Sendable {
     }
 
     private let subscriptions = Locked<[Subscription]>([])
-    /// Most nodes watch nothing, and a write then pays for one look.
     private let isActive = Atomic(false)
+    private let audience: Audience
+
+    init(for audience: Audience) { self.audience = audience }
 
     var isWatching: Bool { isActive.load(ordering: .acquiring) }
 
     /// From now on `observer` is called, on the thread that has made a change known, and must not change anything itself.
     package func subscribe(_ observer: @escaping @Sendable (Change) -> Void) -> Subscription {
         let subscription = Subscription(observer)
+        audience.join()
         update { $0.append(subscription) }
         return subscription
     }

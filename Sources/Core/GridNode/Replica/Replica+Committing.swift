@@ -174,6 +174,13 @@ extension Replica {
     @inline(__always)
     func commit(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, as effect: ChangeEffect) {
         counters.count(.accepted)
+        if _slowPath(audience.exists) { tellAudience(of: version, ofKey: key, in: slot, effect) }
+    }
+
+    @inline(never)
+    private func tellAudience(
+        of version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, _ effect: ChangeEffect
+    ) {
         hotCache.hearNews(ofKey: key, version)
         if effect.isVisible { noteChange(ofKey: key, in: slot) } else { waits.noteChange(ofKey: key) }
         if let kind = effect.kind { changeLog.note(kind, ofKey: key, in: slot, version, store) }
@@ -182,6 +189,7 @@ extension Replica {
     /// Tells those at this node who watch the key.
     @inline(__always)
     func noteChange(ofKey key: Span<UInt8>, in slot: KeySlot) {
+        guard _slowPath(audience.exists) else { return }
         changeWatch.noteChange(ofKey: key)
         watchedAbsences.noteChange(ofKey: key, in: slot)
         waits.noteChange(ofKey: key)

@@ -93,17 +93,20 @@ extension Replica {
 
     /// What a user is told of an entry of `key` that an owner holds.
     func answer(from form: StoredForm, ofKey key: Span<UInt8>, at wall: WallTime) -> CacheAnswer {
-        guard form.metadata.isLive(at: wall), !store.isFlushed(form.metadata.version, ofKey: key),
-            !form.metadata.isLabelled || form.label.map(tags.fences.covers) == false
-        else {
+        guard form.metadata.isLive(at: wall), !store.isFlushed(form.metadata.version, ofKey: key) else {
             return .missing
+        }
+        var label: [UInt8]?
+        if case .labelled = form.metadata.encoding {
+            guard let parsed = form.label, !tags.fences.covers(parsed) else { return .missing }
+            label = parsed.bytes
         }
         let maximum = store.configuration.maximumValueByteCount
         guard let value = form.value(maximumByteCount: maximum) else {
             return .failed(.valueTooLarge(byteCount: form.bytes.count, maximum: maximum))
         }
         var entry = FoundEntry(value: value, version: form.metadata.version, expiry: form.metadata.expiry)
-        if form.metadata.isLabelled { entry.label = form.label?.bytes }
+        if label != nil { entry.label = label }
         return .found(entry)
     }
 

@@ -24,10 +24,11 @@ package final class Replica: Sendable {
     package let hotCache: HotCache
     let copyHolders = CopyHolders()
     /// What changes, for those who keep copies outside of the cluster.
-    package let changeWatch = ChangeWatch()
-    package let waits = KeyWaits()
+    package let changeWatch: ChangeWatch
+    package let waits: KeyWaits
     package let tags: TagKeeper
     package let changeLog: ChangeLog
+    let audience = Audience()
 
     package let slots = SlotTable()
     let origin: OriginTag
@@ -63,16 +64,19 @@ package final class Replica: Sendable {
         self.readsFromPrimary = readsFromPrimary
         readable = readsFromPrimary ? primacy.confirmed : slots.owned
         origin = OriginTag(of: node)
+        (changeWatch, waits) = (ChangeWatch(for: audience), KeyWaits(for: audience))
         tags = TagKeeper(store: store, clock: clock, waits: waits, changeWatch: changeWatch)
-        changeLog = ChangeLog(clock: clock, origin: origin, memoryLimitInBytes: store.memoryLimitInBytes)
+        changeLog = ChangeLog(
+            for: audience, clock: clock, origin: origin, memoryLimitInBytes: store.memoryLimitInBytes)
         kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
+        if hotCache.isEnabled { audience.join() }
     }
 
     /// What every request may retain, on whichever thread.
     package var sharedObjects: [AnyObject] {
         [self, clock, clusterTime, stalls, hotCache, copyHolders, changeWatch, primacy, primacy.confirmed]
             + [slots.owned, recentWrites, watchedAbsences, counters, backPressure, kinship, waits, changeLog]
-            + store.sharedObjects
+            + [audience] + store.sharedObjects
     }
 
     /// The ownership that was published last.

@@ -87,6 +87,7 @@ struct OrderJudge: Sendable {
     /// The stamp of the key's absence; `nil` when it has a live entry, whose version serves instead.
     private func watchAbsence(of key: [UInt8], in slot: KeySlot, at wall: WallTime) -> HybridTimestamp? {
         guard store.metadata(forKey: key.span, in: slot)?.isLive(at: wall) != true else { return nil }
+        replica.audience.join()
         return replica.watchedAbsences.watch(key, in: slot, now: replica.clock.stamp(at: wall))
     }
 

@@ -42,12 +42,17 @@ extension WireWriter {
         write(metadata.version.origin.rawValue)
         var flags: UInt8 = metadata.isTombstone ? EntryFlags.tombstone : 0
         if metadata.expiry != nil { flags |= EntryFlags.expires }
-        if metadata.encoding != .raw { flags |= EntryFlags.compressed }
-        if metadata.isLabelled { flags |= EntryFlags.extended }
+        switch metadata.encoding {
+        case .raw: break
+        case .lz4: flags |= EntryFlags.compressed
+        case .labelled: flags |= EntryFlags.compressed | EntryFlags.extended
+        }
         write(flags)
         if let expiry = metadata.expiry { write(expiry.milliseconds) }
-        if metadata.encoding != .raw { writeCount(metadata.valueByteCount(storedByteCount: stored.count)) }
-        if metadata.isLabelled {
+        if flags & EntryFlags.compressed != 0 {
+            writeCount(metadata.valueByteCount(storedByteCount: stored.count))
+        }
+        if flags & EntryFlags.extended != 0 {
             let area = [EntryFlags.labelField, 0]
             writeCountedBytes(area.span)
         }

@@ -22,7 +22,7 @@ package struct StoredForm: Hashable, Sendable {
     ///
     /// Bytes that are not compressed are shared and not copied.
     package func value(maximumByteCount: Int) -> [UInt8]? {
-        guard metadata.encoding != .raw else { return bytes.count <= maximumByteCount ? bytes : nil }
+        if case .raw = metadata.encoding { return bytes.count <= maximumByteCount ? bytes : nil }
         return metadata.encoding.expanded(bytes.span, maximumByteCount: maximumByteCount)
     }
 

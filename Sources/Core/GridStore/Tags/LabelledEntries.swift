@@ -111,6 +111,8 @@ extension Entry {
         _ body: (EntryMetadata, Span<UInt8>) -> Void
     ) {
         guard !isInvalidated(by: fences()) else { return body(.tombstone(version: version), Span()) }
+        // The caller keeps the entry in place.
+        guard isCompressed else { return body(metadata, unsafe storedBytes.span) }
         withStoredEntry(dictionary) { $0.withPortableForm(body) }
     }
 }

@@ -11,8 +11,9 @@ import GridVersioning
 /// the same; see ``Rehearsal``.
 struct Workspace: Sendable {
     fileprivate struct Copy: Sendable {
-        /// The entry at the owner.
-        let original: FoundEntry?
+        /// The version of the entry at the owner.
+        let original: Version?
+        let wasLabelled: Bool
         /// What the commands made of it.
         var current: FoundEntry?
         /// Whether a command depended on the original.
@@ -36,7 +37,10 @@ struct Workspace: Sendable {
         now = client.now
         maximumValueByteCount = client.configuration.limits.maximumBulkByteCount
         self.keys = keys
-        copies = answers.map { Copy(original: $0.entry, current: $0.entry) }
+        copies = answers.map { answer in
+            let entry = answer.entry
+            return Copy(original: entry?.version, wasLabelled: entry?.label != nil, current: entry)
+        }
         if keys.count > 8 { for index in keys.indices { indices[keys[index]] = index } }
     }
 
@@ -108,7 +112,7 @@ struct Workspace: Sendable {
     var singleChange: EntryUpdate? {
         guard var update = copies[0].change(ofKey: keys[0]) else { return nil }
         update.condition =
-            copies[0].isRead ? copies[0].original.map { .ifVersion($0.version) } ?? .ifAbsent : .always
+            copies[0].isRead ? copies[0].original.map { .ifVersion($0) } ?? .ifAbsent : .always
         return update
     }
 
@@ -124,7 +128,7 @@ struct Workspace: Sendable {
         let watchedKeys = Set(watched.map(\.key))
         let requirements = sorted.filter { $0.value.isRead && !watchedKeys.contains($0.key) }.map {
             key, copy in
-            SlotTransaction.Requirement(key: key, version: copy.original?.version)
+            SlotTransaction.Requirement(key: key, version: copy.original)
         }
         return SlotTransaction(requiring: watched + requirements, steps: steps)
     }
@@ -164,7 +168,7 @@ extension Workspace.Copy {
         guard let current else {
             return EntryUpdate(key: key, condition: original == nil ? .ifPresent : .always, value: .delete)
         }
-        guard current.label == nil, original?.label != nil else {
+        guard current.label == nil, wasLabelled else {
             return EntryUpdate(key: key, condition: .always, storing: current)
         }
         // A store that is conditional on the version would keep the tags.
