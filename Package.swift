@@ -72,6 +72,24 @@ let core: [Target] = [
         ], [lifetimes]),
 ]
 
+/// Snapshots: their format and protocol, which touch no operating system, and the places where they are kept.
+let snapshots: [Target] = [
+    module(
+        "Sources/Snapshots", "GridSnapshot",
+        [
+            "GridCollections", "GridDeterminism", "GridIdentity", "GridLink", "GridNode", "GridReplication",
+            "GridStore",
+            "GridVersioning", "GridWire",
+        ], [lifetimes]),
+    module("Sources/Snapshots", "GridFolder", ["GridSnapshot"]),
+    .systemLibrary(
+        name: "CExpat", path: "Sources/Snapshots/CExpat", pkgConfig: "expat",
+        providers: [.apt(["libexpat1-dev"]), .brew(["expat"])]),
+    module(
+        "Sources/Snapshots", "GridS3",
+        ["CExpat", "GridFolder", "GridHTTPClient", "GridIdentity", "GridSnapshot"]),
+]
+
 let runtime: [Target] = [
     .systemLibrary(
         name: "CUV", path: "Sources/Runtime/CUV", pkgConfig: "libuv",
@@ -106,8 +124,8 @@ let runtime: [Target] = [
         "Sources/Runtime", "GridDriver",
         [
             "GridCollections", "GridDeterminism", "GridIdentity", "GridLink", "GridMembership", "GridNode",
-            "GridPlacement", "GridReplication", "GridRuntime", "GridStore", "GridTLS", "GridTransport",
-            "GridVersioning",
+            "GridPlacement", "GridReplication", "GridRuntime", "GridSnapshot", "GridStore", "GridTLS",
+            "GridTransport", "GridVersioning",
         ]),
 ]
 
@@ -115,9 +133,9 @@ let library: [Target] = [
     module(
         "Sources", "GridCache",
         [
-            "GridCollections", "GridDeterminism", "GridDriver", "GridIdentity", "GridLink", "GridMembership",
-            "GridNode", "GridPlacement", "GridReplication", "GridRuntime", "GridStore", "GridTLS",
-            "GridTransport", "GridVersioning", quic,
+            "GridCollections", "GridDeterminism", "GridDriver", "GridFolder", "GridIdentity", "GridLink",
+            "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridRuntime", "GridSnapshot",
+            "GridStore", "GridTLS", "GridTransport", "GridVersioning", quic,
         ])
 ]
 
@@ -142,7 +160,7 @@ let programs: [Target] = [
         "Sources/Programs", "GridConfiguration",
         [
             "GridCommandLine", "GridDocument", "GridIdentity", "GridMembership", "GridNode", "GridPlacement",
-            "GridReplication", "GridStore",
+            "GridReplication", "GridSnapshot", "GridStore",
         ]),
     .systemLibrary(
         name: "CLua", path: "Sources/Programs/CLua", pkgConfig: "lua5.1",
@@ -160,8 +178,8 @@ let programs: [Target] = [
         "Sources/Programs", "GridSidecar",
         [
             "GridCollections", "GridCommands", "GridDeterminism", "GridDriver", "GridIdentity", "GridLink",
-            "GridMembership", "GridNode", "GridReplication", "GridRuntime", "GridStore", "GridTLS",
-            "GridVersioning",
+            "GridMembership", "GridNode", "GridReplication", "GridRuntime", "GridSnapshot", "GridStore",
+            "GridTLS", "GridVersioning",
         ], [lifetimes]),
     .systemLibrary(
         name: "CCURL", path: "Sources/Programs/CCURL", pkgConfig: "libcurl",
@@ -186,10 +204,9 @@ let programs: [Target] = [
         "Sources/Programs", "GridAdmin",
         [
             "CMicroHTTPD", "GridCache", "GridCollections", "GridConfiguration", "GridDeterminism",
-            "GridDocument", "GridDriver",
-            "GridHTTPClient",
-            "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication", "GridRuntime",
-            "GridSidecar", "GridTLS", "GridTransport",
+            "GridDocument", "GridDriver", "GridHTTPClient", "GridIdentity", "GridLink", "GridMembership",
+            "GridNode", "GridReplication", "GridRuntime", "GridSidecar", "GridSnapshot", "GridTLS",
+            "GridTransport",
             .target(name: "GridHTTP3", condition: .when(traits: ["QUIC"])),
         ], resources: dashboardParts.map { .embedInCode("Page/\($0)") }),
     module(
@@ -201,19 +218,21 @@ let programs: [Target] = [
             "GridAdmin", "GridCache", "GridCollections", "GridConfiguration", "GridDriver", "GridIdentity",
             "GridRuntime",
         ]),
+    module("Sources", "GridCacheS3", ["GridCache", "GridS3", "GridSnapshot"]),
     .executableTarget(
         name: "gridcached",
         dependencies: [
-            "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCollections", "GridCommandLine",
-            "GridCommands", "GridConfiguration", "GridDeterminism", "GridDocument", "GridDriver",
-            "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication", "GridRuntime",
-            "GridSidecar", "GridTLS", "GridTransport", "GridYAML",
+            "GridAdmin", "GridCache", "GridCacheConfiguration", "GridCacheS3", "GridCollections",
+            "GridCommandLine", "GridCommands", "GridConfiguration", "GridDeterminism", "GridDocument",
+            "GridDriver", "GridIdentity", "GridLink", "GridMembership", "GridNode", "GridReplication",
+            "GridRuntime", "GridSidecar", "GridSnapshot", "GridTLS", "GridTransport", "GridYAML",
         ], path: "Sources/Programs/gridcached", swiftSettings: memorySafe),
     .executableTarget(
         name: "gridctl",
         dependencies: [
             "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridHTTPClient", "GridIdentity", "GridRuntime", "GridTLS", "GridYAML",
+            "GridFolder", "GridHTTPClient", "GridIdentity", "GridRuntime", "GridS3", "GridSnapshot",
+            "GridStore", "GridTLS", "GridVersioning", "GridYAML",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),
 ]
@@ -404,6 +423,7 @@ let package = Package(
         .library(name: "GridCache", targets: ["GridCache"]),
         .library(name: "GridCacheConfiguration", targets: ["GridCacheConfiguration"]),
         .library(name: "GridCacheOperations", targets: ["GridCacheOperations"]),
+        .library(name: "GridCacheS3", targets: ["GridCacheS3"]),
         .library(name: "GridCacheTesting", targets: ["GridCacheTesting"]),
         .executable(name: "gridcached", targets: ["gridcached"]),
         .executable(name: "gridctl", targets: ["gridctl"]),
@@ -418,6 +438,8 @@ let package = Package(
                 "Members can be connected by QUIC, which needs ngtcp2 and GnuTLS; gridcached serves HTTP/3, "
                 + "which also needs nghttp3."),
     ],
-    targets: foundations + core + runtime + library + programs + simulator + benchmarks + libraryForTests
-        + examples + testing
+    targets: [
+        foundations, core, snapshots, runtime, library, programs, simulator, benchmarks, libraryForTests,
+        examples, testing,
+    ].flatMap { $0 }
 )

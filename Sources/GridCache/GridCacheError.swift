@@ -49,6 +49,8 @@ public enum GridCacheError: Error, Hashable, Sendable {
     case tooManyWatchers(maximum: Int)
     /// These members run a release without tags, leases and change feeds. Nothing changed.
     case needsUpgrade(members: [String])
+    /// No snapshot was saved; the text says why. Earlier ones are unharmed.
+    case snapshotFailed(String)
 
     init(_ failure: OperationFailure) {
         switch failure {

@@ -25,6 +25,7 @@ extension GridCache.Options {
         memberSettings = configuration.memberSettings
         writeConcern = .init(configuration.replication.writeConcern)
         readLevel = .init(configuration.replication.readLevel)
+        snapshots = SnapshotOptions(configuration.snapshot)
     }
 
     /// What members prove to one another.
@@ -36,5 +37,16 @@ extension GridCache.Options {
                 authoritiesFile: network.authoritiesFile)
         }
         return network.secretFile.isEmpty ? .none : .sharedSecret(file: network.secretFile)
+    }
+}
+
+extension SnapshotOptions {
+    fileprivate init(_ settings: SidecarConfiguration.Snapshot) {
+        self.init()
+        (url, sourceURL, sourceID) = (settings.url, settings.sourceURL, settings.sourceID)
+        (interval, maximumAge, keptCount) = (settings.interval, settings.maximumAge, settings.keptCount)
+        (bytesPerSecond, shutdownTimeout) = (settings.mebibytesPerSecond << 20, settings.shutdownTimeout)
+        (endpoint, region) = (settings.endpoint, settings.region)
+        (usesPathStyle, credentialsFile) = (settings.usesPathStyle, settings.credentialsFile)
     }
 }

@@ -28,9 +28,12 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
 
     /// Not a capability: the member wants no slots, which a weight on the wire cannot say, being at least 1.
     package static let ownsNothing = Capabilities(rawValue: 256)
+    /// Questions about snapshots.
+    package static let snapshots = Capabilities(rawValue: 512)
 
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .bundles, .deltas, .labels,
+        .snapshots,
     ]
 }

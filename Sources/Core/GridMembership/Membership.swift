@@ -99,6 +99,13 @@ package struct Membership: ~Copyable {
         context.finish(into: &effects)
     }
 
+    /// Replaces the seeds that were discovered; returns whether that has changed them.
+    package mutating func use(discoveredSeeds addresses: [NodeAddress], at now: Instant) -> Bool {
+        guard !isLeaving else { return false }
+        context.now = now
+        return seeds.use(discovered: Array(addresses.prefix(Self.maximumSeedCount)), &context)
+    }
+
     /// The seeds at which no member has ever been known: where one runs, it has a cluster of its own.
     ///
     /// A host name that stands for nobody else does not count.

@@ -269,7 +269,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         let id = SurveyID(rawValue: nextNumber)
         nextNumber += 1
         do throws(OperationFailure) {
-            try queries.checkCapacity()
+            try queries.checkCapacity(for: survey)
             switch survey {
             case .flush(let space): fences.begin(id, of: space, over: &rpc, at: now)
             case .invalidate(let tags):
@@ -278,7 +278,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 invalidations.begin(id, of: tags, over: &rpc, at: now)
                 fenceExchange.claim(at: now)
             case .changes(let question): try changes.begin(id, question, over: &rpc, at: now)
-            case .list, .count, .draw, .clientAddresses, .custody:
+            case .list, .count, .draw, .clientAddresses, .custody, .snapshots:
                 queries.begin(id, survey, over: &rpc, at: now)
             }
             rpc.flush()

@@ -36,6 +36,9 @@ extension ShardedStore {
         shared.horizon.agingLimit = stamp?.packed ?? .max
     }
 
+    /// Keeps every tombstone while that `isNeeded`, because entries of any age may still be merged.
+    package func keepAllDeletions(_ isNeeded: Bool) { shared.horizon.suspend(isNeeded) }
+
     /// Forgets every entry, tombstones included, and gives the memory back.
     package func removeAll() {
         for shard in shards { shard.withLock { $0.removeAll() } }

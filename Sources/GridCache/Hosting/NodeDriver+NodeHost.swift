@@ -3,6 +3,7 @@ package import GridDriver
 internal import GridNode
 internal import GridReplication
 internal import GridRuntime
+internal import GridSnapshot
 
 extension NodeDriver: NodeHost {
     package var clock: MemberClock { .system }
@@ -48,6 +49,9 @@ extension GridCache.Options {
     package func completeConfiguration() throws(GridCacheError) -> RuntimeConfiguration {
         var configuration = try runtimeConfiguration()
         configuration.carrier = try carrier(with: credentials(for: configuration.node.identity))
+        configuration.snapshots = try snapshots.configuration()
+        configuration.snapshots?.minimumMemberCount = minimumInitialMemberCount
+        configuration.snapshots?.isGuest = weight == 0
         return configuration
     }
 }

@@ -4,6 +4,7 @@ package import GridLink
 package import GridMembership
 package import GridNode
 package import GridReplication
+package import GridSnapshot
 package import GridTLS
 package import GridVersioning
 
@@ -21,6 +22,7 @@ package protocol NodeHost: AnyObject, Sendable {
     var isStopped: Bool { get }
     /// Why the node does not listen although it was started, in a sentence.
     var listeningProblem: String? { get }
+    var snapshots: SnapshotService? { get }
 
     /// Has `observer` called with everything that changes among the members from now on.
     func observeMembers(_ observer: @escaping @Sendable (MemberChange) -> Void)
@@ -87,6 +89,9 @@ extension NodeHost {
         await waitForNews(alarm)
         cancel()
     }
+
+    /// Where no disk is, nothing is saved.
+    package var snapshots: SnapshotService? { nil }
 
     /// Where no network is, nobody proves anything.
     package func reloadCredentials() throws(CredentialProblem) {}

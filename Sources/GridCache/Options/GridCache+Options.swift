@@ -117,6 +117,8 @@ extension GridCache {
         /// While all members are present, tombstones are collected within a minute, or within 15 minutes of
         /// a membership change.
         public var tombstoneGracePeriod = Duration.seconds(86_400)
+        /// Where the cluster saves its entries for its next start; by default nowhere.
+        public var snapshots = SnapshotOptions()
 
         // MARK: Failure detection
 

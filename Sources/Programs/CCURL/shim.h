@@ -14,6 +14,14 @@ struct cgrid_curl_answer {
     char problem[CURL_ERROR_SIZE];
 };
 
+// How long a call may take.
+struct cgrid_curl_patience {
+    // For the whole call, in milliseconds; 0 for none.
+    long timeout;
+    // After how many seconds of silence a call without a timeout ends.
+    long silence;
+};
+
 // Whether a URL leads to this machine, which a proxy would take for its own.
 static inline int cgrid_curl_is_local(const char *url) {
     CURLU *parts = curl_url();
@@ -33,12 +41,13 @@ static inline int cgrid_curl_is_local(const char *url) {
     return is_local;
 }
 
-// Sends a request and waits for the answer, at most `timeout` milliseconds; follows no redirection.
+// Sends a request and waits for the answer; follows no redirection.
 //
 // A request with a `body` of no bytes says so; one without a body has a null pointer. `receive` is called with `context` as
-// its last argument.
+// its last argument. A request with a `scope`, such as "aws:amz:us-east-1:s3", gets an AWS Signature Version 4.
 static inline CURLcode cgrid_curl_exchange(
-    const char *method, const char *url, struct curl_slist *fields, const void *body, size_t length, long timeout,
+    const char *method, const char *url, struct curl_slist *fields, const void *body, size_t length,
+    struct cgrid_curl_patience patience, const char *scope, const char *key_id, const char *secret,
     size_t (*receive)(char *, size_t, size_t, void *), void *context, struct cgrid_curl_answer *answer) {
     CURL *transfer = curl_easy_init();
     if (!transfer) return CURLE_FAILED_INIT;
@@ -53,10 +62,16 @@ static inline CURLcode cgrid_curl_exchange(
     // A file or a mail is not what an address may stand for.
     curl_easy_setopt(transfer, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(transfer, CURLOPT_HTTPHEADER, fields);
-    curl_easy_setopt(transfer, CURLOPT_TIMEOUT_MS, timeout);
-    if (!timeout) {
+    curl_easy_setopt(transfer, CURLOPT_TIMEOUT_MS, patience.timeout);
+    if (!patience.timeout) {
+        curl_easy_setopt(transfer, CURLOPT_CONNECTTIMEOUT, patience.silence);
         curl_easy_setopt(transfer, CURLOPT_LOW_SPEED_LIMIT, 1L);
-        curl_easy_setopt(transfer, CURLOPT_LOW_SPEED_TIME, 60L);
+        curl_easy_setopt(transfer, CURLOPT_LOW_SPEED_TIME, patience.silence);
+    }
+    if (*scope) {
+        curl_easy_setopt(transfer, CURLOPT_AWS_SIGV4, scope);
+        curl_easy_setopt(transfer, CURLOPT_USERNAME, key_id);
+        curl_easy_setopt(transfer, CURLOPT_PASSWORD, secret);
     }
     curl_easy_setopt(transfer, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(transfer, CURLOPT_ERRORBUFFER, answer->problem);

@@ -11,6 +11,7 @@ package struct SidecarConfiguration: Hashable, Sendable {
     package var replication = Replication()
     package var network = Network()
     package var storage = Storage()
+    package var snapshot = Snapshot()
     package var log = Log()
     package var resp = RESP()
     package var http = HTTP()
@@ -125,6 +126,25 @@ extension SidecarConfiguration {
 
         package var memoryLimitInBytes: Int { memoryLimitInMebibytes << 20 }
         package var maximumValueByteCount: Int { maximumValueInMebibytes << 20 }
+    }
+
+    /// Where and when the cluster saves its entries; texts are empty where nothing is set.
+    package struct Snapshot: Hashable, Sendable {
+        package var url = ""
+        package var interval: Duration? = .seconds(300)
+        /// The setting `snapshot.max_age`.
+        package var maximumAge = Duration.seconds(900)
+        /// The setting `snapshot.keep`.
+        package var keptCount = 2
+        package var mebibytesPerSecond = 64
+        package var shutdownTimeout = Duration.seconds(60)
+        package var sourceURL = ""
+        package var sourceID = ""
+        package var endpoint = ""
+        package var region = ""
+        /// `nil` leaves it to the endpoint.
+        package var usesPathStyle: Bool?
+        package var credentialsFile = ""
     }
 
     /// What is logged, and in which form.

@@ -23,6 +23,19 @@ package struct HTTPCall: Sendable {
         package let details: String
     }
 
+    /// What a request is signed with, by AWS Signature Version 4.
+    package struct Signer: Sendable {
+        fileprivate let scope: String
+        fileprivate let keyID: String
+        fileprivate let secret: String
+
+        package init(service: String, region: String, keyID: String, secret: String) {
+            scope = "aws:amz:\(region):\(service)"
+            self.keyID = keyID
+            self.secret = secret
+        }
+    }
+
     private struct Receiver {
         let receive: ([UInt8]) -> Bool
     }
@@ -36,8 +49,10 @@ package struct HTTPCall: Sendable {
     package let fields: [String]
     /// `nil` for a request without one.
     package let body: [UInt8]?
-    /// For the whole call; zero for none, and then a minute of silence ends it.
+    /// For the whole call; zero for none, and then ``silence`` ends it.
     package var timeout = Duration.seconds(10)
+    package var silence = Duration.seconds(60)
+    package var signer: Signer?
 
     package init(_ method: String, _ url: String, fields: [String] = [], body: [UInt8]? = nil) {
         self.method = method
@@ -63,7 +78,8 @@ package struct HTTPCall: Sendable {
         for field in fields { unsafe lines = curl_slist_append(lines, field) }
         defer { unsafe curl_slist_free_all(lines) }
         var answer = cgrid_curl_answer()
-        let milliseconds = Int(timeout / .milliseconds(1))
+        let patience = cgrid_curl_patience(
+            timeout: Int(timeout / .milliseconds(1)), silence: Int(silence / .seconds(1)))
         let result = withoutActuallyEscaping(receive) { receive in
             var receiver = Receiver(receive: receive)
             return unsafe withUnsafeMutablePointer(to: &receiver) { receiver in
@@ -71,7 +87,8 @@ package struct HTTPCall: Sendable {
                     // Even an empty body has an address, so that the request says that it is empty.
                     let start = unsafe bytes.baseAddress ?? UnsafeRawPointer(receiver)
                     return unsafe cgrid_curl_exchange(
-                        method, url, lines, body == nil ? nil : start, bytes.count, milliseconds,
+                        method, url, lines, body == nil ? nil : start, bytes.count, patience,
+                        signer?.scope ?? "", signer?.keyID ?? "", signer?.secret ?? "",
                         { bytes, size, count, context in
                             let part = unsafe [UInt8](
                                 UnsafeRawBufferPointer(start: bytes, count: size * count))

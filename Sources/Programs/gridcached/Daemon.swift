@@ -9,6 +9,7 @@ import GridMembership
 import GridNode
 import GridRuntime
 import GridSidecar
+import GridSnapshot
 import GridYAML
 
 /// A node with a port for Redis clients and one for operators, from start to end.
@@ -131,7 +132,7 @@ struct Daemon {
         let others = configuration.node.seedAddresses.filter { [configuration] seed in
             seed != configuration.node.address
         }
-        let options = GridCache.Options(configuration)
+        let options = configuration.memberOptions
         node = try NodeDriver.running(options) { occurrence in
             switch occurrence {
             case .changed(.replaced(let winner, let previous)) where previous.name.hasSameBytes(as: name):
@@ -146,7 +147,7 @@ struct Daemon {
             case .started, .ready, .changed, .clockCorrected, .keptOut, .refused, .distrusted, .foreign,
                 .crowded,
                 .notAccepted,
-                .traced, .troubled, .unfinished:
+                .traced, .troubled, .unfinished, .snapshot:
                 occurrences.write(occurrence)
             }
             if case .ready(let count) = occurrence, count < options.minimumInitialMemberCount {
@@ -259,14 +260,16 @@ struct Daemon {
         // Nobody is waited for who cannot ask whether the node is ready, or has no other node to turn to.
         let drainDelay =
             admin != nil && node.overview.liveMemberCount > 1 ? configuration.http.drainDelay : .zero
+        let savingTimeout = node.snapshots == nil ? .zero : configuration.snapshot.shutdownTimeout
         supervisor.tell(
-            .stopping(within: drainDelay + leaveTimeout + Self.closingTimeout),
+            .stopping(within: drainDelay + savingTimeout + leaveTimeout + Self.closingTimeout),
             .status("leaving the cluster"))
         let status: ExitStatus
         switch ending {
         case .signal, .operator:
             log.write(LogEvent(.info, "node.leaving").with(ending))
             admin?.announceEnd()
+            node.snapshots?.announceEnd()
             // Nothing cancels this task; a second signal ends the process.
             try? await Task.sleep(for: drainDelay)
             server?.stopAccepting(on: node)

@@ -1,6 +1,7 @@
 import GridAdmin
 import GridConfiguration
 import GridDeterminism
+import GridRuntime
 
 extension LogEvent {
     /// How long before its expiry a certificate is logged; the shipped alert uses the same.

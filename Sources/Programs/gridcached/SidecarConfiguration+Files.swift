@@ -36,7 +36,7 @@ extension SidecarConfiguration {
             users: try userDirectory(), clientCredentials: try clientCredentials(),
             collectorFields: try collectorFields())
         do throws(GridCacheError) {
-            _ = try GridCache.Options(self).completeConfiguration()
+            _ = try memberOptions.completeConfiguration()
         } catch {
             guard case .invalidOptions(let sentences) = error else { return contents }
             throw ConfigurationProblems(problems: sentences.map(problem))

@@ -1,5 +1,7 @@
 import GridAdmin
 import GridCache
+import GridCacheConfiguration
+import GridCacheS3
 import GridCommands
 import GridConfiguration
 import GridReplication
@@ -8,6 +10,13 @@ import GridSidecar
 // How the operator's settings become what the parts of the program take.
 
 extension SidecarConfiguration {
+    /// What the member takes.
+    var memberOptions: GridCache.Options {
+        var options = GridCache.Options(self)
+        options.snapshots.bucketClient = .s3
+        return options
+    }
+
     /// What clients of the HTTP port may cost.
     var httpLimits: HTTPLimits {
         var limits = HTTPLimits()

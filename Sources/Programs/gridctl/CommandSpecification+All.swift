@@ -5,7 +5,7 @@ import GridIdentity
 // The table: every command, in the order of the help.
 
 extension CommandSpecification {
-    static let all: [CommandSpecification] = questions + changes + certificates + descriptions
+    static let all: [CommandSpecification] = questions + changes + snapshots + certificates + descriptions
 
     // MARK: Options
 
@@ -25,6 +25,7 @@ extension CommandSpecification {
             + others
     }
 
+    private static let ofSnapshot = [SnapshotCommand.idOption] + SnapshotCommand.accessOptions
     private static let cluster = Option("--cluster", "NAME", "The nodes' cluster_name.")
     private static let dayCount = Option("--days", "COUNT", "Validity of the certificate in days.")
 
@@ -131,6 +132,37 @@ extension CommandSpecification {
             ofNode,
             "Prints or sets a node's log level. A new level lasts until the node restarts or receives SIGHUP."
         ) { arguments throws(CommandProblem) in try NodeCommand(arguments).logLevel(arguments.operand) },
+    ]
+
+    private static let snapshots = [
+        CommandSpecification(
+            "snapshot save", ofNode + [output],
+            "Saves a snapshot of the cluster, and returns when it is complete."
+        ) {
+            arguments throws(CommandProblem) in try NodeCommand(arguments).saveSnapshot()
+        },
+        CommandSpecification(
+            "snapshot status", ofNode + [output],
+            "Shows a node's restore progress, the latest snapshot and any failure."
+        ) {
+            arguments throws(CommandProblem) in try NodeCommand(arguments).ask(.snapshots)
+        },
+        CommandSpecification(
+            "snapshot list", followedBy: SnapshotCommand.operand, SnapshotCommand.accessOptions + [output],
+            "Lists the snapshots in a folder or bucket. It needs no node."
+        ) { arguments throws(CommandProblem) in try SnapshotCommand(arguments).list() },
+        CommandSpecification(
+            "snapshot inspect", followedBy: SnapshotCommand.operand, ofSnapshot + [output],
+            "Describes a snapshot and its parts. It needs no node."
+        ) { arguments throws(CommandProblem) in try SnapshotCommand(arguments).inspect() },
+        CommandSpecification(
+            "snapshot verify", followedBy: SnapshotCommand.operand, ofSnapshot,
+            "Reads a whole snapshot and names its damaged parts; exits with 1 if there are any. It needs no node."
+        ) { arguments throws(CommandProblem) in try SnapshotCommand(arguments).verify() },
+        CommandSpecification(
+            "snapshot export", followedBy: SnapshotCommand.operand, ofSnapshot,
+            "Prints the live entries of a snapshot as JSON Lines. It needs no node."
+        ) { arguments throws(CommandProblem) in try SnapshotCommand(arguments).export() },
     ]
 
     private static let certificates = [

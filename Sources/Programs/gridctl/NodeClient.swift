@@ -11,6 +11,7 @@ struct NodeClient: Equatable {
     let address: String
     /// What the node wants to be shown; `nil` for nothing.
     let token: String?
+    var timeout = Duration.seconds(10)
 
     /// Has the node answer a request.
     ///
@@ -20,8 +21,9 @@ struct NodeClient: Equatable {
     {
         let answer: HTTPCall.Answer
         do throws(HTTPCall.Failure) {
-            answer = try HTTPCall(method, address + path, fields: fields, body: body.map { Array($0.utf8) })
-                .answer()
+            var call = HTTPCall(method, address + path, fields: fields, body: body.map { Array($0.utf8) })
+            call.timeout = timeout
+            answer = try call.answer()
         } catch {
             throw silence(error)
         }

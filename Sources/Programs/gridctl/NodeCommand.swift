@@ -16,6 +16,7 @@ struct NodeCommand: Equatable {
         case ring
         case statistics
         case hotKeys
+        case snapshots
         /// In the key space that a Redis client selects by this number.
         case explain(key: String, keySpace: Int)
 
@@ -24,6 +25,7 @@ struct NodeCommand: Equatable {
             switch self {
             case .status, .members: "/v1/cluster"
             case .ring: "/v1/ring"
+            case .snapshots: "/v1/snapshot"
             case .statistics, .hotKeys: "/v1/stats"
             case .explain(let key, let keySpace):
                 "/v1/owners/\(PercentCoding.segment(key.utf8))?key_space=\(keySpace)"
@@ -69,6 +71,7 @@ struct NodeCommand: Equatable {
             case .ring: NodeReport.ring(of: answer)
             case .statistics: NodeReport.statistics(of: answer)
             case .hotKeys: NodeReport.hotKeys(of: answer)
+            case .snapshots: NodeReport.snapshots(of: answer)
             case .explain(let key, _): NodeReport.explanation(of: key, answer, hasColours: hasColours)
             }
         return CommandResult(text: text)
@@ -107,6 +110,20 @@ struct NodeCommand: Equatable {
     func resume() throws(CommandProblem) -> CommandResult {
         try client.ask("/v1/drain", by: "DELETE")
         return CommandResult(text: "the node is no longer drained")
+    }
+
+    func saveSnapshot() throws(CommandProblem) -> CommandResult {
+        var patient = client
+        patient.timeout = .seconds(86_400)
+        guard !wantsJSON else {
+            return CommandResult(
+                text: String(decoding: try patient.ask("/v1/snapshot", by: "PUT").dropLast(), as: UTF8.self))
+        }
+        let saved = try patient.document("/v1/snapshot", by: "PUT")
+        return CommandResult(
+            text:
+                "saved snapshot \(saved["id"].text): \(saved["entries"].text) entries, \(saved["bytes"].text) bytes"
+        )
     }
 
     /// Has the node end, and waits until nobody answers at its address.

@@ -1,4 +1,6 @@
+import GridDeterminism
 import GridDocument
+import GridRuntime
 
 /// What a node answered, as people read it.
 enum NodeReport {
@@ -27,6 +29,22 @@ enum NodeReport {
             Hits      \(percent(statistics["hits"].count, of: reads)) of \(reads) reads
 
             \(self.members(of: cluster).text(hasColours: hasColours))
+            """
+    }
+
+    static func snapshots(of state: DocumentNode) -> String {
+        let (restored, latest) = (state["restored_id"].text, state["latest_id"].text)
+        let progress = state["is_restoring"].text == "true" ? "\(state["restore_percent"].count) %" : "done"
+        let time = WallTime(milliseconds: UInt64(clamping: state["latest_at_ms"].count)).timestamp
+        // A path or a server may have put anything into it.
+        let problem =
+            state["problem"].text.isEmpty ? "none" : DocumentValue.text(state["problem"].text).jsonLine
+        return """
+            Restore   \(restored.isEmpty ? "none" : "\(restored), \(progress), \(state["restored_entries"].count) entries")
+            Damaged   \(state["damaged_objects"].count) objects skipped
+            Latest    \(latest.isEmpty ? "none" : "\(latest) of \(time)")
+            Saving    \(state["is_saving"].text == "true" ? "yes" : "no")
+            Problem   \(problem)
             """
     }
 

@@ -40,6 +40,7 @@ final class ControlDriver: @unchecked Sendable {
 
     private var driver: MachineDriver<Node>?
     private var acceptor: Acceptor?
+    private var wasStarted = false
     private var isClockBehind = false
     private var listener: (any PeerListener)?
     private var sweepTimer: LoopTimer?
@@ -84,7 +85,12 @@ final class ControlDriver: @unchecked Sendable {
     ///
     /// A node that others cannot reach must not take part: if the port cannot be listened on, nothing begins, the
     /// observer hears of it, and nobody waits for the node to be ready.
-    func start(seeds: [NodeAddress], replica: Replica, on listener: any PeerListener) {
+    /// A later call only replaces the seeds that were discovered.
+    func start(discovered: [NodeAddress] = [], replica: Replica, on listener: any PeerListener) {
+        guard !exchange(&wasStarted, with: true) else {
+            driver?.run { node, now, _ in node.use(discoveredSeeds: discovered, at: now) }
+            return
+        }
         do throws(SocketError) {
             try listener.start(on: loop, onRefusal: { [observer] in observer(.notAccepted($0)) }) {
                 [weak self] connection in self?.welcome(connection)
@@ -115,7 +121,10 @@ final class ControlDriver: @unchecked Sendable {
         self.listener = listener
         acceptor = makeAcceptor()
         observer(.started)
-        driver.run { $0.start(seeds: seeds, at: $1, into: &$2) }
+        driver.run { [runtime] node, now, effects in
+            node.use(discoveredSeeds: discovered, at: now)
+            node.start(seeds: runtime.seeds, at: now, into: &effects)
+        }
         publish()
         sweep(replica)
         watchForStalls(of: replica)
@@ -177,6 +186,9 @@ final class ControlDriver: @unchecked Sendable {
         }
     }
 
+    /// Has the overview brought up to date; from any thread.
+    func publishSoon() { loop.submit { [weak self] in self?.publish() } }
+
     /// Leaves the cluster; from any thread.
     ///
     /// Returns when the others know, or when `timeout` is over.
@@ -216,6 +228,7 @@ final class ControlDriver: @unchecked Sendable {
     }
 
     func close() {
+        wasStarted = true
         reportLeft()
         sweepTimer?.close()
         pulseTimer?.close()
@@ -251,7 +264,7 @@ final class ControlDriver: @unchecked Sendable {
             return
         }
         // The machine is being driven right now; look at it afterwards.
-        loop.submit { [weak self] in self?.publish() }
+        publishSoon()
     }
 
     private func noteRefusal(_ reason: SeedRefusal.Reason, by address: NodeAddress) {
@@ -279,8 +292,7 @@ final class ControlDriver: @unchecked Sendable {
         overview.refusal = self.overview.refusal
         driver.inspect { node in
             overview.members = node.members
-            overview.isReady = node.isReady
-
+            overview.isReady = node.isReady && node.replica.snapshots.hold != .restoring
             overview.viewHash = node.viewHash
             publishedRevision = node.viewRevision
             overview.membership = node.membershipStatistics

@@ -6,6 +6,7 @@ package import GridMembership
 package import GridNode
 package import GridReplication
 package import GridRuntime
+package import GridSnapshot
 package import GridStore
 package import GridTLS
 import GridTransport
@@ -24,6 +25,8 @@ package final class NodeDriver: Sendable {
     package let planes: [PlaneDriver]
     /// Where the node listens, with the port that the system picked if it was asked to.
     package let boundAddress: NodeAddress
+    /// `nil` when the node neither saves nor restores.
+    package let snapshots: SnapshotService?
 
     private let configuration: RuntimeConfiguration
     private let listener: any PeerListener
@@ -31,6 +34,7 @@ package final class NodeDriver: Sendable {
     let controlLoop = EventLoop(name: "grid-control", runsPromptly: true)
     private let control: ControlDriver
     private let channels = ChannelFeed()
+    private let snapshotWorkers: EventLoopGroup?
     private let life = Locked(Life.idle)
     private let turn = Atomic<UInt>(0)
 
@@ -66,6 +70,18 @@ package final class NodeDriver: Sendable {
         planes = loops.loops.map { PlaneDriver(on: $0) }
         control = ControlDriver(
             configuration, on: controlLoop, planes: planes, observer: observer)
+        guard let settings = configuration.snapshots else {
+            (snapshots, snapshotWorkers) = (nil, nil)
+            return
+        }
+        let workers = EventLoopGroup(count: min(max(configuration.loopCount, 2), 8), name: "grid-snapshot")
+        let driver = SnapshotDriver(
+            of: replica, as: configuration.node.identity, workers: workers, plane: planes[0], control: control
+        ) {
+            [controlLoop, control, replica, listener] seeds in
+            controlLoop.submit { control.start(discovered: seeds, replica: replica, on: listener) }
+        }
+        (snapshots, snapshotWorkers) = (SnapshotService(on: driver, settings), workers)
     }
 
     /// The identity that the node has in its cluster.
@@ -79,6 +95,7 @@ package final class NodeDriver: Sendable {
         do throws(SocketError) {
             try loops.start()
             try controlLoop.start()
+            try snapshotWorkers?.start()
         } catch {
             loops.stop()
             controlLoop.stop()
@@ -98,9 +115,8 @@ package final class NodeDriver: Sendable {
                     onWoken: { control.wake($0) }, onDissent: { control.compareView(with: $0) })
             }
         }
-        controlLoop.submit {
-            control.start(seeds: configuration.seeds, replica: replica, on: listener)
-        }
+        if let snapshots { return snapshots.start() }
+        controlLoop.submit { control.start(replica: replica, on: listener) }
     }
 
     /// Whether the node proves to its peers that it is a member, and demands the same of them.
@@ -226,9 +242,11 @@ package final class NodeDriver: Sendable {
     // MARK: End
 
     /// Leaves the cluster: tells the others, and returns when they know or `timeout` is over.
+    ///
+    /// If all members leave and keep snapshots, they save one instead.
     package func leave(timeout: Duration) async {
         let isRunning = life.withLock { if case .running = $0 { true } else { false } }
-        guard isRunning else { return }
+        guard isRunning, await snapshots?.close() != true else { return }
         await control.leave(timeout: timeout)
     }
 
@@ -244,6 +262,7 @@ package final class NodeDriver: Sendable {
             return false
         }
         control.readiness.close()
+        snapshots?.stop()
         replica.refuseRequests()
         replica.resign()
         if wasRunning {
@@ -253,6 +272,7 @@ package final class NodeDriver: Sendable {
         }
         controlLoop.stop()
         loops.stop()
+        snapshotWorkers?.stop()
     }
 }
 

@@ -3,6 +3,7 @@ package import GridLink
 package import GridMembership
 package import GridNode
 package import GridRuntime
+package import GridSnapshot
 package import GridTransport
 
 /// Something that an operator wants to read about.
@@ -33,6 +34,7 @@ package enum NodeOccurrence: Hashable, Sendable {
     case clockCorrected(by: Duration)
     /// The node stays unready instead of founding a cluster, because a seed refuses it.
     case keptOut(SeedRefusal)
+    case snapshot(SnapshotEvent)
     /// The node cannot listen, and does not serve.
     case failed(SocketError)
 }

@@ -1,5 +1,6 @@
 package import GridIdentity
 package import GridNode
+package import GridSnapshot
 package import GridStore
 package import GridTransport
 
@@ -21,6 +22,8 @@ package struct RuntimeConfiguration: Sendable {
     package var maximumConnectionCountPerAddress = 1_024
     /// How far ahead another node's clock may be.
     package var maximumClockOffset: Duration = .milliseconds(500)
+    /// `nil` when the node neither saves nor restores.
+    package var snapshots: SnapshotConfiguration?
 
     /// Whether the node is named after the port, so that a port which the system picks changes the name.
     package var isNameDerived = false

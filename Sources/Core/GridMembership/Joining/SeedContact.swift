@@ -12,6 +12,8 @@ struct SeedContact {
         var targets: [NodeAddress]
         /// Whether a member was ever known there.
         var isMet = false
+        /// Whether it was found out and not configured, and so may be withdrawn.
+        var isDiscovered = false
 
         func leads(to isKnown: (NodeAddress) -> Bool) -> Bool {
             isKnown(address) || targets.contains(where: isKnown)
@@ -53,16 +55,38 @@ struct SeedContact {
     mutating func start(at addresses: [NodeAddress], _ context: inout MembershipContext) {
         precondition(!isStarted, "a membership starts once")
         isStarted = true
-        for address in addresses where address != context.local.address {
-            guard !seeds.contains(where: { $0.address == address }) else { continue }
-            seeds.append(Seed(address: address, targets: address.isNumeric ? [address] : []))
-        }
+        let discovered = exchange(&seeds, with: []).map(\.address)
+        add(addresses, areDiscovered: false, context)
+        add(discovered, areDiscovered: true, context)
         isJoined = seeds.isEmpty
         guard !isJoined else { return }
         nextAttempt = context.now
         graceEndsAt = context.now + context.configuration.founderGracePeriod
         if !seeds.allSatisfy(\.address.isNumeric) { nextLookUpAt = context.now + Self.lookUpInterval }
         nextReconnectAt = context.now + reconnectBackoff.next(using: &context.random)
+    }
+
+    /// Returns whether the seeds are others than before.
+    mutating func use(discovered addresses: [NodeAddress], _ context: inout MembershipContext) -> Bool {
+        let former = seeds.map(\.address)
+        seeds.removeAll { $0.isDiscovered && !addresses.contains($0.address) }
+        add(addresses, areDiscovered: true, context)
+        guard seeds.map(\.address) != former else { return false }
+        if isStarted { reconnectSoon(&context) }
+        return true
+    }
+
+    private mutating func add(
+        _ addresses: [NodeAddress], areDiscovered: Bool, _ context: borrowing MembershipContext
+    ) {
+        let own = context.local.address
+        for address in addresses where address != own {
+            guard !seeds.contains(where: { $0.address == address }) else { continue }
+            seeds.append(
+                Seed(
+                    address: address, targets: address.isNumeric ? [address] : [], isDiscovered: areDiscovered
+                ))
+        }
     }
 
     mutating func stop() { nextReconnectAt = .distantFuture }

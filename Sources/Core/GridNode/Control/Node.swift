@@ -314,6 +314,11 @@ package struct Node: ~Copyable, LinkOwner {
         perform(at: now, into: &effects)
     }
 
+    /// Replaces the seeds that were discovered, in addition to those given at the start.
+    package mutating func use(discoveredSeeds seeds: [NodeAddress], at now: Moment) {
+        if membership.use(discoveredSeeds: seeds, at: now.instant), isReady { placeSoon(at: now.instant) }
+    }
+
     /// Compares views with a member that a data plane found to place the slots otherwise.
     package mutating func compareView(
         with dissenter: NodeAddress, at now: Moment, into effects: inout NodeEffects
@@ -391,7 +396,8 @@ package struct Node: ~Copyable, LinkOwner {
                 handoff.unsettleEverything(at: now)
             }
         case .died(let member, _), .left(let member): placer.noteAbsence(of: member.id, at: now)
-        case .joined, .suspected, .refuted, .returned, .updated, .contested: break
+        case .joined: replica.snapshots.meet(change.member)
+        case .suspected, .refuted, .returned, .updated, .contested: break
         }
         if !change.member.id.hasSameName(as: id), !change.member.wantsNoSlots {
             tombstones.note(change, at: now.wall)

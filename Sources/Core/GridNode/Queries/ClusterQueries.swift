@@ -1,5 +1,6 @@
 import GridCollections
 import GridDeterminism
+import GridIdentity
 import GridReplication
 import GridStore
 import GridWire
@@ -32,8 +33,11 @@ struct ClusterQueries: ~Copyable {
     var nextDeadline: Instant { barrier.nextDeadline }
 
     /// Requires that another question may be asked.
-    func checkCapacity() throws(OperationFailure) {
-        try replica.checkIsServing()
+    func checkCapacity(for survey: ClusterSurvey) throws(OperationFailure) {
+        switch survey {
+        case .snapshots, .custody: guard replica.acceptsRequests else { throw .shuttingDown }
+        default: try replica.checkIsServing()
+        }
         guard replica.ownership.localIndex != nil else { throw .notReady }
         let maximum = configuration.maximumOperationCount
         guard surveys.count < maximum else { throw .overloaded(pending: surveys.count, maximum: maximum) }
@@ -121,6 +125,9 @@ struct ClusterQueries: ~Copyable {
         switch step {
         case nil:
             resume(barrier.begin(for: key, over: &rpc, at: now), over: &rpc, at: now)
+        case .ask(let member, .snapshots)
+        where !ownership.hosts.contains(member) || !rpc.member(member, of: ownership, supports: .snapshots):
+            receive(.snapshots([]), for: key, over: &rpc, at: now)
         case .ask(let member, let question):
             let purpose = PeerRequest.Purpose.survey(key)
             let request = rpc.ask(
@@ -152,7 +159,7 @@ extension MemberQuestion {
         switch self {
         case .list(let question): question.isThorough
         case .draw: true
-        case .count, .clientAddress, .custody: false
+        case .count, .clientAddress, .custody, .snapshots: false
         }
     }
 }

@@ -21,6 +21,7 @@ struct MemberReport {
         case .draw(let draw): .drawn(KeyListing(of: replica.store).anyKey(draw, at: wall))
         case .clientAddress: .serves(replica.clientAddress)
         case .custody: .owns(custody)
+        case .snapshots(let bytes): .snapshots(replica.snapshots.answer(bytes))
         }
     }
 

@@ -71,7 +71,7 @@ extension Replica {
     ) throws(OperationFailure) -> Version? {
         let slot = fingerprint.slot
         // The data plane says what is wrong.
-        guard mayStamp(in: slot, concern), acceptsRequests, Self.isValid(keyByteCount: key.count),
+        guard mayStamp(in: slot, concern), servesUsers, Self.isValid(keyByteCount: key.count),
             !backPressure.isPossible(at: wall)
         else { return nil }
         let version = try stampAndStore(

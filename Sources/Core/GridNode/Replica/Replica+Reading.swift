@@ -85,7 +85,7 @@ extension Replica {
         if isFound() { return .visited }
         // An invalid key is no miss; whoever is asked next says what is wrong with it.
         guard Self.isValid(keyByteCount: key.count) else { return .elsewhere }
-        if isSettled { return .missing }
+        if isSettled, snapshots.hold != .restoring { return .missing }
         // A deletion or an expiry that is known here is an answer; a value that came just now is not a miss.
         guard let held = store.metadata(forKey: key, in: slot) else { return .elsewhere }
         return held.isTombstone || held.expiry.map(hasPassed) ?? false ? .missing : .elsewhere

@@ -28,6 +28,7 @@ package final class Replica: Sendable {
     package let waits: KeyWaits
     package let tags: TagKeeper
     package let changeLog: ChangeLog
+    package let snapshots: SnapshotDesk
     let audience = Audience()
 
     package let slots = SlotTable()
@@ -68,6 +69,7 @@ package final class Replica: Sendable {
         tags = TagKeeper(store: store, clock: clock, waits: waits, changeWatch: changeWatch)
         changeLog = ChangeLog(
             for: audience, clock: clock, origin: origin, memoryLimitInBytes: store.memoryLimitInBytes)
+        snapshots = SnapshotDesk(store: store)
         kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
         if hotCache.isEnabled { audience.join() }
     }
@@ -76,7 +78,7 @@ package final class Replica: Sendable {
     package var sharedObjects: [AnyObject] {
         [self, clock, clusterTime, stalls, hotCache, copyHolders, changeWatch, primacy, primacy.confirmed]
             + [slots.owned, recentWrites, watchedAbsences, counters, backPressure, kinship, waits, changeLog]
-            + [audience] + store.sharedObjects
+            + [audience, snapshots] + store.sharedObjects
     }
 
     /// The ownership that was published last.
@@ -218,11 +220,16 @@ package final class Replica: Sendable {
     @inline(__always)
     package var acceptsRequests: Bool { slots.lifecycle.acceptsRequests }
 
+    /// The same, and no snapshot keeps them waiting.
+    @inline(__always)
+    package var servesUsers: Bool { acceptsRequests && snapshots.hold == .none }
+
     var isLeaving: Bool { slots.lifecycle.isLeaving }
 
     /// Requires that the node takes requests of its users.
     package func checkIsServing() throws(OperationFailure) {
-        guard acceptsRequests else { throw .shuttingDown }
+        guard !servesUsers else { return }
+        throw acceptsRequests && snapshots.hold == .restoring ? .notReady : .shuttingDown
     }
 
     /// Requires that the key is neither empty nor too long.

@@ -27,7 +27,7 @@ package struct LocalJudge: Sendable {
         case .read(let key, .one, nil):
             return replica.localAnswer(forKey: key.span, part: part, at: wall)
         case .orderedRead(let key, watches: false):
-            guard replica.acceptsRequests, Replica.isValid(keyByteCount: key.count),
+            guard replica.servesUsers, Replica.isValid(keyByteCount: key.count),
                 let held = held(key.span, in: KeySlot(of: key.span), isThorough: true, at: wall)
             else { return nil }
             return held.form.map { replica.answer(from: $0, ofKey: key.span, at: wall) } ?? .missing
@@ -47,7 +47,7 @@ package struct LocalJudge: Sendable {
         _ rule: UpdateRule, operand: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
         _ concern: WriteConcern, at wall: WallTime, waking woken: inout [Outbox]
     ) -> CacheAnswer? {
-        guard concern == .one || concern == .local, replica.acceptsRequests else { return nil }
+        guard concern == .one || concern == .local, replica.servesUsers else { return nil }
         do throws(OperationFailure) {
             if rule.isBlind, concern == .local || PlantedDefect.unorderedWrite.isPlanted {
                 let update = EntryUpdate(key: [UInt8](copying: key), rule, operand: [UInt8](copying: operand))

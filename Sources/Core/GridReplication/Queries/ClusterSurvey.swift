@@ -16,6 +16,8 @@ package enum ClusterSurvey: Hashable, Sendable {
     case clientAddresses
     /// How far members have come with the slots that they own.
     case custody
+    /// What the snapshot service of each member that owns slots answers to these bytes.
+    case snapshots([UInt8])
     /// Forget every entry of a key space, or of all; unlike the others it goes to all members at once.
     case flush(KeySpace?)
     /// End every entry with one of these tags; it goes to all members at once.
@@ -39,6 +41,15 @@ package struct ServingMember: Hashable, Sendable {
     }
 }
 
+/// What a member answers to ``ClusterSurvey/snapshots(_:)``.
+package struct SnapshotReply: Hashable, Sendable {
+    package static let maximumByteCount = 4_096
+
+    package let node: NodeID
+    /// Empty when the member takes no part in snapshots.
+    package let bytes: [UInt8]
+}
+
 /// The cluster's answer to a ``ClusterSurvey``.
 package struct SurveyFindings: Hashable, Sendable {
     /// The keys that were listed or drawn; some may be there twice.
@@ -49,6 +60,8 @@ package struct SurveyFindings: Hashable, Sendable {
     package var servingMembers: [ServingMember] = []
     /// What each member says of its slots.
     package var custodies: [MemberCustody] = []
+    /// Of the members that have answered.
+    package var snapshotReplies: [SnapshotReply] = []
     /// Where the list goes on; `nil` at its end.
     package var next: KeyCursor?
     /// Whether nothing was flushed, because a member of wire 1.0 takes part: the keys have to be deleted one by one.

@@ -10,6 +10,7 @@ private enum Tag {
     static let draw: UInt8 = 2
     static let clientAddress: UInt8 = 3
     static let custody: UInt8 = 4
+    static let snapshots: UInt8 = 5
 }
 
 /// What else is said of a list, as bits.
@@ -82,6 +83,9 @@ extension WireWriter {
             write(draw)
         case .clientAddress:
             write(Tag.clientAddress)
+        case .snapshots(let bytes):
+            write(Tag.snapshots)
+            writeCountedBytes(bytes.span)
         case .custody:
             write(Tag.custody)
         }
@@ -108,6 +112,9 @@ extension WireWriter {
             write(Tag.clientAddress)
             write(UInt8(address == nil ? 0 : 1))
             if let address { write(address) }
+        case .snapshots(let bytes):
+            write(Tag.snapshots)
+            writeCountedBytes(bytes.span)
         case .owns(let custody):
             write(Tag.custody)
             write(custody.flags)
@@ -140,6 +147,11 @@ extension WireReader {
         case Tag.draw: return .draw(try readUInt64())
         case Tag.clientAddress: return .clientAddress
         case Tag.custody: return .custody
+        case Tag.snapshots:
+            return .snapshots(
+                [UInt8](
+                    copying: try readCountedBytes("snapshot message", maximum: SnapshotReply.maximumByteCount)
+                ))
         case let tag: throw .invalidValue(field: "question about keys", value: UInt64(tag))
         }
     }
@@ -156,6 +168,11 @@ extension WireReader {
             guard try readUInt8() != 0 else { return .serves(nil) }
             return .serves(try readNodeAddress())
         case Tag.custody: return .owns(try Custody(from: &self))
+        case Tag.snapshots:
+            return .snapshots(
+                [UInt8](
+                    copying: try readCountedBytes("snapshot message", maximum: SnapshotReply.maximumByteCount)
+                ))
         case let tag: throw .invalidValue(field: "answer about keys", value: UInt64(tag))
         }
     }

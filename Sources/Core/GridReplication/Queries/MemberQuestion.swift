@@ -12,6 +12,7 @@ package enum MemberQuestion: Hashable, Sendable {
     case clientAddress
     /// How far it has come with the slots that it owns.
     case custody
+    case snapshots([UInt8])
 }
 
 /// A question for the next keys of a part.
@@ -50,6 +51,7 @@ package enum MemberAnswer: Hashable, Sendable {
     /// `nil` when it serves none.
     case serves(NodeAddress?)
     case owns(Custody)
+    case snapshots([UInt8])
 }
 
 /// Some keys of one member.

@@ -42,7 +42,7 @@ package struct SurveyOperation: Sendable {
         switch survey {
         case .list(let cursor?, _, _): position = cursor.position(in: table)
         case .draw(let draw): position.member = UInt16((draw >> 16) % UInt64(table.members.count))
-        case .list(nil, _, _), .count, .clientAddresses, .custody: break
+        case .list(nil, _, _), .count, .clientAddresses, .custody, .snapshots: break
         case .flush, .invalidate, .changes: preconditionFailure("\(survey) does not go from member to member")
         }
     }
@@ -65,6 +65,7 @@ package struct SurveyOperation: Sendable {
         case .draw(let draw): return .ask(position.member, .draw(draw))
         case .clientAddresses: return .ask(position.member, .clientAddress)
         case .custody: return .ask(position.member, .custody)
+        case .snapshots(let bytes): return .ask(position.member, .snapshots(bytes))
         case .flush, .invalidate, .changes: preconditionFailure("\(survey) does not go from member to member")
         }
     }
@@ -87,9 +88,13 @@ package struct SurveyOperation: Sendable {
             let node = table.members[Int(position.member)].id
             findings.custodies.append(MemberCustody(node: node, custody: custody))
             return nextTurn()
+        case (.snapshots, .snapshots(let bytes)):
+            let node = table.members[Int(position.member)].id
+            findings.snapshotReplies.append(SnapshotReply(node: node, bytes: bytes))
+            return nextTurn()
         // Whatever a peer says, it is no answer to another question.
         case (.list, _), (.count, _), (.draw, _), (.clientAddresses, _), (.custody, _), (.flush, _),
-            (.invalidate, _), (.changes, _):
+            (.invalidate, _), (.changes, _), (.snapshots, _):
             return fail()
         }
     }
@@ -98,6 +103,7 @@ package struct SurveyOperation: Sendable {
     package mutating func fail() -> Step {
         // Who is silent sends no clients away: the others answer for him.
         if case .clientAddresses = survey { return nextTurn() }
+        if case .snapshots = survey { return nextTurn() }
         silentMembers.append(position.member)
         // Nobody can speak for another member's copies.
         if case .custody = survey { return .failed(silent: silentMembers) }
@@ -107,7 +113,7 @@ package struct SurveyOperation: Sendable {
             guard position.isThorough else { return beginAnew() }
             return nextMember()
         case .count, .custody, .flush, .invalidate, .changes: return .failed(silent: silentMembers)
-        case .draw, .clientAddresses: return nextTurn()
+        case .draw, .clientAddresses, .snapshots: return nextTurn()
         }
     }
 
@@ -120,6 +126,7 @@ package struct SurveyOperation: Sendable {
         findings.keyCount = 0
         findings.servingMembers = []
         findings.custodies = []
+        findings.snapshotReplies = []
         position = KeyPosition(part: position.part)
         return step
     }

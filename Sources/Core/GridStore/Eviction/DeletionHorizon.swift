@@ -8,6 +8,7 @@ import Synchronization
 final class DeletionHorizon: Sendable {
     private let packedStamp = Atomic<UInt64>(0)
     private let packedAgingLimit = Atomic<UInt64>(.max)
+    private let isSuspended = Atomic(false)
     private let gracePeriodInMilliseconds: UInt64
 
     init(gracePeriod: Duration) { gracePeriodInMilliseconds = gracePeriod.wholeMilliseconds }
@@ -18,11 +19,15 @@ final class DeletionHorizon: Sendable {
         set { packedAgingLimit.store(newValue, ordering: .relaxed) }
     }
 
+    /// While it is suspended, nothing is forgotten.
+    func suspend(_ suspends: Bool) { isSuspended.store(suspends, ordering: .relaxed) }
+
     func advance(to stamp: HybridTimestamp) { packedStamp.max(stamp.packed, ordering: .relaxed) }
 
     /// The latest stamp, packed, whose deletion is old enough at `now` to be forgotten.
     func forgottenStamp(at now: WallTime) -> UInt64 {
         if PlantedDefect.earlyTombstoneCollection.isPlanted { return .max }
+        guard !isSuspended.load(ordering: .relaxed) else { return 0 }
         let stamp = packedStamp.load(ordering: .relaxed)
         guard now.milliseconds >= gracePeriodInMilliseconds else { return stamp }
         let wall = now.milliseconds - gracePeriodInMilliseconds

@@ -42,6 +42,9 @@ extension LogEvent {
                 .with(
                     "remedy",
                     "the node follows the time of the others; check time synchronization on all machines")
+        case .snapshot(let event):
+            guard let line = LogEvent(event) else { return nil }
+            self = line
         case .unfinished(let handOver):
             self = LogEvent(.warn, "node.hand_over_unfinished").with("member", handOver.owner.name)
                 .with("keys", handOver.keyCount).with("slots", handOver.slotCount)
@@ -114,7 +117,7 @@ extension LogEvent {
             return "crowded \(address?.host ?? "")"
         case .notAccepted:
             return "not accepted"
-        case .started, .clockCorrected, .keptOut, .ready, .changed, .traced, .unfinished, .failed:
+        case .started, .clockCorrected, .keptOut, .ready, .changed, .traced, .unfinished, .snapshot, .failed:
             return nil
         }
     }

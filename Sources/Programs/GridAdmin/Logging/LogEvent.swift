@@ -1,6 +1,7 @@
 package import GridConfiguration
 package import GridDeterminism
 import GridDocument
+import GridRuntime
 
 /// Something worth a line in the log.
 package struct LogEvent: Hashable, Sendable {

@@ -2,6 +2,7 @@ import GridCache
 import GridDeterminism
 import GridRuntime
 import GridSidecar
+import GridSnapshot
 
 /// Everything that `/metrics` tells, as of one moment.
 struct MetricSnapshot: Sendable {
@@ -15,4 +16,5 @@ struct MetricSnapshot: Sendable {
     var cutConnectionCount: UInt64
     var process: ProcessUsage
     var program = ProgramStatistics()
+    var snapshots = SnapshotStatistics()
 }

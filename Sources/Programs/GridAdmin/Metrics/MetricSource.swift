@@ -2,6 +2,7 @@ import GridCache
 import GridDeterminism
 import GridRuntime
 import GridSidecar
+import GridSnapshot
 
 /// Where the numbers come from that `/metrics` tells, and that are sent to a collector.
 struct MetricSource: Sendable {
@@ -17,6 +18,7 @@ struct MetricSource: Sendable {
             cache: node.cache.statistics, clients: node.clients?.statistics,
             http: counters?.statistics ?? HTTPStatistics(),
             cutConnectionCount: server?.cutConnectionCount ?? 0,
-            process: .current, program: node.programStatistics())
+            process: .current, program: node.programStatistics(),
+            snapshots: node.cache.snapshots.service?.statistics ?? SnapshotStatistics())
     }
 }

@@ -43,6 +43,7 @@ async function refresh() {
     byID("content").hidden = false;
     showHead();
     showNumbers(report, stats);
+    showSnapshots(report);
     showTimeline(report);
     showEvents(report);
     showReplication(report, stats);

@@ -68,6 +68,26 @@ function showNumbers(cluster, stats) {
   say("settled-note", sending > 0 ? number(sending) + " slots to send" : "nothing to send");
 }
 
+function showSnapshots(cluster) {
+  const state = cluster.snapshots;
+  byID("snapshots").hidden = !state;
+  if (!state) return;
+  const sentences = [];
+  if (state.restored_id) {
+    sentences.push((state.is_restoring ? "Restoring, " + state.restore_percent + " %: " : "Restored ")
+      + number(state.restored_entries) + " entries from " + state.restored_id + ".");
+  }
+  if (state.damaged_objects > 0) sentences.push("Damaged objects skipped: " + number(state.damaged_objects) + ".");
+  sentences.push(state.latest_id
+    ? "Latest: " + state.latest_id + ", " + seconds(Math.max(1, cluster.now_ms - state.latest_at_ms) / 1000) + " ago."
+    : "None saved yet.");
+  if (state.is_saving) sentences.push("Saving now.");
+  say("snapshot-state", sentences.join(" "));
+  byID("snapshot-bar").hidden = !state.is_restoring;
+  fill("snapshot-bar", state.restore_percent, 100);
+  say("snapshot-problem", state.problem || "");
+}
+
 function showReplication(cluster, stats) {
   say("replication-origin", "from " + cluster.node + ", until the peer acknowledges");
   byID("peers").replaceChildren(...stats.replication.map(function (peer) {

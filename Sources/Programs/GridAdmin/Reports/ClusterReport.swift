@@ -33,6 +33,7 @@ struct ClusterReport {
             .init("ring", .text(String(ring.fingerprint, radix: 16))),
             .init("members", .list(cache.members.map { Self.document(of: $0, shares[$0.name]) })),
             .init("events", .list(history.map(Self.document))),
+            .init("snapshots", SnapshotRoute(cache: cache).document),
         ])
     }
 

@@ -134,7 +134,7 @@ extension GridCacheError {
         case .timedOut, .loadTimedOut: .gatewayTimeout
         case .ownersUnreachable, .stalenessUnproven, .outdated, .clockTooFarAhead, .overloaded, .notReady,
             .shutDown,
-            .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .needsUpgrade:
+            .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .needsUpgrade, .snapshotFailed:
             .serviceUnavailable
         }
     }

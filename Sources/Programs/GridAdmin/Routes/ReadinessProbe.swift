@@ -2,6 +2,7 @@ import GridCache
 import GridDriver
 import GridNode
 import GridReplication
+import GridSnapshot
 private import Synchronization
 
 /// Whether a node should be sent requests.
@@ -24,6 +25,11 @@ final class ReadinessProbe: Sendable {
     func obstacle(of cache: GridCache) async -> String? {
         if let refusal = cache.host.overview.refusal, !isEnding.load(ordering: .relaxed) {
             return "the seed \(refusal.seed) refuses this node: \(refusal.reason.explanation)"
+        }
+        if let snapshots = cache.snapshots.service?.statistics, snapshots.isRestoring,
+            let id = snapshots.restoredID
+        {
+            return "the node is restoring snapshot \(id): \(snapshots.restorePercentage) %"
         }
         if cache.replica.slots.wasComplete { wasSynchronised.store(true, ordering: .relaxed) }
         let obstacle = obstacle(cache.statistics)

@@ -15,7 +15,7 @@ struct Routes: Sendable {
     /// The other paths that there are.
     static let paths = ControlRoute.paths.union([
         "/", "/livez", "/readyz", "/metrics", "/v1/changes", "/v1/cluster", "/v1/ring", "/v1/safe-to-stop",
-        "/v1/stats",
+        "/v1/stats", SnapshotRoute.path,
     ])
 
     let node: AdministeredNode
@@ -35,6 +35,7 @@ struct Routes: Sendable {
                 to: request, encodedName: name)
         }
         if path == "/v1/changes" { return await changes.response(to: request) }
+        if path == SnapshotRoute.path { return await SnapshotRoute(cache: node.cache).response(to: request) }
         if ControlRoute.paths.contains(path) {
             let clientCount = Int(node.clients?.statistics.connectedClientCount ?? 0)
             return ControlRoute(controls: node.controls, readiness: readiness, clientCount: clientCount)

@@ -122,8 +122,10 @@ struct CommandManual {
         config|get pattern …: Returns the values of settings.
         config|resetstat: Resets the statistics of INFO.
         config|set (name value) …: Changes settings atomically.
+        bgsave [SCHEDULE]: Saves a snapshot of the cluster in the background.
         dbsize: Returns the approximate number of keys in the cluster.
         flushall [ASYNC | SYNC]: Deletes all keys of the cluster.
+        lastsave: Returns the Unix time at which the latest snapshot was completed.
         flushdb [ASYNC | SYNC]: Deletes all keys of the selected database.
         info [section …]: Returns information and statistics about this node.
         latency: Latency monitoring commands.

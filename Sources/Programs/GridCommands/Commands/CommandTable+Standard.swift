@@ -159,6 +159,10 @@ extension CommandTable {
 
     private static let serverCommands: [CommandSpecification] = [
         .init("config", arity: -2, subcommands: configSubcommands),
+        .init("bgsave", arity: -1, [.administers, .notInScripts], [], SnapshotCommands.save),
+        .init(
+            "lastsave", arity: 1, [.whileLoading, .whileStale, .isFast], [.administration, .dangerous],
+            SnapshotCommands.tellLatest),
         .init("flushall", arity: -1, .writes, [.keyspace, .dangerous], flush),
         .init("flushdb", arity: -1, .writes, [.keyspace, .dangerous], flushKeySpace),
         .init("latency", arity: -2, subcommands: latencySubcommands),

@@ -181,7 +181,7 @@ extension ClientState {
     @inline(__always)
     func mayRunAhead(_ parser: borrowing RESPParser, at replica: Replica) -> Bool {
         actsDirectly && facilities.supervision.isIdle && parser.request.refusal == nil
-            && replica.acceptsRequests
+            && replica.servesUsers
     }
 
     /// Whether that request is neither refused nor redirected.

@@ -241,6 +241,8 @@ extension AdministrativeAnswer {
             }
         case .cluster(let topology, let form):
             topology.write(as: form, to: &writer)
+        case .begunSaving:
+            writer.writeSimpleString("Background saving started")
         case .done:
             writer.writeOkay()
         case .sharesEntries:

@@ -76,6 +76,10 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case endClients(ClientSelection)
     /// Let all connections look whether they still have to wait; answered by ``AdministrativeAnswer/done``.
     case resumeClients
+    /// Begin a snapshot; answered by ``AdministrativeAnswer/begunSaving``.
+    case saveSnapshot
+    /// When the latest snapshot was completed, in seconds since 1970; answered by ``AdministrativeAnswer/count(_:)``.
+    case tellLatestSave
     /// From now on tell the client of changes of keys that begin so; answered by ``AdministrativeAnswer/done``.
     case trackPrefixes([[UInt8]])
     /// The settings whose names match any of the patterns; answered by ``AdministrativeAnswer/settings(_:)``.
@@ -89,6 +93,7 @@ package enum AdministrativeAnswer: Hashable, Sendable {
     case counts([NamedCount])
     case cluster(ClusterTopology, as: ClusterTopology.Form)
     case done
+    case begunSaving
     /// This node cannot forget everything: others hold the same entries.
     case sharesEntries
     case text(String)

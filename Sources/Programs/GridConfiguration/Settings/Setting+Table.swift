@@ -23,6 +23,7 @@ extension Setting {
         SettingSection(title: "Failure detection", settings: failureDetection),
         SettingSection(title: "Network", settings: network),
         SettingSection(title: "Storage", settings: storage),
+        SettingSection(title: "Snapshots", settings: snapshot),
         SettingSection(title: "Log", settings: log),
         SettingSection(title: "Redis protocol", settings: resp),
         SettingSection(title: "HTTP", settings: http),

@@ -165,7 +165,7 @@ extension ScalarKind {
 
 extension ScalarKind where Value == String {
     /// A text that meets a condition.
-    fileprivate static func matching(
+    static func matching(
         _ expected: String, _ condition: @escaping (String) -> Bool
     ) -> ScalarKind {
         ScalarKind(expected: expected) { condition($0) ? .value($0) : .mismatch() }

@@ -1,5 +1,6 @@
 private import GridIdentity
 private import GridMembership
+private import GridSnapshot
 private import GridStore
 
 /// What the table cannot say about one value alone: which values do not go together.
@@ -19,6 +20,7 @@ struct CombinationChecks {
         checkClientCertificate()
         checkExposure()
         checkHTTP3()
+        checkSnapshots()
         runShared()
     }
 
@@ -268,6 +270,26 @@ struct CombinationChecks {
         let raise = "raise storage.max_memory_mb to \(sufficient)"
         guard other.holdsLargestValue(inShards: 1) else { return raise }
         return raise + ", or lower storage.max_value_mb to \(other.maximumValueInMebibytes)"
+    }
+
+    // MARK: Snapshots
+
+    private mutating func checkSnapshots() {
+        let snapshot = configuration.snapshot
+        if !snapshot.sourceID.isEmpty, snapshot.sourceURL.isEmpty {
+            reject("snapshot.source_id") { "\($0[0]) needs snapshot.source_url" }
+        }
+        guard !snapshot.url.isEmpty else { return }
+        if SnapshotURL(snapshot.url) == SnapshotURL(snapshot.sourceURL) {
+            reject("snapshot.source_url", "snapshot.url") {
+                "\($0[0]) is never written to, so it must differ from \($0[1])"
+            }
+        }
+        if let interval = snapshot.interval, snapshot.maximumAge > .zero, snapshot.maximumAge < interval {
+            warn("snapshot.max_age", "snapshot.interval") {
+                "\($0[0]) is shorter than \($0[1]), so the cluster may start cold after a crash"
+            }
+        }
     }
 
     // MARK: Messages

@@ -6,6 +6,7 @@ import GridIdentity
 import GridNode
 import GridReplication
 import GridRuntime
+import GridSnapshot
 import GridStore
 
 /// Answers what only the server as a whole can.
@@ -96,6 +97,14 @@ final class Administration: Sendable {
         case .resumeClients:
             for roster in rosters { roster.loop.submit { roster.resumeAll() } }
             completion(.done)
+        case .saveSnapshot:
+            guard let snapshots = node.snapshots else {
+                return completion(.refused("ERR this node keeps no snapshots; set snapshot.url"))
+            }
+            completion(
+                snapshots.beginSave() ? .begunSaving : .refused("ERR Background save already in progress"))
+        case .tellLatestSave:
+            completion(.count(Int((node.snapshots?.statistics.completedAt?.milliseconds ?? 0) / 1_000)))
         case .describeCluster(let form):
             describeCluster(as: form, on: loop, completion)
         case .describe(let sections):
@@ -202,7 +211,7 @@ final class Administration: Sendable {
             memoryLimitInBytes: node.replica.store.memoryLimitInBytes,
             replica: node.replica.statistics, settledSlotCount: node.replica.slots.settledCount,
             planes: planes, commands: commands, percentiles: percentiles.withLock { $0 },
-            overview: node.overview)
+            overview: node.overview, snapshots: node.snapshots?.statistics ?? SnapshotStatistics())
     }
 }
 

@@ -7,6 +7,7 @@ import GridLink
 import GridMembership
 import GridNode
 import GridRuntime
+import GridSnapshot
 import GridStore
 
 /// The text of `INFO`: sections of `name:value` lines.
@@ -122,10 +123,13 @@ struct ServerReport {
             UInt64(snapshot.process.residentByteCount), by: UInt64(snapshot.store.accountedByteCount))
     }
 
-    /// Nothing is ever loaded from a disk; a node that does not know yet what it owns is what comes closest.
+    /// A node that does not know yet what it owns counts as loading, too.
     private var persistenceLines: [Line] {
         [
-            ("loading", snapshot.overview.isReady ? 0 : 1), ("rdb_bgsave_in_progress", 0), ("aof_enabled", 0),
+            ("loading", snapshot.overview.isReady ? 0 : 1),
+            ("rdb_bgsave_in_progress", snapshot.snapshots.isSaving ? 1 : 0),
+            ("rdb_last_save_time", (snapshot.snapshots.completedAt?.milliseconds ?? 0) / 1_000),
+            ("rdb_last_bgsave_status", snapshot.snapshots.problem == nil ? "ok" : "err"), ("aof_enabled", 0),
             ("aof_rewrite_in_progress", 0),
         ]
     }

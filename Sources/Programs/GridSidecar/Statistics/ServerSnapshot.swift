@@ -5,6 +5,7 @@ import GridIdentity
 import GridLink
 import GridNode
 import GridRuntime
+import GridSnapshot
 import GridStore
 
 /// Everything that `INFO` tells, as of one moment.
@@ -38,4 +39,5 @@ struct ServerSnapshot: Sendable {
     var commands = CommandStatistics()
     var percentiles = Percentile.standard
     var overview: NodeOverview
+    var snapshots = SnapshotStatistics()
 }

@@ -146,7 +146,8 @@ final class SessionHarness {
     private func answer(_ request: AdministrativeRequest) -> AdministrativeAnswer {
         if let administrativeAnswer { return administrativeAnswer }
         switch request {
-        case .publish, .countPatterns: return .count(0)
+        case .saveSnapshot: return .begunSaving
+        case .publish, .countPatterns, .tellLatestSave: return .count(0)
         case .listChannels: return .names([])
         case .countListeners(let names): return .counts(names.map { .init(name: $0, count: 0) })
         case .describeCluster: return .failed(.notReady)

@@ -1,0 +1,88 @@
+private import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridNode
+import GridReplication
+import GridRuntime
+import GridSnapshot
+
+/// Runs the snapshots of a node: their files and requests on threads of their own, which may block.
+struct SnapshotDriver: SnapshotHost {
+    let replica: Replica
+    let identity: LinkIdentity
+    let workers: EventLoopGroup
+    let plane: PlaneDriver
+    let useSeeds: @Sendable ([NodeAddress]) -> Void
+    let observer: @Sendable (SnapshotEvent) -> Void
+
+    private let loads = WorkerLoads()
+
+    var now: Moment { Moment(instant: SystemClock().monotonic, wall: replica.wall) }
+
+    var workerCount: Int { workers.count }
+
+    func sleep(for duration: Duration) async {
+        // A cancelled task that shuts its member down must still wait.
+        await Task { try? await Task.sleep(for: duration) }.value
+    }
+
+    func spawn(_ body: @escaping @Sendable () async -> Void) { Task { await body() } }
+
+    func work<Output: Sendable>(_ body: @escaping @Sendable () -> Output) async -> Output? {
+        let index = loads.takeIdlest(of: workers.count)
+        defer { loads.release(index) }
+        return await withCheckedContinuation { continuation in
+            if !workers[index].submit({ continuation.resume(returning: body()) }) {
+                continuation.resume(returning: nil)
+            }
+        }
+    }
+
+    func findings(of survey: ClusterSurvey) async -> SurveyFindings? {
+        await withCheckedContinuation { continuation in
+            // A failed survey is repeated by whoever asks.
+            let isTaken = plane.loop.submit {
+                plane.perform(survey) { continuation.resume(returning: try? $0.get()) }
+            }
+            if !isTaken { continuation.resume(returning: nil) }
+        }
+    }
+
+    func use(seeds: [NodeAddress]) { useSeeds(seeds) }
+
+    func report(_ event: SnapshotEvent) { observer(event) }
+}
+
+extension SnapshotDriver {
+    init(
+        of replica: Replica, as identity: LinkIdentity, workers: EventLoopGroup, plane: PlaneDriver,
+        control: ControlDriver, useSeeds: @escaping @Sendable ([NodeAddress]) -> Void
+    ) {
+        self.replica = replica
+        self.identity = identity
+        self.workers = workers
+        self.plane = plane
+        self.useSeeds = useSeeds
+        observer = { event in
+            control.observer(.snapshot(event))
+            if event == .opened { control.publishSoon() }
+        }
+    }
+}
+
+/// How many jobs each worker has, so that none waits behind a request that hangs while another worker is idle.
+private final class WorkerLoads: Sendable {
+    private let counts = Locked<[Int]>([])
+
+    func takeIdlest(of workerCount: Int) -> Int {
+        counts.withLock { counts in
+            if counts.isEmpty { counts = Array(repeating: 0, count: workerCount) }
+            let index = counts.indices.min { counts[$0] < counts[$1] } ?? 0
+            counts[index] += 1
+            return index
+        }
+    }
+
+    func release(_ index: Int) { counts.withLock { $0[index] -= 1 } }
+}

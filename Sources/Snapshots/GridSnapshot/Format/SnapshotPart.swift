@@ -1,0 +1,61 @@
+package import GridIdentity
+import GridWire
+
+/// One object with entries: a header, and blocks in the order of their slots.
+package struct SnapshotPart: Hashable, Sendable {
+    /// Blocks that lie side by side, and so are fetched together.
+    package struct Stretch: Hashable, Sendable {
+        /// Of the object.
+        package let name: String
+        package fileprivate(set) var range: Range<Int>
+        package fileprivate(set) var blocks: [EntryBlock]
+    }
+
+    /// Within the folder of parts.
+    let fileName: String
+    var blocks: [EntryBlock] = []
+
+    package var name: String { SnapshotShelf.partFolder + fileName }
+
+    package var byteCount: Int { blocks.reduce(Envelope.headerByteCount) { $0 + $1.byteCount } }
+
+    package var entryCount: Int { blocks.reduce(0) { $0 + $1.entryCount } }
+
+    /// What has to be read for the entries of some slots.
+    package func stretches(with slots: SlotSet) -> [Stretch] {
+        var (stretches, offset) = ([Stretch](), Envelope.headerByteCount)
+        for block in blocks {
+            let end = offset + block.byteCount
+            defer { offset = end }
+            guard block.slots.contains(where: { slots.contains(KeySlot(index: $0)) }) else { continue }
+            if let last = stretches.indices.last, stretches[last].range.upperBound == offset {
+                stretches[last].range = stretches[last].range.lowerBound..<end
+                stretches[last].blocks.append(block)
+            } else {
+                stretches.append(Stretch(name: name, range: offset..<end, blocks: [block]))
+            }
+        }
+        return stretches
+    }
+
+    func write(to writer: inout WireWriter) {
+        writer.writeText(fileName)
+        writer.writeCount(blocks.count)
+        for block in blocks { block.write(to: &writer) }
+    }
+}
+
+extension SnapshotPart {
+    init(from reader: inout WireReader) throws(WireError) {
+        fileName = try reader.readText("part", maximumByteCount: 64)
+        // A name must not lead out of the folder.
+        guard SnapshotID(beginning: fileName) != nil,
+            fileName.allSatisfy({ $0.isASCII && ($0.isHexDigit || $0 == "-") })
+        else {
+            throw .invalidText(field: "part")
+        }
+        for _ in 0..<(try reader.readCount(of: "blocks", maximum: 1 << 20)) {
+            blocks.append(try EntryBlock(from: &reader))
+        }
+    }
+}

@@ -1,0 +1,131 @@
+import GridDeterminism
+import GridIdentity
+import GridNode
+private import GridVersioning
+
+/// Decides whether a new member restores, and lets it serve when that is over.
+///
+/// A snapshot goes only into a cluster in which nobody has served a user yet, so it cannot undo a change. Every member refuses its
+/// users until all have restored what they own under the same placement; one that finds a member serving restores nothing.
+struct Opening {
+    /// How long the members are waited for that a snapshot suggests are still to come.
+    private static let gatheringTime = Duration.seconds(2)
+    /// How long members may disagree on the placement, or be silent, before this one serves anyway.
+    private static let patience = Duration.seconds(30)
+    /// A member that started so much earlier than all that restore has not started together with them.
+    private static let startWindow = Duration.seconds(10)
+
+    private let board: SnapshotBoard
+    private var restore: Restore?
+    private var hasChosen = false
+    private var restored = SlotSet()
+    private var placement: (fingerprint: UInt64, since: Instant)?
+    private var progressedAt: Instant
+
+    private var host: any SnapshotHost { board.host }
+    private var desk: SnapshotDesk { host.replica.snapshots }
+
+    init(_ board: SnapshotBoard) {
+        self.board = board
+        progressedAt = board.host.now.instant
+    }
+
+    /// Returns when the member may serve, or is shutting down.
+    mutating func carryOut() async {
+        while board.current.closingSince == nil, !board.current.isStopped {
+            if let round = await board.poll(), await isOver(after: round) {
+                restore?.finish()
+                return
+            }
+            await host.sleep(for: SnapshotBoard.pollInterval)
+        }
+    }
+
+    private mutating func isOver(after round: SnapshotBoard.Round) async -> Bool {
+        let (now, reports) = (host.now.instant, round.answered)
+        if placement?.fingerprint != round.custody.fingerprint {
+            (placement, progressedAt) = ((round.custody.fingerprint, now), now)
+        }
+        board.note(latest: reports.compactMap(\.latestID).max())
+        if !round.outsiders.isEmpty || desk.survivor != nil
+            || reports.contains(where: { (.serving ... .closing).contains($0.phase) })
+        {
+            if restore == nil { desk.provenance = reports.lazy.compactMap(\.provenance).first }
+            if !hasChosen { host.report(.notRestored(reason: Self.reason(forIgnoring: round))) }
+            return open(ifPlacedAs: nil)
+        }
+        // A cluster that is saving will be gone soon.
+        if reports.contains(where: { $0.phase == .restoring || $0.phase > .closing }) { progressedAt = now }
+        guard round.isUnanimous({ $0.phase < .serving }) else {
+            guard now.elapsed(since: progressedAt) >= Self.patience else { return false }
+            if !hasChosen {
+                host.report(
+                    .notRestored(reason: "the members do not all answer, or disagree on who takes part"))
+            }
+            return open(ifPlacedAs: nil)
+        }
+        if !exchange(&hasChosen, with: true) {
+            restore = await SnapshotChoice(board).restore()
+            return false
+        }
+        let missing = round.custody.ownedSlots.subtracting(restored)
+        guard let restore, !missing.isEmpty else {
+            board.update { ($0.phase, $0.restoredUnder) = (.restored, round.custody.fingerprint) }
+            return round.isUnanimous { $0.phase == .restored } && open(ifPlacedAs: round.custody.fingerprint)
+        }
+        guard mayBegin(restore, in: round, at: now) else { return false }
+        if restored.isEmpty, !begin(restore, among: round.custody.hosts) { return false }
+        board.update { $0.phase = .restoring }
+        restored.formUnion(await restore.read(missing))
+        progressedAt = host.now.instant
+        return false
+    }
+
+    /// A member that begins alone reads all slots, and may not have the memory for them.
+    private func mayBegin(_ restore: Restore, in round: SnapshotBoard.Round, at now: Instant) -> Bool {
+        guard restored.isEmpty, round.answered.allSatisfy({ $0.phase == .starting }) else { return true }
+        let isGathered =
+            round.custody.hosts.count >= restore.manifest.memberCount
+            || now.elapsed(since: placement?.since ?? now) >= Self.gatheringTime
+        return isGathered && round.custody.memberCount >= board.configuration.minimumMemberCount
+    }
+
+    private mutating func begin(_ restore: Restore, among hosts: [NodeID]) -> Bool {
+        let manifest = restore.manifest
+        guard
+            host.replica.adopt(
+                manifest.flushFences, manifest.tagFences, endingAt: manifest.end, at: host.now.wall)
+        else {
+            board.fail(
+                SnapshotError(
+                    .refused,
+                    "snapshot \(manifest.id) is ahead of this member's clock; correct the clock, and start again"
+                ))
+            self.restore = nil
+            return false
+        }
+        let first = WallTime(milliseconds: hosts.map(\.epoch).min() ?? 0)
+        let bound = min(first, max(first - Self.startWindow, manifest.endTime))
+        desk.provenance = SnapshotDesk.Provenance(end: manifest.endTime, firstEpoch: bound.milliseconds)
+        return true
+    }
+
+    /// A member that has joined since may have been told that this one does not serve yet.
+    private func open(ifPlacedAs fingerprint: UInt64?) -> Bool {
+        let replica = host.replica
+        return board.update { state in
+            guard fingerprint == nil || SlotCustody(of: replica)?.fingerprint == fingerprint else {
+                return false
+            }
+            state.phase = .serving
+            return true
+        }
+    }
+
+    private static func reason(forIgnoring round: SnapshotBoard.Round) -> String {
+        guard let outsider = round.outsiders.first else {
+            return "the cluster is running, and hands off its entries"
+        }
+        return "\(outsider.name) is serving without snapshots"
+    }
+}

@@ -1,0 +1,129 @@
+private import GridDeterminism
+import GridNode
+import GridWire
+
+/// What a member tells the others of its part in snapshots.
+///
+/// A later release may append fields.
+struct SnapshotReport: Hashable, Sendable {
+    /// The numbers are part of the protocol.
+    ///
+    ///     starting ─► restoring ◄─► restored ─► serving ─► closing ─► frozen ─► resigned ─► saving
+    ///                                                         └──────────┴────► leaving
+    enum Phase: UInt8, Comparable, Sendable {
+        case starting, restoring, restored
+        case serving
+        /// It hands its slots over, because others stay.
+        case leaving
+        /// It was told to end, and looks whether the others were, too.
+        case closing
+        /// It refuses its users.
+        case frozen
+        /// It decides no change any more.
+        case resigned
+        case saving
+
+        static func < (left: Phase, right: Phase) -> Bool { left.rawValue < right.rawValue }
+    }
+
+    /// The latest share that a member has begun.
+    struct Share: Hashable, Sendable {
+        enum Stage: UInt8, Sendable { case writing, written, failed }
+
+        let id: SnapshotID
+        var stage = Stage.writing
+        var writtenByteCount = 0
+        var problem = ""
+    }
+
+    static let maximumProblemByteCount = 2_048
+
+    var phase: Phase
+    /// The fingerprint of its ``GridNode/SlotCustody``; zero while that is about to change.
+    var placement: UInt64 = 0
+    var isSettled = false
+    var isDelivered = false
+    /// What it would name the next snapshot; fixed once it has resigned.
+    var proposal = SnapshotID(rawValue: 0)
+    var latestID: SnapshotID?
+    var provenance: SnapshotDesk.Provenance?
+    var share: Share?
+
+    var bytes: [UInt8] {
+        var writer = WireWriter()
+        writer.write(phase.rawValue)
+        writer.write(UInt8((isSettled ? 1 : 0) | (isDelivered ? 2 : 0)))
+        writer.write(placement, proposal.rawValue)
+        writer.write(provenance?.end.milliseconds ?? 0, provenance?.firstEpoch ?? 0)
+        writer.write(latestID?.rawValue ?? 0, share?.id.rawValue ?? 0)
+        if let share {
+            writer.write(share.stage.rawValue)
+            writer.writeCount(share.writtenByteCount)
+            // A scalar has four bytes at most.
+            writer.writeText(String(share.problem.unicodeScalars.prefix(Self.maximumProblemByteCount / 4)))
+        }
+        return writer.takeBytes()
+    }
+}
+
+extension SnapshotReport {
+    /// `nil` for what is not understood, and for the empty answer of a member that takes no part.
+    init?(_ bytes: [UInt8]) {
+        var reader = WireReader(bytes.span)
+        do throws(WireError) {
+            guard let phase = Phase(rawValue: try reader.readUInt8()) else { return nil }
+            self.init(phase: phase)
+            let flags = try reader.readUInt8()
+            (isSettled, isDelivered) = (flags & 1 != 0, flags & 2 != 0)
+            (placement, proposal) = (try reader.readUInt64(), SnapshotID(rawValue: try reader.readUInt64()))
+            let (end, firstEpoch) = (try reader.readUInt64(), try reader.readUInt64())
+            if end > 0 {
+                provenance = SnapshotDesk.Provenance(end: WallTime(milliseconds: end), firstEpoch: firstEpoch)
+            }
+            let (latest, shared) = (try reader.readUInt64(), try reader.readUInt64())
+            if latest > 0 { latestID = SnapshotID(rawValue: latest) }
+            guard shared > 0 else { return }
+            share = Share(
+                id: SnapshotID(rawValue: shared),
+                stage: Share.Stage(rawValue: try reader.readUInt8()) ?? .failed,
+                writtenByteCount: try reader.readCount(of: "written bytes", maximum: 1 << 46),
+                problem: try reader.readText("problem", maximumByteCount: Self.maximumProblemByteCount))
+        } catch {
+            return nil
+        }
+    }
+}
+
+/// What comes with the question for a ``SnapshotReport``; what is not understood counts as nothing.
+enum SnapshotRequest: Hashable, Sendable {
+    case nothing
+    /// To write a share, if the member sees this placement.
+    case write(SnapshotID, placement: UInt64)
+    /// The snapshot is complete.
+    case note(SnapshotID)
+
+    init(_ bytes: [UInt8]) {
+        var reader = WireReader(bytes.span)
+        do throws(WireError) {
+            let (kind, id) = (try reader.readUInt8(), SnapshotID(rawValue: try reader.readUInt64()))
+            self =
+                kind == 1 ? .write(id, placement: try reader.readUInt64()) : kind == 2 ? .note(id) : .nothing
+        } catch {
+            self = .nothing
+        }
+    }
+
+    var bytes: [UInt8] {
+        var writer = WireWriter()
+        switch self {
+        case .nothing: break
+        case .write(let id, let placement):
+            writer.write(UInt8(1))
+            writer.write(id.rawValue, placement)
+        case .note(let id):
+            writer.write(UInt8(2))
+            writer.write(id.rawValue)
+        }
+        return writer.takeBytes()
+    }
+}
