@@ -248,8 +248,8 @@ let simulator: [Target] = [
         "Simulator", "GridSimulator",
         [
             "GridCollections", "GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity",
-            "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridStore",
-            "GridVersioning", "GridWire",
+            "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridSnapshot",
+            "GridStore", "GridVersioning", "GridWire",
         ], resources: pageParts.map { .embedInCode("Page/\($0)") }),
     module(
         "Simulator", "GridScenarioFiles", ["GridConfiguration", "GridDocument", "GridSimulator", "GridYAML"]),
@@ -279,7 +279,7 @@ let benchmarks: [Target] = [
         dependencies: [
             "GridCollections", "GridCommandLine", "GridCommands", "GridDeterminism", "GridIdentity",
             "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridRuntime",
-            "GridStore", "GridTLS", "GridTransport", "GridVersioning", "GridWire", quic,
+            "GridSnapshot", "GridStore", "GridTLS", "GridTransport", "GridVersioning", "GridWire", quic,
         ],
         path: "Benchmarks/gridfuzz",
         swiftSettings: memorySafe),

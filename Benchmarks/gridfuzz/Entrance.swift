@@ -19,6 +19,8 @@ enum Entrance: String, CaseIterable {
     case data
     /// Entries on their way into a store, compressed ones among them.
     case entries
+    /// The manifest of a snapshot, and a block of its entries.
+    case snapshot
     /// What clients of Redis ask, scripts among it.
     case redis
     /// The text of a script.
@@ -53,6 +55,9 @@ enum Entrance: String, CaseIterable {
         case .entries:
             let store = ShardedStore(Founder.storeConfiguration)
             return { merge($0, into: store) }
+        case .snapshot:
+            let store = ShardedStore(Founder.storeConfiguration)
+            return { restore($0, into: store) }
         case .redis, .memcached:
             let host = ClientHost(self == .redis ? .redis : .memcached)
             return { host.serve($0) }

@@ -21,6 +21,7 @@ enum Command {
     case digest(DigestCommand)
     case explain(ExplainCommand)
     case measure(MeasureCommand)
+    case restarts(RestartsCommand)
     case list(ListCommand)
     /// Print a help text, the manual page, a completion script or the version.
     case text(String)
@@ -47,6 +48,7 @@ enum Command {
         case .digest: self = .digest(try DigestCommand(arguments))
         case .explain: self = .explain(try ExplainCommand(arguments))
         case .measure: self = .measure(try MeasureCommand(arguments))
+        case .restarts: self = .restarts(try RestartsCommand(arguments))
         case .list: self = .list(ListCommand())
         case .completion: self = .text(try Self.completionScript(for: arguments.requiredOperand))
         case .manual: self = .text(ProgramDescription.gridsim.manualPage)
@@ -65,6 +67,7 @@ enum Command {
         case .digest(let command): return await command.run()
         case .explain(let command): return command.run()
         case .measure(let command): return command.run()
+        case .restarts(let command): return command.run()
         case .list(let command): return try command.run()
         case .text(let text):
             print(text)

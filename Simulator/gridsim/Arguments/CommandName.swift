@@ -11,6 +11,7 @@ enum CommandName: String, CaseIterable {
     case digest
     case explain
     case measure
+    case restarts
     case list
     case completion
     case manual

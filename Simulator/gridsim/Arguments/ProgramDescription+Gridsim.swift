@@ -75,6 +75,11 @@ extension CommandName {
                 [.measurementSeed],
                 "Measure failure detection, gossip cost and staleness against their bounds. NAME is one of "
                     + "\(ClusterQuestion.all.map(\.name).joined(separator: ", ")) (default: all).")
+        case .restarts:
+            described(
+                nil, RestartsCommand.options,
+                "Rehearse restarts from snapshots on a disk that is slow, full, torn or absent, and check what is restored."
+            )
         case .list:
             described(
                 nil, [],
