@@ -327,6 +327,10 @@ let testing: [Target] = [
             "GridCollections", "GridDeterminism", "GridIdentity", "GridLink", "GridMembership", "GridNode",
             "GridPlacement", "GridReplication", "GridStore", "GridVersioning", "GridWire",
         ]),
+    tests(
+        "Snapshots", "GridSnapshot",
+        ["GridCollections", "GridDeterminism", "GridIdentity", "GridSnapshot", "GridStore", "GridVersioning"]),
+    tests("Snapshots", "GridS3", ["GridS3", "GridSnapshot"]),
     tests("Runtime", "GridTLS", ["GridDeterminism", "GridIdentity", "GridTLS"]),
     tests(
         "Runtime", "GridRuntime",
@@ -386,7 +390,7 @@ let testing: [Target] = [
             "GridCache", "GridCollections", "GridDriver", "GridIdentity", "GridLink", "GridNode",
             "GridPlacement", "GridRuntime",
         ],
-        path: "Tests/GridCacheTests",
+        path: "Tests/GridCacheTests", exclude: ["Fixtures"],
         swiftSettings: strict),
     .testTarget(
         name: "GridCacheConfigurationTests", dependencies: ["GridCache", "GridCacheConfiguration"],

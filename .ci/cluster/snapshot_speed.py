@@ -1,7 +1,7 @@
 """Measures snapshots beside the RDB files of Valkey: restore time, and memory and read latency during a save.
 
 Each server holds the same keys with values of 100 bytes that do not compress. A restore is timed from the start of the
-process until a GET succeeds, with the files in the page cache. One client reads random keys, one at a time, before and
+process until it serves, with the files in the page cache. One client reads random keys, one at a time, before and
 during a save; memory is the growth of the server's proportional set size, its children included, while it is rewritten.
 """
 
@@ -58,9 +58,10 @@ class Server:
         except OSError:
             return False
 
-    def persistence(self) -> str:
+    def persistence(self) -> list[str]:
         with closing(self.client()) as client:
-            return str(client.call("INFO", "persistence"))
+            reply = client.call("INFO", "persistence")
+            return reply.decode().split() if isinstance(reply, bytes) else []
 
     def write(self, client: RESPClient, chance: random.Random, first: int) -> None:
         pairs = ((f"key:{number}", chance.randbytes(100)) for number in range(first, first + BATCH))

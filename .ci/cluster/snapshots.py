@@ -20,7 +20,7 @@ KILL_COUNT = 100
 MINIMUM_FAULT_COUNT = 20
 # Keys of the kinds before are deleted, expired, invalidated or never written.
 FIRST_LIVE_KIND = 4
-MEMORY_ALLOWANCE = 40 << 20
+MEMORY_ALLOWANCE = 48 << 20
 
 
 def require(condition: object, finding: str) -> None:

@@ -21,7 +21,7 @@ struct ListeningTests {
 
         loops.loops[0].submit {
             listener.close()
-            control.start(seeds: [], replica: driver.replica, on: listener)
+            control.start(replica: driver.replica, on: listener)
         }
 
         #expect(await !control.readiness.wait())

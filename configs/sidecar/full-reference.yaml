@@ -290,6 +290,58 @@ storage:
   # Allowed: a duration from 30s to 30d.
   tombstone_grace: 1d
 
+# ----- Snapshots
+
+snapshot:
+  # Folder or bucket for snapshots, shared by all members; empty disables them.
+  # Allowed: file:///absolute/folder or s3://bucket/prefix.
+  url: ""
+
+  # Time between snapshots while the cluster runs; 0 saves only at shutdown and on request.
+  # Allowed: 0 or a duration from 1s to 365d.
+  interval: 5m
+
+  # Maximum age of a snapshot that is restored after a crash; writes and deletes since then are
+  # lost.
+  # Allowed: a duration from 0 to 365d.
+  max_age: 15m
+
+  # Number of snapshots kept.
+  # Allowed: an integer from 1 to 1000.
+  keep: 2
+
+  # Write rate limit per node, except at shutdown.
+  # Allowed: a size from 1 to 65536 MiB.
+  mb_per_sec: 64
+
+  # Time allowed for the snapshot when all members stop together.
+  # Allowed: a duration from 1s to 1d.
+  shutdown_timeout: 1m
+
+  # Snapshots of another cluster to start from when snapshot.url has none; never written to.
+  # Allowed: file:///absolute/folder or s3://bucket/prefix.
+  source_url: ""
+
+  # Snapshot at snapshot.source_url to start from; empty for the latest.
+  # Allowed: the 16 digits that 'gridctl snapshot list' shows.
+  source_id: ""
+
+  # URL of the S3 server; empty for AWS_ENDPOINT_URL, or else Amazon S3.
+  # Allowed: a URL that begins with http:// or https://.
+  endpoint: ""
+
+  # S3 region; empty for AWS_REGION, or else us-east-1.
+  # Allowed: a name of at most 255 bytes without control characters.
+  region: ""
+
+  # Name the bucket in the path instead of the host name; auto does so with a custom endpoint.
+  # Allowed: one of 'auto', 'true' or 'false'.
+  path_style: auto
+
+  # S3 credentials in the format of ~/.aws/credentials; empty for the AWS environment variables.
+  # Allowed: a path, absolute or relative to the working directory.
+  credentials_file: ""
+
 # ----- Log
 
 log:

@@ -154,14 +154,16 @@ struct ClusterQueriesTests {
         var queries = ClusterQueries(replica: bench.replica, configuration: configuration)
         queries.begin(SurveyID(rawValue: 1), .count, over: &bench.rpc, at: bench.now)
         queries.checkInvariants()
-        #expect(throws: OperationFailure.overloaded(pending: 1, maximum: 1)) { try queries.checkCapacity() }
+        #expect(throws: OperationFailure.overloaded(pending: 1, maximum: 1)) {
+            try queries.checkCapacity(for: .count)
+        }
 
         let request = try #require(bench.rpc.requests { _ in true }.first.flatMap { bench.rpc.take($0) })
         if case .survey(let key) = request.purpose {
             queries.receive(.counted(0), for: key, over: &bench.rpc, at: bench.now)
         }
 
-        try queries.checkCapacity()
+        try queries.checkCapacity(for: .count)
         #expect(bench.rpc.effects.surveyed.map(\.survey) == [SurveyID(rawValue: 1)])
     }
 }

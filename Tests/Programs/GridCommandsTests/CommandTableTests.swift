@@ -109,6 +109,8 @@ private let recordedSpecifications = [
     "config|get -3 [admin noscript loading stale] 0 0 0 [@admin @slow @dangerous]",
     "config|help 2 [loading stale] 0 0 0 [@slow]",
     "config|set -4 [admin noscript loading stale] 0 0 0 [@admin @slow @dangerous]",
+    "bgsave -1 [admin noscript] 0 0 0 [@admin @slow @dangerous]",
+    "lastsave 1 [loading stale fast] 0 0 0 [@admin @fast @dangerous]",
     "dbsize 1 [readonly fast] 0 0 0 [@keyspace @read @fast]",
     "decr 2 [write denyoom fast] 1 1 1 [@write @string @fast]",
     "decrby 3 [write denyoom fast] 1 1 1 [@write @string @fast]",

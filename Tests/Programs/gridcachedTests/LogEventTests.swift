@@ -4,6 +4,7 @@ import GridDriver
 import GridIdentity
 import GridLink
 import GridMembership
+import GridRuntime
 import GridTLS
 import GridTransport
 import Testing

@@ -63,6 +63,15 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="GridCacheNodeAwaitsMembers", alertstate="firing"})
         eval_time: 5m
         exp_samples: [{labels: '{instance="a"}', value: 1}]
+  - name: Snapshots that keep failing fire the alert
+    interval: 1m
+    input_series:
+      - {series: 'gridcache_snapshot_failing{instance="a"}', values: "1x10"}
+      - {series: 'gridcache_snapshot_failing{instance="b"}', values: "1 0x10"}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="GridCacheSnapshotsFailing", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{instance="a"}', value: 1}]
   - name: A certificate with 13 days left fires the alert, and one with 15 does not
     interval: 1m
     input_series:

@@ -119,6 +119,16 @@ groups:
           description: >-
             More than 10% of writes are of recently evicted keys. Raise storage.max_memory_mb, or add a node.
 
+      - alert: GridCacheSnapshotsFailing
+        expr: gridcache_snapshot_failing == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot save snapshots"
+          description: >-
+            The cache serves, but may start cold. The log event snapshot.failed and 'gridctl snapshot status'
+            give the reason, such as a full disk or an unreachable bucket.
+
       - alert: GridCacheCertificateExpiring
         expr: gridcache_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}

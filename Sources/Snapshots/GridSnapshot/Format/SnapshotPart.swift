@@ -11,6 +11,11 @@ package struct SnapshotPart: Hashable, Sendable {
         package fileprivate(set) var blocks: [EntryBlock]
     }
 
+    /// Reading so many bytes in vain costs less than another request.
+    private static let longestGap = 16 << 10
+    /// Bounds the memory of a restore, unless one block is longer.
+    private static let longestStretch = 1 << 20
+
     /// Within the folder of parts.
     let fileName: String
     var blocks: [EntryBlock] = []
@@ -23,17 +28,24 @@ package struct SnapshotPart: Hashable, Sendable {
 
     /// What has to be read for the entries of some slots.
     package func stretches(with slots: SlotSet) -> [Stretch] {
-        var (stretches, offset) = ([Stretch](), Envelope.headerByteCount)
+        var (stretches, offset, skipped) = ([Stretch](), Envelope.headerByteCount, [EntryBlock]())
         for block in blocks {
             let end = offset + block.byteCount
             defer { offset = end }
-            guard block.slots.contains(where: { slots.contains(KeySlot(index: $0)) }) else { continue }
-            if let last = stretches.indices.last, stretches[last].range.upperBound == offset {
+            guard block.slots.contains(where: { slots.contains(KeySlot(index: $0)) }) else {
+                skipped.append(block)
+                continue
+            }
+            if let last = stretches.indices.last,
+                offset - stretches[last].range.upperBound <= Self.longestGap,
+                end - stretches[last].range.lowerBound <= Self.longestStretch
+            {
                 stretches[last].range = stretches[last].range.lowerBound..<end
-                stretches[last].blocks.append(block)
+                stretches[last].blocks += skipped + [block]
             } else {
                 stretches.append(Stretch(name: name, range: offset..<end, blocks: [block]))
             }
+            skipped = []
         }
         return stretches
     }

@@ -17,13 +17,15 @@ struct Opening {
 
     private let board: SnapshotBoard
     private var restore: Restore?
-    private var hasChosen = false
+    /// Whether it has tried to take the snapshot that others have chosen.
+    private var hasFollowed = false
     private var restored = SlotSet()
     private var placement: (fingerprint: UInt64, since: Instant)?
     private var progressedAt: Instant
 
     private var host: any SnapshotHost { board.host }
     private var desk: SnapshotDesk { host.replica.snapshots }
+    private var hasChosen: Bool { board.current.hasChosen }
 
     init(_ board: SnapshotBoard) {
         self.board = board
@@ -64,10 +66,7 @@ struct Opening {
             }
             return open(ifPlacedAs: nil)
         }
-        if !exchange(&hasChosen, with: true) {
-            restore = await SnapshotChoice(board).restore()
-            return false
-        }
+        guard await isAgreed(in: reports) else { return false }
         let missing = round.custody.ownedSlots.subtracting(restored)
         guard let restore, !missing.isEmpty else {
             board.update { ($0.phase, $0.restoredUnder) = (.restored, round.custody.fingerprint) }
@@ -78,6 +77,21 @@ struct Opening {
         board.update { $0.phase = .restoring }
         restored.formUnion(await restore.read(missing))
         progressedAt = host.now.instant
+        return false
+    }
+
+    /// Members that look at different moments can differ on the age of a snapshot; then all take it.
+    private mutating func isAgreed(in reports: [SnapshotReport]) async -> Bool {
+        let favourite = reports.compactMap(\.choice).max()
+        guard
+            !hasChosen
+                || favourite != board.current.choice && restored.isEmpty
+                    && !exchange(&hasFollowed, with: true)
+        else {
+            return reports.allSatisfy(\.hasChosen)
+        }
+        restore = await SnapshotChoice(board).restore(preferring: favourite)
+        board.update { [id = restore?.manifest.id] in ($0.hasChosen, $0.choice) = (true, id) }
         return false
     }
 

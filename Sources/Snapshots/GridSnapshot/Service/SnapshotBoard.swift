@@ -11,6 +11,8 @@ final class SnapshotBoard: Sendable {
         var phase = SnapshotReport.Phase.starting
         var share: SnapshotReport.Share?
         var proposal: SnapshotID?
+        var hasChosen = false
+        var choice: SnapshotID?
         /// The placement under which the member has restored all that it owns.
         var restoredUnder: UInt64 = 0
         var closingSince: Instant?
@@ -69,6 +71,7 @@ final class SnapshotBoard: Sendable {
             report.isSettled = replica.slots.settledCount >= replica.slots.ownedCount
             let following = state.statistics.latestID?.following ?? SnapshotID(rawValue: 0)
             report.proposal = state.proposal ?? max(SnapshotID(replica.clock.stamp(at: wall)), following)
+            (report.hasChosen, report.choice) = (state.hasChosen, state.choice)
             (report.latestID, report.share) = (state.statistics.latestID, state.share)
             report.provenance = replica.snapshots.survivor == nil ? replica.snapshots.provenance : nil
             return report

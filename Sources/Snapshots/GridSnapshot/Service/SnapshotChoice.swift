@@ -8,14 +8,17 @@ struct SnapshotChoice {
 
     init(_ board: SnapshotBoard) { self.board = board }
 
-    func restore() async -> Restore? {
+    /// `favourite` is what other members have chosen, which is taken whatever its age.
+    func restore(preferring favourite: SnapshotID?) async -> Restore? {
         do throws(SnapshotError) {
             if let shelf = board.shelf, let (manifest, isClean) = try await latest(on: shelf) {
                 board.note(latest: manifest.id)
                 let (age, maximum) = (
                     host.now.wall.elapsed(since: manifest.id.time), board.configuration.maximumAge
                 )
-                guard !isClean, age >= maximum else { return Restore(of: manifest, on: shelf, board) }
+                guard !isClean, age >= maximum, manifest.id != favourite else {
+                    return Restore(of: manifest, on: shelf, board)
+                }
                 return decline(
                     "no clean shutdown completed snapshot \(manifest.id), or a cluster has served since, and at \(age.components.seconds) s it is older than snapshot.max_age"
                 )

@@ -43,6 +43,9 @@ struct SnapshotReport: Hashable, Sendable {
     var placement: UInt64 = 0
     var isSettled = false
     var isDelivered = false
+    /// Whether it has looked for a snapshot to restore, and which one it has found.
+    var hasChosen = false
+    var choice: SnapshotID?
     /// What it would name the next snapshot; fixed once it has resigned.
     var proposal = SnapshotID(rawValue: 0)
     var latestID: SnapshotID?
@@ -52,7 +55,8 @@ struct SnapshotReport: Hashable, Sendable {
     var bytes: [UInt8] {
         var writer = WireWriter()
         writer.write(phase.rawValue)
-        writer.write(UInt8((isSettled ? 1 : 0) | (isDelivered ? 2 : 0)))
+        writer.write(UInt8((isSettled ? 1 : 0) | (isDelivered ? 2 : 0) | (hasChosen ? 4 : 0)))
+        writer.write(choice?.rawValue ?? 0)
         writer.write(placement, proposal.rawValue)
         writer.write(provenance?.end.milliseconds ?? 0, provenance?.firstEpoch ?? 0)
         writer.write(latestID?.rawValue ?? 0, share?.id.rawValue ?? 0)
@@ -74,7 +78,9 @@ extension SnapshotReport {
             guard let phase = Phase(rawValue: try reader.readUInt8()) else { return nil }
             self.init(phase: phase)
             let flags = try reader.readUInt8()
-            (isSettled, isDelivered) = (flags & 1 != 0, flags & 2 != 0)
+            (isSettled, isDelivered, hasChosen) = (flags & 1 != 0, flags & 2 != 0, flags & 4 != 0)
+            let chosen = try reader.readUInt64()
+            if chosen > 0 { choice = SnapshotID(rawValue: chosen) }
             (placement, proposal) = (try reader.readUInt64(), SnapshotID(rawValue: try reader.readUInt64()))
             let (end, firstEpoch) = (try reader.readUInt64(), try reader.readUInt64())
             if end > 0 {

@@ -11,17 +11,25 @@ import GridWire
 struct GroupWriter: Sendable {
     /// Into how many ranges the slots are divided; a group is what one member is the primary of in one range.
     static let rangeCount = 64
+    /// A block ends with the first slot that makes it this long.
+    ///
     /// Smaller blocks compress worse; with larger ones a member reads more of the slots of others.
-    private static let blockByteCount = 64 << 10
-    private static let maximumBatchCount = 256
+    private static let blockByteCount = 8 << 10
+    /// So much of one slot is a block by itself.
+    private static let longBlockByteCount = 64 << 10
+    private static let slotsPerRange = KeySlot.count / rangeCount
+
+    /// Entries in the form of a block.
+    private struct Pile {
+        var writer = WireWriter()
+        var count = 0
+    }
 
     private let store: ShardedStore
     private let slots: SlotSet
     private let namePrefix: String
-    private var rest: SlotSet
-    private var position: (slot: KeySlot, cursor: ScanCursor)?
-    /// How many entries are copied within one lock: few until they have proved small.
-    private var batchCount = 2
+    private let firstSlot: Int
+    private var walk: SlotRangeWalk
     private var digest: UInt64 = 0
     private var parts: [SnapshotPart] = []
 
@@ -29,7 +37,8 @@ struct GroupWriter: Sendable {
         self.store = store
         self.slots = slots
         self.namePrefix = namePrefix
-        rest = slots
+        firstSlot = Int(slots.sorted.first?.index ?? 0) / Self.slotsPerRange * Self.slotsPerRange
+        walk = SlotRangeWalk(through: slots, of: store)
     }
 
     /// Divides slots into groups, by the number of their range.
@@ -44,15 +53,11 @@ struct GroupWriter: Sendable {
 
     /// Whether the store holds just what a former group does.
     func holdsTheSame(as former: SnapshotManifest.Group, at wall: WallTime) -> Bool {
-        var sum: UInt64 = 0
-        for slot in slots.sorted {
-            var cursor: ScanCursor? = .start
-            while let next = cursor {
-                cursor = store.scan(slot: slot, from: next, limit: Self.maximumBatchCount) {
-                    key, metadata, stored in
-                    if metadata.isOfUse(stored, at: wall) {
-                        sum &+= KeyVersion(metadata.version, ofKey: key).hash
-                    }
+        var (walk, sum) = (walk, UInt64(0))
+        while !walk.isOver {
+            walk.step(byteLimit: .max) { key, _, metadata, stored in
+                if metadata.isOfUse(stored, at: wall) {
+                    sum &+= KeyVersion(metadata.version, ofKey: key).hash
                 }
             }
         }
@@ -61,43 +66,48 @@ struct GroupWriter: Sendable {
 
     /// The name and the contents of the next part; `nil` after the last.
     mutating func nextPart(at wall: WallTime) -> (name: String, bytes: [UInt8])? {
-        let limit = min(max(store.memoryLimitInBytes / 256, 4 * Self.blockByteCount), 8 << 20)
         var (part, bytes) = (SnapshotPart(fileName: "\(namePrefix)-\(parts.count)"), Envelope.part.header)
-        while bytes.count < limit, let (block, stored) = nextBlock(at: wall) {
-            if part.blocks.isEmpty { bytes.reserveCapacity(limit + 2 * Self.blockByteCount) }
-            part.blocks.append(block)
-            bytes += stored
+        var piles = gather(at: wall)
+        bytes.reserveCapacity(piles.reduce(bytes.count) { $0 + $1.pile.writer.bytes.count })
+        var (entries, count, first) = ([UInt8](), 0, 0)
+        while let (slot, pile) = piles.popLast() {
+            if count == 0 {
+                (first, entries) = (slot, pile.writer.bytes)
+            } else {
+                entries += pile.writer.bytes
+            }
+            count += pile.count
+            guard entries.count >= Self.blockByteCount || piles.isEmpty else { continue }
+            part.blocks.append(
+                EntryBlock(
+                    packing: &entries, count: exchange(&count, with: 0), of: UInt16(first)...UInt16(slot)))
+            bytes += entries
         }
         guard !part.blocks.isEmpty else { return nil }
         parts.append(part)
         return (part.name, bytes)
     }
 
-    private mutating func nextBlock(at wall: WallTime) -> (EntryBlock, [UInt8])? {
-        var writer = WireWriter(reservingByteCount: 2 * Self.blockByteCount)
-        var (count, covered) = (0, ClosedRange<UInt16>?.none)
-        while writer.bytes.count < Self.blockByteCount,
-            let (slot, cursor) = position ?? rest.popFirst().map({ ($0, ScanCursor.start) })
-        {
-            var sum: UInt64 = 0
-            let (formerCount, formerByteCount) = (count, writer.bytes.count)
-            let next = store.scan(slot: slot, from: cursor, limit: batchCount) { key, metadata, stored in
+    /// Copies the entries for one part; returns them by slot, the highest first.
+    private mutating func gather(at wall: WallTime) -> [(slot: Int, pile: Pile)] {
+        let (limit, firstSlot) = (min(max(store.memoryLimitInBytes / 128, 256 << 10), 8 << 20), firstSlot)
+        var piles = [Pile](repeating: Pile(), count: Self.slotsPerRange)
+        var (full, byteCount, sum) = ([(slot: Int, pile: Pile)](), 0, UInt64(0))
+        while byteCount < limit, !walk.isOver {
+            walk.step(byteLimit: Self.longBlockByteCount) { key, slot, metadata, stored in
                 guard metadata.isOfUse(stored, at: wall) else { return }
-                writer.writeEntry(key: key, metadata: metadata, stored: stored)
+                let index = Int(slot.index) - firstSlot
+                byteCount -= piles[index].writer.bytes.count
+                piles[index].writer.writeEntry(key: key, metadata: metadata, stored: stored)
+                piles[index].count += 1
+                byteCount += piles[index].writer.bytes.count
                 sum &+= KeyVersion(metadata.version, ofKey: key).hash
-                count += 1
+                guard piles[index].writer.bytes.count >= Self.longBlockByteCount else { return }
+                full.append((Int(slot.index), exchange(&piles[index], with: Pile())))
             }
-            position = next.map { (slot, $0) }
-            guard count > formerCount else { continue }
-            digest &+= sum
-            covered = (covered?.lowerBound ?? slot.index)...slot.index
-            let average = (writer.bytes.count - formerByteCount) / (count - formerCount)
-            batchCount = max(
-                1, min(2 * batchCount, Self.maximumBatchCount, Self.blockByteCount / 2 / average))
         }
-        guard let covered else { return nil }
-        var bytes = writer.takeBytes()
-        let block = EntryBlock(packing: &bytes, count: count, of: covered)
-        return (block, bytes)
+        digest &+= sum
+        full += piles.enumerated().filter { $0.element.count > 0 }.map { (firstSlot + $0.offset, $0.element) }
+        return full.sorted { $0.slot > $1.slot }
     }
 }

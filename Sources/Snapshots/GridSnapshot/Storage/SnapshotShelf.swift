@@ -64,8 +64,9 @@ package struct SnapshotShelf: Sendable {
         guard let bytes = try store.read(part.name, in: nil) else {
             return SnapshotError(.damaged, "\(part.name) is missing")
         }
-        let problem = part.stretches(with: .all).first?.visit(
-            Array(bytes.dropFirst(Envelope.headerByteCount)), body)
+        let problem = part.stretches(with: .all).compactMap {
+            $0.visit(Array(bytes[$0.range.clamped(to: bytes.indices)]), body)
+        }.first
         guard problem == nil, bytes.count != part.byteCount || !bytes.starts(with: Envelope.part.header)
         else { return problem }
         return .damaged(part.name, "its header or its length is wrong")

@@ -26,7 +26,7 @@ struct KeyspaceModel {
         case .count: return SurveyFindings(keyCount: keys.count)
         case .draw(let number):
             return SurveyFindings(keys: keys.isEmpty ? [] : [keys[Int(number % UInt64(keys.count))]])
-        case .clientAddresses, .custody, .invalidate, .changes: return SurveyFindings()
+        case .clientAddresses, .custody, .snapshots, .invalidate, .changes: return SurveyFindings()
         case .flush(let space):
             var findings = SurveyFindings()
             findings.isUnsupported = !supportsFences

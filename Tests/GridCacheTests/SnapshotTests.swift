@@ -1,0 +1,146 @@
+import Foundation
+import Testing
+
+@testable import GridCache
+
+@Suite("Snapshots of embedded members", .timeLimit(.minutes(2)))
+final class SnapshotTests: Sendable {
+    private let folder = FileManager.default.temporaryDirectory.appending(path: "snapshots-\(UUID())")
+
+    deinit { try? FileManager.default.removeItem(at: folder) }
+
+    private func start(_ count: Int = 1, _ change: (inout GridCache.Options) -> Void = { _ in }) async throws
+        -> [GridCache]
+    {
+        var options = GridCache.Options()
+        (options.replicaCount, options.virtualNodeCount, options.ioThreadCount) = (2, 16, 1)
+        options.minimumInitialMemberCount = count
+        options.snapshots.url = "file://\(folder.path)"
+        change(&options)
+        let members = try (0..<count).map { _ in try GridCache(options: options) }
+        for member in members { try await member.waitUntilReady() }
+        return members
+    }
+
+    private func stop(_ members: [GridCache]) async {
+        await withDiscardingTaskGroup { group in
+            for member in members { group.addTask { await member.shutdown() } }
+        }
+    }
+
+    private func files(in name: String) throws -> Set<String> {
+        Set(try FileManager.default.contentsOfDirectory(atPath: folder.appending(path: name).path))
+    }
+
+    @Test("Three members stop together, and two others start with their keys, versions and tags")
+    func restart() async throws {
+        let first = try await start(3)
+        for number in 0..<200 {
+            try await first[number % 3].set("key \(number)", to: "\(number)", tags: ["t\(number % 2)"])
+        }
+        let version = try await first[0].set("lasting", to: "value", expiring: .after(.seconds(1_000)))
+        try await first[1].delete("key 0")
+        await stop(first)
+
+        let second = try await start(2) { $0.replicaCount = 1 }
+
+        for number in 0..<200 {
+            #expect(
+                try await second[0].get("key \(number)", as: String.self) == (number == 0 ? nil : "\(number)")
+            )
+        }
+        let entry = try #require(try await second[1].entry("lasting"))
+        #expect(entry.version == version && entry.timeToLive != nil)
+        #expect(second.map(\.snapshots.restoredEntryCount).reduce(0, +) == 200)
+        try await second[0].invalidate(tag: "t1")
+        #expect(try await second[1].get(["key 1", "key 2"]) == [nil, Array("2".utf8)])
+        await stop(second)
+    }
+
+    @Test(
+        "Once a cluster has served, its snapshot is restored only within the maximum age",
+        arguments: [0, 900])
+    func outdated(maximumAge: Int) async throws {
+        let first = try await start()
+        try await first[0].set("key", to: "value")
+        await stop(first)
+        let second = try await start { $0.snapshots.maximumAge = .zero }[0]
+        #expect(try await second.get("key") != nil)
+        second.host.stop()
+        try FileManager.default.removeItem(at: folder.appending(path: "members"))
+
+        let third = try await start { $0.snapshots.maximumAge = .seconds(maximumAge) }
+
+        #expect((try await third[0].get("key") != nil) == (maximumAge > 0))
+        await stop(third)
+    }
+
+    @Test("Only changed parts are written again, what no snapshot needs is removed, and all is private")
+    func increments() async throws {
+        let cache = try await start { $0.snapshots.keptCount = 1 }[0]
+        for number in 0..<100 { try await cache.set("key \(number)", to: "old") }
+        try await cache.snapshots.save()
+        let before = try files(in: "parts")
+
+        try await cache.set("key 7", to: "new")
+        let saved = try await cache.snapshots.save()
+
+        let after = try files(in: "parts")
+        #expect(
+            after.subtracting(before).count == 1 && before.subtracting(after).count == 1 && after.count > 20)
+        #expect(
+            try files(in: "manifests") == [saved.id] && files(in: "shares").isEmpty && saved.entryCount == 100
+        )
+        for path in ["", "parts", "manifests/\(saved.id)"] + after.map({ "parts/\($0)" }) {
+            let mode = try FileManager.default.attributesOfItem(atPath: folder.appending(path: path).path)[
+                .posixPermissions]
+            #expect(try #require(mode as? Int) & 0o077 == 0)
+        }
+        await cache.shutdown()
+    }
+
+    @Test("The snapshot of format version 1 opens whole")
+    func fixture() async throws {
+        let fixture = URL(filePath: #filePath).deletingLastPathComponent().appending(
+            path: "Fixtures/snapshot-1")
+
+        let cache = try await start {
+            ($0.snapshots.url, $0.snapshots.sourceURL) = ("", "file://\(fixture.path)")
+        }[0]
+
+        #expect(cache.snapshots.restoredEntryCount == 6 && cache.snapshots.problem == nil)
+        #expect(try await cache.get("{f}plain", as: String.self) == "value")
+        #expect(try await cache.get("{f}long", as: String.self) == String(repeating: "compress ", count: 200))
+        #expect(try await cache.get([0, 0xFE] as [UInt8]) == [0xFF, 0])
+        #expect(try await cache.get([0xFF, 3] + "{f}database".utf8) == Array("three".utf8))
+        #expect(try #require(try await cache.entry("{f}expiring")?.timeToLive) > .seconds(86_400))
+        #expect(try await cache.get("{f}tagged", as: String.self) == "kept")
+        try await cache.invalidate(tag: "kept")
+        #expect(try await cache.get(["{f}tagged", "{f}invalidated", "{f}deleted"]) == [nil, nil, nil])
+        await cache.shutdown()
+    }
+
+    @Test("A folder that cannot be written is reported, and the member serves")
+    func unusable() async throws {
+        try Data().write(to: folder)
+        let cache = try await start()[0]
+
+        try await cache.set("key", to: "value")
+
+        await #expect(throws: GridCacheError.self) { try await cache.snapshots.save() }
+        #expect(try #require(cache.snapshots.problem).contains(folder.path))
+        await cache.shutdown()
+    }
+
+    @Test(
+        "Wrong options are refused with the remedy",
+        arguments: [("/var/cache", "file:///absolute/folder"), ("s3://bucket", "import GridCacheS3")])
+    func refusals(url: String, remedy: String) {
+        var options = GridCache.Options()
+        options.snapshots.url = url
+
+        let error = #expect(throws: GridCacheError.self) { try GridCache(options: options) }
+
+        #expect(error?.description.contains(remedy) == true)
+    }
+}

@@ -1,0 +1,63 @@
+import GridSnapshot
+import Testing
+
+@testable import GridS3
+
+@Suite("Reaching a bucket")
+struct S3Tests {
+    private static let keys = ["AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret"]
+
+    @Test("The URL follows from the endpoint, the region and the style")
+    func urls() throws {
+        func url(_ bucket: String, _ environment: [String: String] = [:], usesPath: Bool? = nil) throws
+            -> String
+        {
+            var access = BucketAccess()
+            access.usesPathStyle = usesPath
+            return try S3Store(
+                bucket: bucket, prefix: "", access, environment: Self.keys.merging(environment) { $1 }
+            ).url
+        }
+
+        #expect(try url("b", ["AWS_REGION": "eu-west-1"]) == "https://b.s3.eu-west-1.amazonaws.com")
+        #expect(try url("b.c") == "https://s3.us-east-1.amazonaws.com/b.c")
+        #expect(try url("b", ["AWS_ENDPOINT_URL": "http://localhost:9000/"]) == "http://localhost:9000/b")
+        #expect(
+            try url("b", ["AWS_ENDPOINT_URL": "http://localhost"], usesPath: false) == "http://b.localhost")
+        #expect(throws: SnapshotError.self) { try url("b", ["AWS_ENDPOINT_URL": "localhost:9000"]) }
+    }
+
+    @Test(
+        "A credentials file is read however it was saved",
+        arguments: [
+            "[default]\naws_access_key_id = id\naws_secret_access_key = a/b+c=\n[other]\naws_access_key_id = x",
+            "\u{FEFF}[ default ] # ours\r\n; old = 1\r\n\tAWS_ACCESS_KEY_ID=id  # new\r\naws_secret_access_key: 'a/b+c='\r\n",
+            "export AWS_ACCESS_KEY_ID=\"id\"\rAWS_SECRET_ACCESS_KEY=a/b+c=",
+        ])
+    func credentials(file: String) throws {
+        let credentials = try S3Credentials(Array(file.utf8), profile: "default", from: "file")
+
+        #expect(credentials.keyID == "id" && credentials.secret == "a/b+c=" && credentials.token == nil)
+    }
+
+    @Test("A missing profile is named, and no secret")
+    func missingProfile() {
+        let file = Array("[default]\naws_access_key_id = id\naws_secret_access_key = hidden".utf8)
+
+        let error = #expect(throws: SnapshotError.self) {
+            try S3Credentials(file, profile: "staging", from: "file")
+        }
+
+        #expect(
+            error?.description.contains("[staging]") == true && error?.description.contains("hidden") == false
+        )
+    }
+
+    @Test("A listing is read with its entities, and not when it is cut")
+    func listing() {
+        let document = Array("<R xmlns='x'><C><Key>a&amp;b</Key></C><C><Key>c</Key></C></R>".utf8)
+
+        #expect(XMLLeaves(document)?.texts(at: "R/C/Key") == ["a&b", "c"])
+        #expect(XMLLeaves(document.dropLast(4)) == nil)
+    }
+}
