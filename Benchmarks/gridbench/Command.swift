@@ -28,6 +28,7 @@ enum Command {
     case embedded(EmbeddedCommand)
     case loading(LoadingCommand)
     case tags(TagsCommand)
+    case origin(OriginCommand)
     case receiving(ReceivingCommand)
     case help(String)
 
@@ -63,6 +64,7 @@ enum Command {
         case "tearing": self = .tearing(try TearingCommand(arguments))
         case "embedded": self = .embedded(EmbeddedCommand())
         case "loading": self = .loading(try LoadingCommand(arguments))
+        case "origin": self = .origin(try OriginCommand(arguments))
         case "tags": self = .tags(try TagsCommand(arguments))
         case "receiving": self = .receiving(try ReceivingCommand(arguments))
         default: preconditionFailure("'\(arguments.description.name)' is described, but not implemented")
@@ -90,6 +92,7 @@ enum Command {
         case .tearing(let command): try await command.run()
         case .embedded(let command): try await command.run()
         case .loading(let command): try await command.run()
+        case .origin(let command): try await command.run()
         case .tags(let command): try await command.run()
         case .receiving(let command): try command.run()
         case .help(let text): print(text)

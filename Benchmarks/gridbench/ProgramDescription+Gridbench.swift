@@ -77,6 +77,9 @@ extension ProgramDescription {
                 CommandOption("--rounds", "N", "Number of rounds of 16,384 calls (default: 100)."),
             ], "Time a loader's local hit beside a plain get."),
         CommandDescription(
+            "origin", [CommandOption("--calls", "N", "Number of calls (default: 1000000).")],
+            "Check loaders at four full members against an origin that changes."),
+        CommandDescription(
             "tags",
             [
                 CommandOption(

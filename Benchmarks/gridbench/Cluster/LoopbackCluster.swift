@@ -5,7 +5,9 @@ import GridCommandLine
 struct LoopbackCluster {
     let members: [GridCache]
 
-    static func start(_ count: Int, replicaCount: Int) async throws(CommandProblem) -> LoopbackCluster {
+    static func start(_ count: Int, replicaCount: Int, _ change: (inout GridCache.Options) -> Void = { _ in })
+        async throws(CommandProblem) -> LoopbackCluster
+    {
         var members: [GridCache] = []
         do {
             for _ in 0..<count {
@@ -13,6 +15,7 @@ struct LoopbackCluster {
                 options.replicaCount = replicaCount
                 options.memoryLimitInBytes = 256 << 20
                 options.ioThreadCount = 1
+                change(&options)
                 if let first = members.first { options.seeds = [first.address] }
                 let member = try GridCache(options: options)
                 try await member.waitUntilReady()

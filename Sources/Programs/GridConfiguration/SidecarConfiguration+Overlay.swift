@@ -111,7 +111,8 @@ extension Setting {
             "min_initial_members", "network.bind_addr", "network.secret_file",
         ]
         return paths.contains(path)
-            || ["network.tls.", "log.", "resp.", "http.", "otlp."].contains(where: path.hasPrefix)
+            || ["network.tls.", "snapshot.", "log.", "resp.", "http.", "otlp."].contains(
+                where: path.hasPrefix)
     }
 
     /// The value in `configuration`, as a document has it.

@@ -5,7 +5,7 @@ extension SidecarConfiguration {
     /// Settings that name a file which nobody else may read.
     private static let secretFiles = [
         "network.secret_file", "network.tls.key_file", "http.token_file", "http.h3.key_file",
-        "otlp.headers_file", "resp.users_file", "resp.tls.key_file",
+        "otlp.headers_file", "resp.users_file", "resp.tls.key_file", "snapshot.credentials_file",
     ]
 
     /// The value of the setting `path`, for output.
