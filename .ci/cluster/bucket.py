@@ -99,7 +99,11 @@ def is_listening(port: int) -> bool:
 @contextmanager
 def seaweed(weed: Path, folder: Path, seed: int) -> Iterator[Proxy]:
     """Runs SeaweedFS with one bucket; its ports are fixed, so the caller needs a network of its own."""
-    identity = {"name": "test", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}
+    identity = {
+        "name": "test",
+        "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}],
+        "actions": ["Admin"],
+    }
     (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
     command = [str(weed), "server", "-ip=127.0.0.1", f"-dir={folder}", "-s3", f"-s3.config={folder}/s3.json"]
     command += [f"-{part}.port={port}" for part, port in PORTS.items()]
@@ -112,7 +116,9 @@ def seaweed(weed: Path, folder: Path, seed: int) -> Iterator[Proxy]:
         create = ["curl", "-fsS", "--noproxy", "*", "-X", "PUT", "--aws-sigv4", "aws:amz:us-east-1:s3"]
         create += ["-u", f"{KEY_ID}:{SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
         create += [f"http://127.0.0.1:{PORTS['s3']}/{BUCKET}"]
-        wait_for("the bucket", lambda: subprocess.run(create, capture_output=True, check=False).returncode == 0)
+        wait_for(
+            "the bucket", lambda: subprocess.run(create, capture_output=True, check=False).returncode == 0
+        )
         proxy = stack.enter_context(Proxy(seed))
         threading.Thread(target=proxy.serve_forever, daemon=True).start()
         stack.callback(proxy.shutdown)

@@ -1,8 +1,9 @@
 """Measures snapshots beside the RDB files of Valkey: restore time, and memory and read latency during a save.
 
-Each server holds the same keys with values of 100 bytes that do not compress. A restore is timed from the start of the
-process until it serves, with the files in the page cache. One client reads random keys, one at a time, before and
-during a save; memory is the growth of the server's proportional set size, its children included, while it is rewritten.
+Each server holds the same keys, with values of 100 bytes that do not compress. A restore is timed from the
+start of the process until it serves, with the files in the page cache. One client reads random keys, one at
+a time, before and during a save. Memory is the growth of the server's proportional set size, its children
+included, during another save while keys are rewritten.
 """
 
 import random
@@ -26,7 +27,9 @@ RESTORE_COUNT = 3
 
 
 class Server:
-    def __init__(self, name: str, command: Callable[[int, Path], list[str]], folder: Path, key_count: int) -> None:
+    def __init__(
+        self, name: str, command: Callable[[int, Path], list[str]], folder: Path, key_count: int
+    ) -> None:
         self.name, self.key_count = name, key_count
         with socket.socket() as probe:
             probe.bind(("127.0.0.1", 0))
@@ -41,7 +44,9 @@ class Server:
     def running(self) -> Iterator[float]:
         """Yields how long the server has taken to serve; it is killed afterwards."""
         began = time.monotonic()
-        with subprocess.Popen(self.command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env={}) as process:
+        with subprocess.Popen(
+            self.command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env={}
+        ) as process:
             try:
                 self.pid = process.pid
                 while not self.is_serving():
@@ -139,12 +144,35 @@ def main() -> list[str]:
     limit = max(64, options.operations * BYTES_PER_KEY >> 20)
 
     def ours(port: int, folder: Path) -> list[str]:
-        command = [str(options.binaries / "gridcached"), "--local-node-id", "a", "--local-address", "127.0.0.1:0"]
-        command += ["--http-bind-addr", "off", "--resp-bind-addr", f"127.0.0.1:{port}", "--snapshot-interval", "0"]
+        command = [
+            str(options.binaries / "gridcached"),
+            "--local-node-id",
+            "a",
+            "--local-address",
+            "127.0.0.1:0",
+        ]
+        command += [
+            "--http-bind-addr",
+            "off",
+            "--resp-bind-addr",
+            f"127.0.0.1:{port}",
+            "--snapshot-interval",
+            "0",
+        ]
         return [*command, "--storage-max-memory-mb", str(limit), "--snapshot-url", f"file://{folder}"]
 
     def theirs(port: int, folder: Path) -> list[str]:
-        return [str(options.valkey), "--bind", "127.0.0.1", "--port", str(port), "--dir", str(folder), "--save", ""]
+        return [
+            str(options.valkey),
+            "--bind",
+            "127.0.0.1",
+            "--port",
+            str(port),
+            "--dir",
+            str(folder),
+            "--save",
+            "",
+        ]
 
     for name, command in (("gridcached", ours), ("Valkey", theirs)):
         with tempfile.TemporaryDirectory(prefix="gridcache-") as folder:

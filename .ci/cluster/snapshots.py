@@ -31,7 +31,9 @@ def require(condition: object, finding: str) -> None:
 class Site:
     """Clusters that follow one another at one snapshot URL, and what they should hold."""
 
-    def __init__(self, binaries: Path, key_count: int, seed: int, url: str, access: Sequence[str] = ()) -> None:
+    def __init__(
+        self, binaries: Path, key_count: int, seed: int, url: str, access: Sequence[str] = ()
+    ) -> None:
         self.binaries, self.key_count, self.url, self.access = binaries, key_count, url, list(access)
         self.place = ["--snapshot-url", url, *(word.replace("--", "--snapshot-", 1) for word in access)]
         self.chance = random.Random(seed)
@@ -42,7 +44,10 @@ class Site:
 
     def start(self, cluster: Cluster, names: str) -> list[Node]:
         """Starts a node for each letter, all at once and without seeds."""
-        nodes = [cluster.launch(name, self.binaries, ["--local-address", ANY_PORT, *self.place], LOOPBACK) for name in names]
+        nodes = [
+            cluster.launch(name, self.binaries, ["--local-address", ANY_PORT, *self.place], LOOPBACK)
+            for name in names
+        ]
         cluster.nodes = [*cluster.nodes, *nodes]
         for node in nodes:
             wait_for(f"{node.name} to be ready", node.is_ready)
@@ -52,10 +57,13 @@ class Site:
     def fill(self, node: Node) -> None:
         commands: list[Command] = []
         for number in range(self.key_count):
-            key, value = f"key:{number}", self.chance.randbytes(self.chance.choice([10, 100, 300])).hex().encode()
+            key, value = (
+                f"key:{number}",
+                self.chance.randbytes(self.chance.choice([10, 100, 300])).hex().encode(),
+            )
             kind = number % 10
             self.expected[key] = value if kind >= FIRST_LIVE_KIND else None
-            commands += [
+            kinds: list[list[Command]] = [
                 [("SET", key, value), ("DEL", key)],
                 [("SET", key, value, "PX", 300)],
                 [("TAG.SET", key, value, "TAGS", "gone")],
@@ -63,7 +71,8 @@ class Site:
                 [("TAG.SET", key, value, "TAGS", "kept")],
                 [("SET", key, value, "EX", 100_000)],
                 [("SET", key, value)],
-            ][min(kind, 6)]
+            ]
+            commands += kinds[min(kind, len(kinds) - 1)]
         with closing(node.resp()) as client:
             client.pipeline([*commands, ("TAG.INVALIDATE", "gone")])
         time.sleep(0.3)
@@ -71,7 +80,13 @@ class Site:
     def differences(self, node: Node) -> tuple[int, int]:
         """How many keys are missing, and how many have what they should not."""
         with closing(node.resp()) as client:
-            pairs = list(zip(client.pipeline(("GET", key) for key in self.expected), self.expected.values(), strict=True))
+            pairs = list(
+                zip(
+                    client.pipeline(("GET", key) for key in self.expected),
+                    self.expected.values(),
+                    strict=True,
+                )
+            )
         return (
             sum(found is None and wanted is not None for found, wanted in pairs),
             sum(found is not None and found != wanted for found, wanted in pairs),
@@ -79,7 +94,9 @@ class Site:
 
     def check(self, nodes: Sequence[Node]) -> None:
         for node in nodes:
-            require((found := self.differences(node)) == (0, 0), f"{node.name}: {found} keys missing and wrong")
+            require(
+                (found := self.differences(node)) == (0, 0), f"{node.name}: {found} keys missing and wrong"
+            )
 
     def control(self, command: str, *options: str) -> subprocess.CompletedProcess[str]:
         words = [str(self.binaries / "gridctl"), "snapshot", command, self.url, *self.access, *options]
@@ -114,7 +131,9 @@ def save(node: Node) -> None:
     count = node.metrics()["snapshot_saves_total"]
     with closing(node.resp()) as client:
         client.expect("Background saving started", "BGSAVE")
-    wait_for("the save", lambda: (m := node.metrics())["snapshot_saves_total"] > count and not m["snapshot_saving"])
+    wait_for(
+        "the save", lambda: (m := node.metrics())["snapshot_saves_total"] > count and not m["snapshot_saving"]
+    )
 
 
 def resize(site: Site) -> str:
@@ -174,12 +193,15 @@ def kill(site: Site) -> str:
     keys = [f"key:{number}" for number in range(min(site.key_count, 20_000))]
     (written, duration, interrupted_count) = (-1, 0.0, 0)
     for round_number in range(KILL_COUNT + 1):
-        with site.cluster(1, "--snapshot-keep", "1") as cluster, closing(site.start(cluster, "a")[0].resp()) as client:
+        with (
+            site.cluster(1, "--snapshot-keep", "1") as cluster,
+            closing(site.start(cluster, "a")[0].resp()) as client,
+        ):
             if written >= 0:
                 values = set(client.pipeline(("GET", key) for key in keys))
                 require(values in ({b"%d" % written}, {b"%d" % (round_number - 1)}), f"restored {values}")
                 interrupted_count += values != {b"%d" % (round_number - 1)}
-                written = int(bytes(values.pop() or b""))
+                written = round_number - 1 if values == {b"%d" % (round_number - 1)} else written
             client.store(keys, b"%d" % round_number)
             began = time.monotonic()
             if written < 0:
@@ -211,7 +233,10 @@ def damage(site: Site) -> str:
         for part in (flipped, cut, removed):
             require(part.name in node.log and part.name in verdict.stdout, f"{part.name} is not named")
         missing, wrong = site.differences(node)
-        require(verdict.returncode == 1 and wrong == 0 and 0 < missing < site.key_count / 20, f"{missing}, {wrong}")
+        require(
+            verdict.returncode == 1 and wrong == 0 and 0 < missing < site.key_count / 20,
+            f"{missing}, {wrong}",
+        )
         cluster.leave(node)
     require(site.control("verify").returncode == 0, "the next snapshot refers to a damaged part")
     manifest = max((site.folder / "manifests").iterdir())
@@ -220,14 +245,20 @@ def damage(site: Site) -> str:
     with site.cluster(1, "--snapshot-interval", "1s") as cluster:
         node = site.start(cluster, "a")[0]
         time.sleep(2)
-        require("format version 2" in node.log and node.metrics()["snapshot_failing"], "a newer format is not named")
+        require(
+            "format version 2" in node.log and node.metrics()["snapshot_failing"],
+            "a newer format is not named",
+        )
         cluster.leave(node)
-    require(before == {path: path.read_bytes() for path in site.folder.rglob("*") if path.is_file()}, "it was changed")
+    require(
+        before == {path: path.read_bytes() for path in site.folder.rglob("*") if path.is_file()},
+        "it was changed",
+    )
     return f"{missing} keys of three damaged parts are missing"
 
 
 def shrink(site: Site) -> str:
-    """A snapshot is restored into a fraction of the memory that it needs, and by a cluster that only reads it."""
+    """A cluster that only reads a snapshot restores it into a fraction of the memory that it needs."""
     with site.cluster(1) as cluster, closing(site.start(cluster, "a")[0].resp()) as client:
         site.expected = {f"key:{number}": site.chance.randbytes(2_000) for number in range(100_000)}
         client.pipeline(("SET", key, value or b"") for key, value in site.expected.items())
@@ -256,7 +287,9 @@ def full_disk(site: Site) -> str:
                 wait_for("a save", lambda: node.metrics()["snapshot_saves_total"] > 1)
                 client.pipeline(("SET", f"large:{n}", site.chance.randbytes(10_000)) for n in range(1_000))
                 wait_for("the alert", lambda: node.metrics()["snapshot_failing"] == 1)
-                require("No space left" in node.log and node.is_ready(), "the node is not ready, or says nothing")
+                require(
+                    "No space left" in node.log and node.is_ready(), "the node is not ready, or says nothing"
+                )
                 require(site.control("verify").returncode == 0, "the last snapshot is damaged")
                 client.expect("OK", "FLUSHALL")
             wait_for("the end of the alert", lambda: node.metrics()["snapshot_failing"] == 0)
@@ -270,16 +303,23 @@ def through_s3(weed: Path) -> Callable[[Site], str]:
         """The same through SeaweedFS, with short pages, 503s and cut connections; then without the server."""
         local.folder.mkdir()
         credentials = local.folder / "credentials"
-        credentials.write_text(f"[default]\naws_access_key_id = {bucket.KEY_ID}\naws_secret_access_key = {bucket.SECRET}\n")
+        credentials.write_text(f"aws_access_key_id={bucket.KEY_ID}\naws_secret_access_key={bucket.SECRET}\n")
+        credentials.chmod(0o600)
         with bucket.seaweed(weed, local.folder, local.chance.getrandbits(32)) as proxy:
             access = ["--endpoint", proxy.url, "--credentials-file", str(credentials)]
             site = Site(local.binaries, local.key_count, 1, f"s3://{bucket.BUCKET}/a b/c+d", access)
             proxy.failure_rate = 0.1
             outcome = resize(site)
-            require(min(proxy.counts[name] for name in ("503", "cut before", "cut within", "pages")) > MINIMUM_FAULT_COUNT, f"{proxy.counts}")
+            require(
+                min(proxy.counts[name] for name in ("503", "cut before", "cut within", "pages"))
+                > MINIMUM_FAULT_COUNT,
+                f"{proxy.counts}",
+            )
         with site.cluster(1) as cluster, closing(site.start(cluster, "a")[0].resp()) as client:
             client.expect("OK", "SET", "key", "value")
-            require(cluster.nodes[0].metrics()["snapshot_failing"] == 1, "an unreachable bucket raises no alert")
+            require(
+                cluster.nodes[0].metrics()["snapshot_failing"] == 1, "an unreachable bucket raises no alert"
+            )
             cluster.leave(*cluster.nodes)
         return f"{outcome}; {dict(proxy.counts)}"
 
