@@ -27,6 +27,11 @@ struct Opening {
     private var desk: SnapshotDesk { host.replica.snapshots }
     private var hasChosen: Bool { board.current.hasChosen }
 
+    /// Changes with every step of this member, after which there is nothing to wait for.
+    private var progress: (SnapshotReport.Phase, hasChosen: Bool, slotCount: Int) {
+        (board.current.phase, hasChosen, restored.count)
+    }
+
     init(_ board: SnapshotBoard) {
         self.board = board
         progressedAt = board.host.now.instant
@@ -35,11 +40,12 @@ struct Opening {
     /// Returns when the member may serve, or is shutting down.
     mutating func carryOut() async {
         while board.current.closingSince == nil, !board.current.isStopped {
+            let former = progress
             if let round = await board.poll(), await isOver(after: round) {
                 restore?.finish()
                 return
             }
-            await host.sleep(for: SnapshotBoard.pollInterval)
+            if progress == former { await host.sleep(for: SnapshotBoard.pollInterval) }
         }
     }
 
