@@ -211,3 +211,6 @@ runs:
   - scenario: Simulator/regressions/loading-1713.json
     seed: 1713
     cause: a silent owner logged a change before the position of a gap that a watcher had been told already
+  - scenario: Simulator/regressions/random-190483.json
+    seed: 190483
+    cause: a new owner kept the entry that it carried for a read repair, without observing its stamp

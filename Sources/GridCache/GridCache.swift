@@ -131,7 +131,7 @@ public final class GridCache: Sendable {
     /// The value of `key`, or `nil` when there is none.
     ///
     /// As many owners must answer as `level` says, or ``Options/readLevel`` if it is not given. With `version`, which
-    /// ``set(_:to:expiring:concern:)`` or ``delete(_:concern:)`` returned at any member, further owners are asked until
+    /// ``set(_:to:expiring:concern:)`` or ``delete(_:concern:)->_`` returned at any member, further owners are asked until
     /// one has seen that write: so you read your own writes, whichever member you ask. An older value is never returned.
     ///
     /// - Returns: a copy of the value.

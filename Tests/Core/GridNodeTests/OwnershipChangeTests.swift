@@ -75,10 +75,29 @@ struct OwnershipChangeTests {
         let form = StoredForm(metadata: EntryMetadata(version: version), bytes: bytes("value"))
         _ = old.outboxes[2]?.enqueue(bytes("key"), in: slot, carrying: form)
 
-        let woken = OwnershipChange(from: old, to: new).rerouteCarried(by: makeReplica(0))
+        let woken = OwnershipChange(from: old, to: new).rerouteCarried(
+            by: makeReplica(0), at: version.timestamp.wall)
 
         #expect(woken.map(\.peer) == [node(3)])
         #expect(new.outboxes[3]?.carried.map(\.form) == [form])
+    }
+
+    @Test(
+        "A new owner keeps what it has carried only if its clock can follow the stamp",
+        arguments: [100, 60_000])
+    func keepingCarried(lead: UInt64) throws {
+        let old = ownership(of: (0..<3).map { node($0) }, local: node(0))
+        let new = ownership(of: (0..<2).map { node($0) }, local: node(0))
+        let key = try #require((0..<100).map { bytes("key \($0)") }.first { !old.owns(KeySlot(of: $0.span)) })
+        let (wall, slot, replica) = (WallTime(milliseconds: 1_000), KeySlot(of: key.span), makeReplica(0))
+        let stamp = HybridTimestamp(wall: wall + .milliseconds(lead), counter: 0)
+        let metadata = EntryMetadata(version: Version(timestamp: stamp, origin: OriginTag(rawValue: 1)))
+        _ = old.outboxes[2]?.enqueue(key, in: slot, carrying: StoredForm(metadata: metadata, bytes: [1]))
+
+        _ = OwnershipChange(from: old, to: new).rerouteCarried(by: replica, at: wall)
+
+        #expect((replica.store.metadata(forKey: key.span, in: slot) != nil) == (lead == 100))
+        #expect((replica.clock.latest >= stamp) == (lead == 100))
     }
 
     @Test("The founder gains all slots, which nobody else holds, and sends nothing")

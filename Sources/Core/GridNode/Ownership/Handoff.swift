@@ -79,7 +79,7 @@ struct Handoff: Sendable {
             effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently, strays: strays)
         }
         ownedRecently.formUnion(strays.union(new.localSlots))
-        effects.wokenOutboxes += change.rerouteCarried(by: replica)
+        effects.wokenOutboxes += change.rerouteCarried(by: replica, at: now.wall)
         poll = HandoffPoll(new, at: now.instant)
     }
 

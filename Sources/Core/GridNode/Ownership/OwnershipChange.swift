@@ -1,6 +1,9 @@
+import GridDeterminism
 import GridIdentity
 import GridPlacement
 import GridReplication
+import GridStore
+import GridVersioning
 
 /// What one member has to do when the slots were placed anew.
 ///
@@ -83,13 +86,17 @@ struct OwnershipChange {
     ///
     /// Those who owned a slot before send all of it to the new owners, but they may not have received these entries
     /// yet.
-    func rerouteCarried(by replica: Replica) -> [Outbox] {
+    func rerouteCarried(by replica: Replica, at wall: WallTime) -> [Outbox] {
         var woken: [Outbox] = []
         for (member, outbox) in old.outboxes.enumerated() {
             guard let outbox else { continue }
             for (key, slot, form) in keepsOutbox(of: member) ? outbox.carried : outbox.takeCarried() {
                 let owners = newOwners(of: slot)
-                if owners.contains(where: { $0 == new.localIndex }) {
+                let stamp = form.metadata.version.timestamp
+                // A read repair carries what another member holds, whose stamp this clock may not have seen.
+                if owners.contains(where: { $0 == new.localIndex }),
+                    stamp <= replica.clock.latest || replica.observe(stamp, at: wall)
+                {
                     replica.keepCarried(form, forKey: key)
                 }
                 woken += owners.compactMap { new.outboxes[Int($0)] }.filter {
