@@ -75,6 +75,18 @@ final class SnapshotTests: Sendable {
         await stop(third)
     }
 
+    @Test("A member that serves outdates the clean snapshot of one that ended apart from it")
+    func endApart() async throws {
+        let survivor = try await start()[0]
+        let loner = try await start { $0.clusterName = "apart" }[0]
+
+        await loner.shutdown()
+
+        #expect(try files(in: "manifests").count == 1)
+        while try !files(in: "clean").isEmpty { try await Task.sleep(for: .milliseconds(50)) }
+        await survivor.shutdown()
+    }
+
     @Test("Only changed parts are written again, what no snapshot needs is removed, and all is private")
     func increments() async throws {
         let cache = try await start { $0.snapshots.keptCount = 1 }[0]
@@ -118,6 +130,20 @@ final class SnapshotTests: Sendable {
         try await cache.invalidate(tag: "kept")
         #expect(try await cache.get(["{f}tagged", "{f}invalidated", "{f}deleted"]) == [nil, nil, nil])
         await cache.shutdown()
+    }
+
+    @Test("A start from a source that could not be read does not stand in the way of the next one")
+    func mistypedSource() async throws {
+        let fixture = URL(filePath: #filePath).deletingLastPathComponent().appending(
+            path: "Fixtures/snapshot-1")
+        let first = try await start { $0.snapshots.sourceURL = "file://\(fixture.path)0" }
+        #expect(first[0].snapshots.problem != nil)
+        await stop(first)
+
+        let second = try await start { $0.snapshots.sourceURL = "file://\(fixture.path)" }
+
+        #expect(second[0].snapshots.restoredEntryCount == 6)
+        await stop(second)
     }
 
     @Test("A folder that cannot be written is reported, and the member serves")

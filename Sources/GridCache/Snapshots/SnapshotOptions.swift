@@ -69,7 +69,8 @@ public struct SnapshotOptions: Hashable, Sendable {
         configuration.source = store(at: sourceURL, named: "sourceURL", &problems)
         configuration.sourceID = SnapshotID(sourceID)
         if !sourceID.isEmpty, configuration.sourceID == nil || sourceURL.isEmpty {
-            problems.append("sourceID takes the 16 digits of a snapshot at sourceURL, not '\(sourceID)'")
+            problems.append(
+                "sourceID takes the 16 hexadecimal digits of a snapshot at sourceURL, not '\(sourceID)'")
         }
         if !url.isEmpty, SnapshotURL(url) == SnapshotURL(sourceURL) {
             problems.append("sourceURL must differ from url")

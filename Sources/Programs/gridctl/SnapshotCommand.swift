@@ -132,7 +132,7 @@ struct SnapshotCommand {
     private func chosen() throws(CommandProblem) -> SnapshotManifest {
         let named = arguments["--id"].map { SnapshotID($0) }
         guard named != .some(nil) else {
-            throw .misuse("--id takes the 16 digits that 'gridctl snapshot list' shows")
+            throw .misuse("--id takes the 16 hexadecimal digits that 'gridctl snapshot list' shows")
         }
         return try Self.attempt { () throws(SnapshotError) in
             let latest = named == nil ? try shelf.ids().first : nil

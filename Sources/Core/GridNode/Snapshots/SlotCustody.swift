@@ -50,6 +50,9 @@ extension Replica {
     /// Whether no change of the members waits to be placed.
     package var isSteady: Bool { !isPlacementDue }
 
+    /// Takes what this node holds of its slots for all that there is.
+    package func settleOwnedSlots() { slots.settleEverything() }
+
     /// Takes over the fences of a snapshot whose stamps end at `end`; returns `false` when that is too far ahead of the clock.
     package func adopt(
         _ flushes: FlushFences, _ fences: [TagFences.Fence], endingAt end: HybridTimestamp, at wall: WallTime

@@ -71,7 +71,9 @@ extension CommandError {
             self.init(
                 "ERR every member must be upgraded first\(Self.list(members, as: "older:")); \(consequence)")
         case .notReady:
-            self.init("LOADING this node has not joined its cluster yet; nothing was done, try again")
+            self.init(
+                "LOADING this node is still joining its cluster or restoring a snapshot; nothing was done, try again"
+            )
         }
     }
 

@@ -32,7 +32,7 @@ extension Setting {
             "snapshot.source_id", \.snapshot.sourceID,
             SettingKind(
                 "ID",
-                .matching("the 16 digits that 'gridctl snapshot list' shows") {
+                .matching("the 16 hexadecimal digits that 'gridctl snapshot list' shows") {
                     $0.isEmpty || SnapshotID($0) != nil
                 }, format: \.self),
             "Snapshot at snapshot.source_url to start from; empty for the latest."),

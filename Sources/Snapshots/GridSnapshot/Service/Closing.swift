@@ -11,7 +11,7 @@ struct Closing {
     /// How long requests may take that were accepted before the users were refused.
     private static let answerTime = Duration.milliseconds(100)
     /// How long a handoff or a replication that is under way is waited for, at most.
-    private static let patience = Duration.seconds(12)
+    private static let patience = Duration.seconds(4)
 
     private let shelf: SnapshotShelf
     private let board: SnapshotBoard

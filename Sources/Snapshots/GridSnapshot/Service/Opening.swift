@@ -137,6 +137,12 @@ struct Opening {
             guard fingerprint == nil || SlotCustody(of: replica)?.fingerprint == fingerprint else {
                 return false
             }
+            // Nobody has anything to hand over that this member has not read itself.
+            if state.phase == .restored, state.choice != nil,
+                state.restoredUnder == SlotCustody(of: replica)?.fingerprint
+            {
+                replica.settleOwnedSlots()
+            }
             state.phase = .serving
             return true
         }

@@ -1,4 +1,6 @@
 import GridDeterminism
+import GridStore
+import GridVersioning
 
 /// Finds the snapshot that a new cluster starts from, and tells why there is none.
 struct SnapshotChoice {
@@ -11,7 +13,9 @@ struct SnapshotChoice {
     /// `favourite` is what other members have chosen, which is taken whatever its age.
     func restore(preferring favourite: SnapshotID?) async -> Restore? {
         do throws(SnapshotError) {
-            if let shelf = board.shelf, let (manifest, isClean) = try await latest(on: shelf) {
+            if let shelf = board.shelf, let (manifest, isClean) = try await latest(on: shelf),
+                !isStandIn(manifest)
+            {
                 board.note(latest: manifest.id)
                 let (age, maximum) = (
                     host.now.wall.elapsed(since: manifest.id.time), board.configuration.maximumAge
@@ -19,8 +23,11 @@ struct SnapshotChoice {
                 guard !isClean, age >= maximum, manifest.id != favourite else {
                     return Restore(of: manifest, on: shelf, board)
                 }
+                let cause =
+                    manifest.isFinal
+                    ? "a cluster has served since it" : "it was not saved by a clean shutdown"
                 return decline(
-                    "no clean shutdown completed snapshot \(manifest.id), or a cluster has served since, and at \(age.components.seconds) s it is older than snapshot.max_age"
+                    "snapshot \(manifest.id) is \(age.components.seconds) s old, which snapshot.max_age does not permit because \(cause)"
                 )
             }
             guard let source = board.configuration.source.map(SnapshotShelf.init) else {
@@ -39,6 +46,11 @@ struct SnapshotChoice {
             board.fail(error)
             return decline(error.description)
         }
+    }
+
+    /// Whether a snapshot is what a cluster leaves that could not read its source, and was never used.
+    private func isStandIn(_ manifest: SnapshotManifest) -> Bool {
+        board.configuration.source != nil && manifest.entryCount == 0 && manifest.flushFences.latest == .zero
     }
 
     private func latest(on shelf: SnapshotShelf) async throws(SnapshotError) -> (

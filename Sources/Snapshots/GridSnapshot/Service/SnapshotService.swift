@@ -8,8 +8,6 @@ private import GridNode
 package final class SnapshotService: Sendable {
     private struct State {
         var hasJoined = false
-        /// Whether the store has yet to be told that its snapshots are outdated.
-        var isMarkDue = true
         /// Whether the store belongs to a later release, and is left alone.
         var isForeign = false
         /// Why the directory of members could not be used the last time.
@@ -57,7 +55,14 @@ package final class SnapshotService: Sendable {
         host.spawn { [self] in await keepInTouch() }
         host.spawn { [self] in
             await host.sleep(for: Self.discoveryTimeout)
-            if !state.withLock({ exchange(&$0.hasJoined, with: true) }) { host.use(seeds: []) }
+            guard !state.withLock({ exchange(&$0.hasJoined, with: true) }) else { return }
+            if let store = configuration.store {
+                note(
+                    SnapshotError(
+                        .unavailable,
+                        "\(store) does not answer, so the node starts without the seeds from there"))
+            }
+            host.use(seeds: [])
         }
         if !configuration.isGuest { host.spawn { [self] in await serve() } }
     }
@@ -139,7 +144,7 @@ package final class SnapshotService: Sendable {
         if board.current.statistics.restoredID != nil { await markAsOutdated() }
         if host.replica.snapshots.hold == .restoring { host.replica.snapshots.hold = .none }
         host.report(.opened)
-        await markAsOutdated()
+        if board.current.statistics.restoredID == nil { await markAsOutdated() }
         var (dueAt, isDiscardTold) = (host.now.wall + (configuration.interval ?? .zero), false)
         if let interval = configuration.interval, let latest = board.current.statistics.latestID {
             dueAt = min(dueAt, max(latest.time + interval, host.now.wall + .seconds(1)))
@@ -162,7 +167,7 @@ package final class SnapshotService: Sendable {
 
     /// Renews this member's entry in the directory, and looks for others.
     private func keepInTouch() async {
-        var dueAt = Instant.zero
+        var (dueAt, pause) = (Instant.zero, Self.tick * 2)
         while board.current.closingSince == nil, !board.current.isStopped {
             guard dueAt <= host.now.instant else {
                 await host.sleep(for: Self.tick)
@@ -172,8 +177,12 @@ package final class SnapshotService: Sendable {
             if !state.withLock({ exchange(&$0.hasJoined, with: true) }) || seeds != nil {
                 host.use(seeds: seeds ?? [])
             }
-            if board.current.phase == .serving { await markAsOutdated() }
-            dueAt = host.now.instant + MemberDirectory.renewalInterval
+            // Members that started while the store was failing have founded clusters of their own.
+            pause = min(
+                pause * 2,
+                state.withLock { $0.directoryProblem == nil }
+                    ? MemberDirectory.renewalInterval : Self.tick * 8)
+            dueAt = host.now.instant + pause
         }
         if !state.withLock({ exchange(&$0.hasJoined, with: true) }) { host.use(seeds: []) }
     }
@@ -192,7 +201,13 @@ package final class SnapshotService: Sendable {
                 let registration = Result { () throws(SnapshotError) in
                     if !isGuest { try directory.register(at: wall) }
                 }
-                return (found: try directory.members(besides: known, at: wall), registration)
+                // A member that was cut off may have taken its own end for that of the cluster.
+                let mark = Result { () throws(SnapshotError) in
+                    if board.current.phase == .serving {
+                        try shelf.markAsOutdated { board.current.phase == .serving }
+                    }
+                }
+                return (found: try directory.members(besides: known, at: wall), registration.flatMap { mark })
             }
             if case .failure(let error) = seeds.1 { note(error) } else { note(nil) }
             return seeds.found
@@ -212,12 +227,13 @@ package final class SnapshotService: Sendable {
     }
 
     private func markAsOutdated() async {
-        guard let shelf = board.shelf, state.withLock({ $0.isMarkDue && !$0.isForeign }) else { return }
+        guard let shelf = board.shelf, state.withLock({ !$0.isForeign }) else { return }
         do {
-            try await host.attempt { () throws(SnapshotError) in try shelf.markAsOutdated() }
-            state.withLock { $0.isMarkDue = false }
+            try await host.attempt { [board] () throws(SnapshotError) in
+                try shelf.markAsOutdated { board.current.phase < .resigned }
+            }
         } catch {
-            board.fail(error)
+            note(error)
         }
     }
 

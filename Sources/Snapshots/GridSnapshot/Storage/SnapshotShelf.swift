@@ -118,8 +118,10 @@ package struct SnapshotShelf: Sendable {
     // MARK: Removing
 
     /// Notes that a cluster serves, which outdates every snapshot; being a removal, it works on a full disk.
-    func markAsOutdated() throws(SnapshotError) {
-        for id in try cleanIDs() { try store.remove(Self.cleanFolder + id.description) }
+    ///
+    /// The cluster may have saved a clean snapshot by the time that the listing arrives, so it is asked whether it `isServing`.
+    func markAsOutdated(if isServing: () -> Bool) throws(SnapshotError) {
+        for id in try cleanIDs() where isServing() { try store.remove(Self.cleanFolder + id.description) }
     }
 
     /// Removes all but the latest snapshots, and what was written before `bound` that none of these needs.
