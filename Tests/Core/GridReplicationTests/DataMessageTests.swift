@@ -362,7 +362,7 @@ struct DataMessageTests {
         #expect(
             Message.readAnswer.rewritten([3]) == .failure(.invalidValue(field: "read answer", value: 3)))
         #expect(
-            Message.updateAnswer.rewritten([8]) == .failure(.invalidValue(field: "update answer", value: 8)))
+            Message.updateAnswer.rewritten([9]) == .failure(.invalidValue(field: "update answer", value: 9)))
         #expect(
             Message.update.rewritten([1, 65, 5])
                 == .failure(.invalidValue(field: "update condition", value: 5)))
