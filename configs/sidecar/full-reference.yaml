@@ -323,7 +323,7 @@ snapshot:
   source_url: ""
 
   # Snapshot at snapshot.source_url to start from; empty for the latest.
-  # Allowed: the 16 digits that 'gridctl snapshot list' shows.
+  # Allowed: the 16 hexadecimal digits that 'gridctl snapshot list' shows.
   source_id: ""
 
   # URL of the S3 server; empty for AWS_ENDPOINT_URL, or else Amazon S3.
