@@ -125,7 +125,7 @@ struct CommandManual {
         bgsave [SCHEDULE]: Saves a snapshot of the cluster in the background.
         dbsize: Returns the approximate number of keys in the cluster.
         flushall [ASYNC | SYNC]: Deletes all keys of the cluster.
-        lastsave: Returns the Unix time at which the latest snapshot was completed.
+        lastsave: Returns the Unix time at which the latest snapshot was completed, or else the node started.
         flushdb [ASYNC | SYNC]: Deletes all keys of the selected database.
         info [section …]: Returns information and statistics about this node.
         latency: Latency monitoring commands.

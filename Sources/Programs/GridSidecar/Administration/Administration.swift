@@ -3,6 +3,7 @@ import GridCommands
 import GridDeterminism
 import GridDriver
 import GridIdentity
+import GridLink
 import GridNode
 import GridReplication
 import GridRuntime
@@ -104,7 +105,9 @@ final class Administration: Sendable {
             completion(
                 snapshots.beginSave() ? .begunSaving : .refused("ERR Background save already in progress"))
         case .tellLatestSave:
-            completion(.count(Int((node.snapshots?.statistics.completedAt?.milliseconds ?? 0) / 1_000)))
+            // Before the first save Redis tells its start, which the epoch is.
+            let time = node.snapshots?.statistics.completedAt?.milliseconds ?? node.identity.node.epoch
+            completion(.count(Int(time / 1_000)))
         case .describeCluster(let form):
             describeCluster(as: form, on: loop, completion)
         case .describe(let sections):
