@@ -15,6 +15,8 @@ struct EntryTable: ~Copyable {
         var probationByteCount = 0
         var compressionSavedByteCount = 0
         var labelledCount = 0
+        /// Plain values included.
+        var expiring = ExpiringCounts()
 
         @inline(__always)
         mutating func add(
@@ -28,6 +30,7 @@ struct EntryTable: ~Copyable {
                     sign * (entry.uncompressedByteCount + entry.labelByteCount - entry.storedByteCount)
                 if entry.isLabelled { labelledCount += sign }
             }
+            if entry.expires { expiring.add(sign, to: entry.keySpace) }
             if entry.marks.contains(.newcomer) {
                 probationByteCount += sign * arena.placeByteCount(of: place)
             }
@@ -47,12 +50,13 @@ struct EntryTable: ~Copyable {
     private(set) var index: HashIndex
     private(set) var sums = Sums()
     private(set) var hasHeldTombstone = false
+    private(set) var slotCounts = SlotCounts()
     /// Which of the store's shards this is.
     private let number: Int
     private var retired = RetiredPlaces()
     /// Whether key space 0 has an account like the others, which it gets with its first limit.
     private var accountsForSpaceZero = false
-    /// Whether ordinary entries are counted, too: for digests, for key space 0, or because some are flushed.
+    /// Whether ordinary entries are counted, too: for digests, for key space 0, by slot, or because some are flushed.
     private var countsEveryEntry = false
 
     init(_ settings: ShardSettings, number: Int, directory: ShardDirectory, shared: SharedLedgers) {
@@ -210,6 +214,7 @@ struct EntryTable: ~Copyable {
         arena.removeAll(budget: &budget)
         index.removeAll()
         sums = Sums()
+        slotCounts.removeAll()
         digests.removeAll()
         releaseMemory()
     }
@@ -336,6 +341,14 @@ struct EntryTable: ~Copyable {
         }
     }
 
+    /// Begins to count values by slot, and adds up what is held.
+    mutating func beginSlotCounts() {
+        countsEveryEntry = true
+        slotCounts = SlotCounts(shardCount: settings.shardCount)
+        var position = ArenaPosition()
+        while let (entry, _) = arena.nextEntry(from: &position) { slotCounts.add(entry, by: 1) }
+    }
+
     /// Hides the entries behind a fence that has risen to `stamp`, until they are removed.
     mutating func beginFlush(upTo stamp: HybridTimestamp) {
         directory.unsweptFence = max(directory.unsweptFence, stamp.packed)
@@ -345,25 +358,34 @@ struct EntryTable: ~Copyable {
     /// No flushed entry is left.
     mutating func endFlush() {
         directory.unsweptFence = 0
-        countsEveryEntry = digests.isKept || accountsForSpaceZero
+        countsEveryEntry = digests.isKept || accountsForSpaceZero || slotCounts.isKept
     }
 
     /// Adds the entry's share to the counters.
     @inline(__always)
     private mutating func count(_ entry: Entry, at reference: EntryReference) {
-        if countsEveryEntry || !entry.isOrdinary { adjustCounters(for: entry, at: reference, by: 1) }
+        if countsEveryEntry || !entry.isOrdinary {
+            adjustCounters(for: entry, at: reference, by: 1)
+        } else if entry.expires {
+            sums.expiring.add(1, to: .zero)
+        }
         arena.noteEnd(of: entry, at: reference)
     }
 
     /// Takes the entry's share from the counters, before it changes or goes.
     @inline(__always)
     private mutating func uncount(_ entry: Entry, at reference: EntryReference) {
-        if countsEveryEntry || !entry.isOrdinary { adjustCounters(for: entry, at: reference, by: -1) }
+        if countsEveryEntry || !entry.isOrdinary {
+            adjustCounters(for: entry, at: reference, by: -1)
+        } else if entry.expires {
+            sums.expiring.add(-1, to: .zero)
+        }
     }
 
     @inline(never)
     private mutating func adjustCounters(for entry: Entry, at reference: EntryReference, by sign: Int) {
         if digests.isKept { digests.add(entry, by: sign) }
+        if slotCounts.isKept { slotCounts.add(entry, by: sign) }
         adjustKeySpace(of: entry, at: reference, by: sign)
         if sign < 0, isFlushed(entry), !entry.isTombstone { shared.fences.noteRemoval(from: entry.keySpace) }
         if entry.isTombstone { hasHeldTombstone = true }
