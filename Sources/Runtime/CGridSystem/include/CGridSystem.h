@@ -52,6 +52,17 @@ int cgrid_stream_socket_type(void);
 // A shim because SOCK_CLOEXEC exists on Linux only, and because of cgrid_stream_socket_type.
 int cgrid_socket_listen(const struct sockaddr *address, socklen_t address_byte_count, int backlog);
 
+// Makes a Unix socket with the permissions `mode` that listens at `path`; returns the descriptor, or an errno value
+// made negative.
+//
+// A socket that nobody listens on is replaced. One in use gives EADDRINUSE, and any other file EEXIST.
+//
+// A shim because Swift sees the path of an address as a tuple, and because of cgrid_stream_socket_type.
+int cgrid_local_socket_listen(const char *path, int mode, int backlog);
+
+// Removes the file of such a socket.
+void cgrid_local_socket_remove(const char *path);
+
 // Takes the next connection that waits at a listening socket; returns its descriptor, or an errno value made negative.
 //
 // The descriptor is close-on-exec. Connections that broke while they waited are skipped. The listening socket must be

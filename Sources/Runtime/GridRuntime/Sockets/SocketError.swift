@@ -13,6 +13,8 @@ package enum SocketError: Error, Hashable, Sendable {
     case addressNotAvailable(NodeAddress)
     /// The system does not listen there for another reason, for example an address that needs an interface's name.
     case cannotListen(NodeAddress, SystemErrorCode)
+    /// A Unix socket cannot be made there.
+    case cannotListenAtPath(String, SystemErrorCode)
     /// The host name has no address, or the name server did not answer.
     case cannotResolve(host: String)
     /// The host answered that nobody listens there.
@@ -71,6 +73,10 @@ extension SocketError: CustomStringConvertible {
                 + "0.0.0.0 or [::] for all of them"
         case .cannotListen(let address, let code):
             "cannot listen on \(address): \(code); choose another address"
+        case .cannotListenAtPath(let path, .addressInUse):
+            "another process already listens on '\(path)'; stop that process, or choose another path"
+        case .cannotListenAtPath(let path, let code):
+            "cannot listen on '\(path)': \(code); choose an unused path in a writable directory"
         case .cannotResolve(let host):
             "cannot resolve the host name '\(host)'; check the spelling, or use an IP address"
         case .connectionRefused(let address): "connection refused by \(address)"

@@ -3,7 +3,7 @@ private import CUV
 private import GridDeterminism
 package import GridIdentity
 
-/// A TCP port that other processes connect to.
+/// A TCP port that other processes connect to, or a Unix socket, whose connections are served alike.
 ///
 /// Making one claims the port on the calling thread, so a port in use is known before anything else starts. After
 /// ``start(on:onAccept:)`` the listener is confined to the thread of its loop. It lives until ``close()`` or until
@@ -24,6 +24,8 @@ package import GridIdentity
     private static let pauseAfterRefusal = Duration.milliseconds(100)
 
     /// Where the listener really listens: an IP address, and the port that the system picked if asked to.
+    ///
+    /// Of a Unix socket it is `localhost:0`.
     package let boundAddress: NodeAddress
 
     /// How many connections wait in the kernel until they are accepted.
@@ -35,6 +37,8 @@ package import GridIdentity
     package var onRefusal: ((SocketError) -> Void)?
 
     private let descriptor: OwnedDescriptor
+    /// The file of a Unix socket, until it is removed.
+    private var path: String?
     /// The descriptor while the listener is started.
     private var polledDescriptor: Int32?
     private let handle = OwnedHandle<TCPListener>(UV_POLL)
@@ -53,6 +57,22 @@ package import GridIdentity
         boundAddress = SocketAddress(localEndOf: listening)?.nodeAddress ?? address
         descriptor = OwnedDescriptor(owning: listening)
         self.backlog = backlog
+    }
+
+    /// Makes a Unix socket with the permissions `mode`, in place of one that nobody listens on; ``close()`` removes it.
+    ///
+    /// - Throws: ``SocketError/cannotListenAtPath(_:_:)``.
+    package init(bindingPath path: String, mode: Int, backlog: Int32 = 511) throws(SocketError) {
+        guard let address = NodeAddress(host: "localhost", port: 0) else {
+            preconditionFailure("localhost is a host name")
+        }
+        // The path is lent for the call.
+        let listening = unsafe cgrid_local_socket_listen(path, Int32(mode), backlog)
+        if let code = SystemErrorCode(returned: listening) { throw .cannotListenAtPath(path, code) }
+        boundAddress = address
+        descriptor = OwnedDescriptor(owning: listening)
+        self.backlog = backlog
+        self.path = path
     }
 
     /// Begins to accept connections.
@@ -93,6 +113,8 @@ package import GridIdentity
     /// Frees the port and forgets the callbacks; connections that were accepted are not affected.
     package func close() {
         loop?.assertCurrent()
+        // While the socket still listens, so that the file is not that of a successor. The path is lent for the call.
+        if let path = path.take() { unsafe cgrid_local_socket_remove(path) }
         if let descriptor = descriptor.take() { cgrid_descriptor_close(descriptor) }
         onAccept = nil
         onRefusal = nil
