@@ -360,6 +360,15 @@ resp:
   # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
   bind_addr: 127.0.0.1:6379
 
+  # Path of a Unix socket for Redis clients, beside or instead of resp.bind_addr; it does not use
+  # TLS.
+  # Allowed: a path of at most 103 bytes.
+  unix_socket: ""
+
+  # Permissions of the Unix socket; a client needs write permission.
+  # Allowed: three octal digits, such as 660.
+  unix_socket_mode: 660
+
   # Listen address for memcached clients; off disables it, and port 0 picks a free port.
   # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
   memcached_addr: off
@@ -401,6 +410,11 @@ resp:
   # refreshes its slot map.
   # Allowed: true or false.
   cluster_redirect: false
+
+  # Address reported to Redis Cluster clients, for port mapping or certificates with names; off,
+  # port 0 or an empty host keep what resp.bind_addr gives.
+  # Allowed: 'off' or an address such as '10.0.0.1:7946' or '[::1]:7946'.
+  announce_addr: off
 
   tls:
     # Server certificate (PEM) for the name that clients connect to; when set, clients must use TLS

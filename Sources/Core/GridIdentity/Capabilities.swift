@@ -31,9 +31,12 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Questions about snapshots.
     package static let snapshots = Capabilities(rawValue: 512)
 
+    /// The selection of keyspace notifications as a setting that members share.
+    package static let sharedKeyEvents = Capabilities(rawValue: 8_192)
+
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .bundles, .deltas, .labels,
-        .snapshots,
+        .snapshots, .sharedKeyEvents,
     ]
 }

@@ -1,6 +1,6 @@
 import GridCollections
 package import GridDeterminism
-import GridIdentity
+package import GridIdentity
 package import GridLink
 import GridPlacement
 package import GridReplication
@@ -278,7 +278,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 invalidations.begin(id, of: tags, over: &rpc, at: now)
                 fenceExchange.claim(at: now)
             case .changes(let question): try changes.begin(id, question, over: &rpc, at: now)
-            case .list, .count, .draw, .clientAddresses, .custody, .snapshots:
+            case .list, .count, .draw, .share, .member, .custody, .snapshots:
                 queries.begin(id, survey, over: &rpc, at: now)
             }
             rpc.flush()
@@ -288,14 +288,16 @@ package struct DataPlane: ~Copyable, LinkOwner {
         return id
     }
 
-    /// Sends a message to every other member once; it is lost where it cannot be delivered now.
+    /// Sends a message to every other member once, or only to `receiver`; it is lost where it cannot be delivered now.
     package mutating func publish(
-        _ message: ChannelMessage, at now: Moment, into effects: inout DataPlaneEffects
+        _ message: ChannelMessage, to receiver: NodeID? = nil, at now: Moment,
+        into effects: inout DataPlaneEffects
     ) {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
         let ownership = replica.ownership
-        for index in ownership.others {
+        for index in ownership.others
+        where receiver == nil || receiver == ownership.table.members[Int(index)].id {
             rpc.tell(ownership.addresses[Int(index)], kind: DataKind.publish, at: now) {
                 $0.write(message)
             }

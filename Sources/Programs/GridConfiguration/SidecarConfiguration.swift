@@ -174,6 +174,11 @@ extension SidecarConfiguration {
     package struct RESP: Hashable, Sendable {
         /// Where clients connect, or `nil` when none are served; port 0 picks a free one.
         package var bindAddress: NodeAddress? = .loopback(port: 6379)
+        /// The setting `resp.announce_addr`.
+        package var announcedAddress: NodeAddress?
+        /// The path of a Unix socket for Redis clients; empty when there is none.
+        package var unixSocket = ""
+        package var unixSocketMode = 0o660
         package var maximumClientCount = 10_000
         /// The setting `resp.max_backlog_mb`.
         package var maximumBacklogInMebibytes = 256

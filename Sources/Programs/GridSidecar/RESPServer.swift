@@ -20,14 +20,25 @@ private import Synchronization
 ///     server.stopAccepting()
 ///     node.stop()                                     // ends the connections
 package final class RESPServer: Sendable {
+    /// One of the places where clients connect.
+    private struct Entrance: Sendable {
+        let dialect: ClientDialect
+        /// As `CLIENT LIST` shows it.
+        let address: String
+        /// Whether it is a Unix socket, whose clients have no address of their own.
+        let isLocal: Bool
+        let credentials: TLSCredentials?
+    }
+
     /// Of how many clients that are turned away it is made sure at a time that they can read why.
     private static let maximumLingeringCount = 16
 
-    /// Where the server listens, with the port that the system picked if it was asked to.
-    package let boundAddress: NodeAddress
+    /// Where the server listens, with the port that the system picked if it was asked to; `nil` with a Unix socket only.
+    package var boundAddress: NodeAddress? { listener?.boundAddress }
 
     private let configuration: RESPServerConfiguration
-    private let listener: TCPListener
+    private let listener: TCPListener?
+    private let unixListener: TCPListener?
     private let memcachedListener: TCPListener?
     private let counters: ServerCounters
     private let users: UserDirectory?
@@ -52,14 +63,18 @@ package final class RESPServer: Sendable {
         self.users = users
         self.credentials = credentials
         counters = ServerCounters(maximumClientCount: configuration.maximumClientCount)
-        listener = try TCPListener(binding: configuration.bindAddress)
-        boundAddress = listener.boundAddress
-        guard let address = configuration.memcachedAddress else {
-            memcachedListener = nil
-            return
+        listener = try configuration.bindAddress.map { address throws(SocketError) in
+            try TCPListener(binding: address)
         }
-        memcachedListener = try TCPListener(binding: address)
+        memcachedListener = try configuration.memcachedAddress.map { address throws(SocketError) in
+            try TCPListener(binding: address)
+        }
+        unixListener = try configuration.unixSocketPath.map { path throws(SocketError) in
+            try TCPListener(bindingPath: path, mode: configuration.unixSocketMode)
+        }
     }
+
+    package var unixSocketPath: String? { configuration.unixSocketPath }
 
     /// Where clients of memcached connect.
     package var memcachedAddress: NodeAddress? { memcachedListener?.boundAddress }
@@ -79,9 +94,12 @@ package final class RESPServer: Sendable {
     package func start(
         on node: NodeDriver, isPermanent: Bool = false, completion: @escaping @Sendable (SocketError?) -> Void
     ) {
+        guard let address = boundAddress ?? unixListener?.boundAddress else {
+            preconditionFailure("a server has a port or a Unix socket")
+        }
         let facilities = ClientFacilities(users: users, replica: node.replica)
         let administration = Administration(
-            node: node, configuration: configuration, boundAddress: boundAddress, counters: counters,
+            node: node, configuration: configuration, boundAddress: address, counters: counters,
             channels: channels,
             facilities: facilities)
         if isPermanent {
@@ -89,13 +107,18 @@ package final class RESPServer: Sendable {
                 [node, administration, administration.trackedKeys] + node.replica.sharedObjects
                     + facilities.sharedObjects)
         }
-        node.replica.clientAddress = announcedAddress(of: node)
+        node.replica.clients.address = boundAddress.map {
+            configuration.addressForClients(bound: $0, peerHost: node.identity.address.host)
+        }
+        if configuration.session.isCluster { administration.directory.start() }
         administration.observeKeys()
         node.observeChannels { [channels] message in channels.deliver(message) }
         let loop = node.loops[0]
         let isTaken = loop.submit { [self] in
             do throws(SocketError) {
-                try open(listener, for: .redis, on: loop, administration)
+                for case let listener? in [listener, unixListener] {
+                    try open(listener, for: .redis, on: loop, administration)
+                }
                 if let memcachedListener {
                     try open(memcachedListener, for: .memcached, on: loop, administration)
                 }
@@ -112,46 +135,47 @@ package final class RESPServer: Sendable {
         _ administration: Administration
     ) throws(SocketError) {
         listener.onRefusal = { [onOccurrence] error in onOccurrence(.clientNotAccepted(error)) }
+        let path = listener === unixListener ? configuration.unixSocketPath : nil
+        let entrance = Entrance(
+            dialect: dialect, address: path.map { "\($0):0" } ?? listener.boundAddress.description,
+            isLocal: path != nil,
+            credentials: path == nil ? credentials : nil)
         try listener.start(on: loop) { [self] socket in
-            receive(socket, speaking: dialect, on: loop, administration)
+            receive(socket, at: entrance, on: loop, administration)
         }
-    }
-
-    /// Where clients are sent by other nodes: to the host that peers use, if this port is open at every address.
-    private func announcedAddress(of node: NodeDriver) -> NodeAddress {
-        let isEverywhere = boundAddress.host == "0.0.0.0" || boundAddress.host == "::"
-        let host = isEverywhere ? node.identity.address.host : boundAddress.host
-        return NodeAddress(host: host, port: boundAddress.port) ?? boundAddress
     }
 
     /// Frees the ports; who is connected stays; from any thread.
     package func stopAccepting(on node: NodeDriver) {
-        node.loops[0].submit { [listener, memcachedListener] in
-            listener.close()
+        node.loops[0].submit { [listener, unixListener, memcachedListener] in
+            listener?.close()
+            unixListener?.close()
             memcachedListener?.close()
         }
     }
 
     /// Has the next plane serve a new client.
     private func receive(
-        _ socket: AcceptedSocket, speaking dialect: ClientDialect, on loop: EventLoop,
+        _ socket: AcceptedSocket, at entrance: Entrance, on loop: EventLoop,
         _ administration: Administration
     ) {
         guard let number = counters.admitClient() else {
-            return turnAway(socket, speaking: dialect, on: loop)
+            return turnAway(socket, at: entrance, on: loop)
         }
         let planes = administration.node.planes
         let index = Int(turn.wrappingAdd(1, ordering: .relaxed).oldValue % UInt(planes.count))
         let (plane, roster) = (planes[index], administration.rosters[index])
         let client = ClientConnection(
-            id: Int64(number), remoteAddress: socket.remoteAddress?.description ?? "?:0",
-            localAddress: (dialect == .redis ? boundAddress : memcachedAddress ?? boundAddress).description,
+            id: Int64(number),
+            remoteAddress: entrance.isLocal ? entrance.address : socket.remoteAddress?.description ?? "?:0",
+            localAddress: entrance.address,
             openedAt: SystemClock().wall)
         var configuration = configuration
-        configuration.session.dialect = dialect
-        let isTaken = plane.loop.submit { [configuration, credentials, counters, onOccurrence] in
+        configuration.session.dialect = entrance.dialect
+        let isTaken = plane.loop.submit { [configuration, counters, onOccurrence] in
             RESPConnection.serve(
-                client, socket, securedBy: credentials?.makeSession(.accepting), on: plane, configuration,
+                client, socket, securedBy: entrance.credentials?.makeSession(.accepting), on: plane,
+                configuration,
                 administration: administration, roster: roster,
                 counters: counters, onOccurrence: onOccurrence)
         }
@@ -159,12 +183,13 @@ package final class RESPServer: Sendable {
     }
 
     /// Tells a client in words that it knows that it is one too many.
-    private func turnAway(_ socket: AcceptedSocket, speaking dialect: ClientDialect, on loop: EventLoop) {
+    private func turnAway(_ socket: AcceptedSocket, at entrance: Entrance, on loop: EventLoop) {
         // A connection that broke meanwhile needs no answer.
-        let session = credentials?.makeSession(.accepting)
+        let session = entrance.credentials?.makeSession(.accepting)
         guard let stream = try? TCPStream.adopt(socket, on: loop, securedBy: session) else { return }
         let words =
-            dialect == .redis ? "-ERR max number of clients reached" : "ERROR Too many open connections"
+            entrance.dialect == .redis
+            ? "-ERR max number of clients reached" : "ERROR Too many open connections"
         let reply = Array("\(words)\r\n".utf8)
         // Who is turned away must not use up the descriptors: beyond a few, the reply is no longer waited for.
         guard counters.beginTurningAway(maximum: Self.maximumLingeringCount) else {

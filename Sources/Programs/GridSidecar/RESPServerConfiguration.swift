@@ -3,8 +3,14 @@ package import GridIdentity
 
 /// What the operator decides about the port for Redis clients.
 package struct RESPServerConfiguration: Hashable, Sendable {
-    /// Where clients connect; port 0 lets the system pick.
-    package var bindAddress: NodeAddress
+    /// Where clients connect; port 0 lets the system pick, and `nil` leaves only the Unix socket.
+    package var bindAddress: NodeAddress?
+    /// Where clients of Redis Cluster are told to connect; a wildcard host and port 0 stand for those that are bound.
+    package var announcedAddress: NodeAddress?
+    /// Where a Unix socket serves Redis clients, if one does; never with TLS.
+    package var unixSocketPath: String?
+    /// The permissions of that socket.
+    package var unixSocketMode = 0o660
     /// Where clients of memcached connect, if any are served.
     package var memcachedAddress: NodeAddress?
     /// How many clients may be connected; further ones are told so and turned away.
@@ -22,12 +28,20 @@ package struct RESPServerConfiguration: Hashable, Sendable {
     ///
     /// - Precondition: `maximumClientCount` is positive.
     package init(
-        bindAddress: NodeAddress, maximumClientCount: Int = 10_000,
+        bindAddress: NodeAddress?, maximumClientCount: Int = 10_000,
         session: SessionConfiguration = SessionConfiguration()
     ) {
         precondition(maximumClientCount > 0, "a server for \(maximumClientCount) clients")
         self.bindAddress = bindAddress
         self.maximumClientCount = maximumClientCount
         self.session = session
+    }
+
+    /// Where clients of Redis Cluster are sent: by default to the `bound` port, at `peerHost` if that is open at every address.
+    func addressForClients(bound: NodeAddress, peerHost: String) -> NodeAddress {
+        let hosts = [announcedAddress?.host, bound.host].compactMap { $0 }
+        let host = hosts.first { $0 != "0.0.0.0" && $0 != "::" } ?? peerHost
+        let port = announcedAddress.flatMap { $0.port == 0 ? nil : $0.port } ?? bound.port
+        return NodeAddress(host: host, port: port) ?? bound
     }
 }

@@ -189,7 +189,12 @@ struct Daemon {
             if let failure {
                 ordered.yield(.end(.failed(event: "resp.failed", failure)))
             } else {
-                log.write(LogEvent(.info, "resp.listening").with("address", server.boundAddress))
+                if let address = server.boundAddress {
+                    log.write(LogEvent(.info, "resp.listening").with("address", address))
+                }
+                if let path = server.unixSocketPath {
+                    log.write(LogEvent(.info, "unix_socket.listening").with("path", path))
+                }
                 if let address = server.memcachedAddress {
                     log.write(LogEvent(.info, "memcached.listening").with("address", address))
                 }

@@ -26,7 +26,7 @@ extension SidecarConfiguration {
 
     /// What the port for Redis clients takes, or `nil` when there is to be none.
     var respServerConfiguration: RESPServerConfiguration? {
-        guard let address = resp.bindAddress else { return nil }
+        guard resp.bindAddress != nil || !resp.unixSocket.isEmpty else { return nil }
         let longest = storage.maximumValueByteCount
         let standard = RESPLimits()
         var session = SessionConfiguration(
@@ -41,7 +41,10 @@ extension SidecarConfiguration {
             resp.keySpaceLifetimes.map { ($0.keySpace, $0.value == .zero ? nil : $0.value) },
             uniquingKeysWith: { $1 })
         var server = RESPServerConfiguration(
-            bindAddress: address, maximumClientCount: resp.maximumClientCount, session: session)
+            bindAddress: resp.bindAddress, maximumClientCount: resp.maximumClientCount, session: session)
+        server.announcedAddress = resp.announcedAddress
+        server.unixSocketPath = resp.unixSocket.isEmpty ? nil : resp.unixSocket
+        server.unixSocketMode = resp.unixSocketMode
         server.memcachedAddress = resp.memcachedAddress
         server.maximumBacklogByteCount = resp.maximumBacklogInMebibytes << 20
         server.keyEvents = KeyEventSelection(resp.keyEvents) ?? []

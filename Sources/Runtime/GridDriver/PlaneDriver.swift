@@ -1,6 +1,6 @@
 private import GridCollections
 import GridDeterminism
-import GridIdentity
+package import GridIdentity
 package import GridNode
 package import GridReplication
 package import GridRuntime
@@ -124,9 +124,9 @@ package final class PlaneDriver: @unchecked Sendable {
         }
     }
 
-    /// Sends a message to all other members, at most once.
-    package func publish(_ message: ChannelMessage) {
-        driver?.run { plane, now, effects in plane.publish(message, at: now, into: &effects) }
+    /// Sends a message to all other members, or only to `receiver`, at most once.
+    package func publish(_ message: ChannelMessage, to receiver: NodeID? = nil) {
+        driver?.run { plane, now, effects in plane.publish(message, to: receiver, at: now, into: &effects) }
     }
 
     /// What the plane has done so far.

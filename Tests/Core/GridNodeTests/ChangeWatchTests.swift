@@ -53,7 +53,9 @@ struct ChangeWatchTests {
         "A change is told whether it was accepted, decided or merged here, but not what is older than the entry"
     )
     func keys() throws {
-        let change = ChangeWatch.Change.key(key)
+        var change: ChangeWatch.Change {
+            .key(key, replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version)
+        }
         let update = EntryUpdate(key: key, value: .store(key))
 
         #expect(try changes { _ = try replica.accept(update, at: start) } == [change])
@@ -103,6 +105,6 @@ struct ChangeWatchTests {
         let changes = changes { _ = replica.store.sweep(budget: 1_000, at: start + .seconds(2)) }
 
         #expect(told.withLock { $0 } == [.added, .added, .expired, .expired])
-        #expect(changes == [.key(key)])
+        #expect(changes == [.key(key, nil)])
     }
 }

@@ -1,4 +1,6 @@
 import GridDeterminism
+import GridIdentity
+import GridLink
 import GridReplication
 import Testing
 
@@ -10,13 +12,13 @@ struct PublishingTests {
     private let message = ChannelMessage(channel: bytes("news"), content: bytes("hello"))
 
     /// Publishes at one member, and returns what each one gets.
-    private func publish(at number: Int) -> [[ChannelMessage]] {
+    private func publish(at number: Int, to receiver: NodeID? = nil) -> [[ChannelMessage]] {
         let stations = cluster.wire.stations
         var received = stations.map { _ in [ChannelMessage]() }
         for (index, station) in stations.enumerated() {
             station.onEffects = { effects in received[index] += effects.messages }
         }
-        cluster.wire.run(number) { $0.publish(message, at: $1, into: &$2) }
+        cluster.wire.run(number) { $0.publish(message, to: receiver, at: $1, into: &$2) }
         cluster.wire.advance(by: .seconds(1))
         return received
     }
@@ -24,6 +26,11 @@ struct PublishingTests {
     @Test("Every other member gets a message once")
     func everybody() {
         #expect(publish(at: 1) == [[message], [], [message], [message]])
+    }
+
+    @Test("A message for one member goes to no other")
+    func oneMember() {
+        #expect(publish(at: 1, to: identity(3).node) == [[], [], [], [message]])
     }
 
     @Test("A member that is down does not get it later, and the others do not wait for it")

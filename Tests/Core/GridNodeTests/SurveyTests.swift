@@ -31,7 +31,7 @@ struct SurveyTests {
     /// All keys, page by page, each from the next member.
     private func list(
         _ cluster: PlaneCluster, limit: Int = 10, matching pattern: GlobPattern? = nil,
-        askers: [Int] = [0, 1, 2],
+        askers: [Int] = [0, 1, 2], isShare: Bool = false,
         betweenPages: () -> Void = {}
     ) throws -> [[UInt8]] {
         var keys: [[UInt8]] = []
@@ -40,7 +40,7 @@ struct SurveyTests {
         repeat {
             let asker = askers[pageCount % askers.count]
             let survey = ClusterSurvey.list(from: cursor, limit: limit, matching: pattern)
-            let findings = try #require(find(survey, at: asker, of: cluster)).get()
+            let findings = try #require(find(isShare ? .share(survey) : survey, at: asker, of: cluster)).get()
             keys += findings.keys
             cursor = findings.next
             pageCount += 1
@@ -144,6 +144,62 @@ struct SurveyTests {
         for asker in 0..<3 {
             #expect(find(.count, at: asker, of: cluster) == .success(SurveyFindings(keyCount: 100)))
         }
+    }
+
+    @Test("The shares of the members list and count every key once, without asking anybody")
+    func shares() throws {
+        let cluster = PlaneCluster()
+        let keys = fill(cluster, count: 100)
+        for station in cluster.wire.stations { station.isDeaf = true }
+
+        let lists = try (0..<3).map { try list(cluster, askers: [$0], isShare: true) }
+        let counts = try (0..<3).map {
+            try #require(find(.share(.count), at: $0, of: cluster)).get().keyCount
+        }
+
+        #expect(Set(lists.joined()) == keys)
+        #expect(lists.map(\.count) == counts)
+        #expect(counts.reduce(0, +) == 100)
+    }
+
+    @Test("A share has the keys that its primary has not received yet, and no others")
+    func unsettledShare() throws {
+        let cluster = PlaneCluster(isSettled: false)
+        cluster.settle(1)
+        cluster.settle(2)
+        let key = cluster.key(ownedBy: [0, 1])
+        cluster.plant("v", key, at: 1)
+        cluster.plant("v", cluster.key(ownedBy: [1, 2]), at: 1)
+
+        #expect(try list(cluster, askers: [0], isShare: true) == [key])
+    }
+
+    @Test("A share of slots that others own is listed by them, and not counted")
+    func foreignShare() throws {
+        let cluster = PlaneCluster()
+        let key = cluster.key(ownedBy: [1, 2])
+        _ = cluster.write("v", key, .all, at: 0)
+        let slots = SlotSet([KeySlot(of: key.span)])
+
+        #expect(
+            find(.share(.list(limit: 10), slots: slots), at: 0, of: cluster)
+                == .success(SurveyFindings(keys: [key])))
+        #expect(try find(.share(.count, slots: slots), at: 0, of: cluster)?.get().isUnsupported == true)
+    }
+
+    @Test("One member answers for itself; one that is silent or too old for the question gives no answer")
+    func oneMember() throws {
+        let cluster = PlaneCluster(4, legacy: [3])
+        cluster.wire.stations[2].isDeaf = true
+        let setting = StampedSetting(stamp: 1, value: 7)
+
+        let answers = try (1..<4).map {
+            try #require(find(.member(identity($0).node, .keyEvents(setting)), at: 0, of: cluster)).get()
+                .answer
+        }
+
+        #expect(answers == [.adopted, nil, nil])
+        #expect(cluster.replicas.map(\.clients.keyEvents) == [nil, setting, nil, nil])
     }
 
     @Test("A key is drawn wherever the only one is, and none from an empty cluster")

@@ -201,7 +201,7 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
                 pattern: GlobPattern(bytes("user:*")))),
         .list(
             KeyListQuestion(placement: 1, part: .all, isThorough: false, place: 0, limit: 1, pattern: nil)),
-        .count, .draw(.max), .clientAddress, .custody,
+        .count, .draw(.max), .clientAddress, .custody, .keyEvents(StampedSetting(stamp: .max, value: 0x1040)),
     ]
 
     static let memberAnswers: [MemberAnswer] = {
@@ -211,7 +211,7 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         page.nextPlace = 1 << 30
         return [
             .listed(page), .listed(KeyPage(isComplete: false)), .counted(1 << 40), .drawn(nil), .drawn([7]),
-            .serves(nil),
+            .serves(nil), .adopted,
             .serves(NodeAddress("10.0.0.1:6379")),
             .owns(Custody(placement: .max, ownedSlotCount: 16_384, settledSlotCount: 3)),
             .owns(

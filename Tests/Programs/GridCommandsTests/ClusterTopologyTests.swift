@@ -9,14 +9,16 @@ import Testing
 struct ClusterTopologyTests {
     private func node(_ number: Int) -> NodeID { NodeID(name: "node-\(number)", epoch: 1) }
 
-    private func topology(servedBy numbers: [Int], replicaCount: Int = 2) throws -> ClusterTopology {
+    private func topology(servedBy numbers: [Int], at local: Int? = nil, replicaCount: Int = 2) throws
+        -> ClusterTopology
+    {
         let table = PlacementTable(
             members: (0..<3).map { RingMember(id: node($0)) },
             configuration: PlacementConfiguration(virtualNodeCount: 16, replicaCount: replicaCount))
         let members = try numbers.map { number in
             ServingMember(node: node(number), address: try #require(NodeAddress("10.0.0.\(number):6379")))
         }
-        return ClusterTopology(table, served: members, local: node(numbers[0]))
+        return ClusterTopology(table, served: members, local: node(local ?? numbers[0]))
     }
 
     private func slots(of topology: ClusterTopology) -> [UInt16] {
@@ -33,6 +35,14 @@ struct ClusterTopologyTests {
         #expect(slots(of: topology) == Array(0..<16_384))
         #expect(Set(topology.members.map(\.id)).count == serving.count)
         #expect(topology.members.allSatisfy { $0.id.count == 40 })
+    }
+
+    @Test("The nodes' own slots divide all slots, also those whose owners serve no clients")
+    func shares() throws {
+        let shares = try [1, 2].map { try topology(servedBy: [1, 2], at: $0, replicaCount: 1).localSlots }
+
+        #expect(shares[0].intersection(shares[1]).isEmpty)
+        #expect(shares[0].count + shares[1].count == 16_384)
     }
 
     @Test("Clients are told in the forms of Redis")

@@ -162,8 +162,9 @@ struct CommandSessionTests {
         harness.command("CLIENT SETNAME me")
         harness.now = SessionHarness.start + .seconds(9)
         let line =
-            "id=7 addr=192.0.2.1:50000 laddr=192.0.2.2:6379 name=me age=9 idle=0 flags=N db=0 sub=0 psub=0 "
-            + "ssub=0 multi=-1 cmd=client|info user=default resp=2 lib-name=redis-py lib-ver=5.0.1\n"
+            "id=7 addr=192.0.2.1:50000 laddr=192.0.2.2:6379 fd=-1 name=me age=9 idle=0 flags=N db=0 sub=0 psub=0 "
+            + "ssub=0 multi=-1 qbuf=26 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 "
+            + "tot-mem=26 events=r cmd=client|info user=default redir=-1 resp=2 lib-name=redis-py lib-ver=5.0.1\n"
 
         #expect(harness.command("CLIENT INFO") == "$\(line.utf8.count)\r\n\(line)\r\n")
         #expect(harness.command("CLIENT ID") == ":7\r\n")

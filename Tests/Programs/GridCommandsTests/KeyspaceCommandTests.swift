@@ -1,4 +1,5 @@
 import GridCollections
+import GridIdentity
 import GridReplication
 import Testing
 
@@ -18,6 +19,17 @@ struct KeyspaceCommandTests {
             harness.surveys == [
                 .list(limit: 1, matching: GlobPattern(Array("key-0".utf8))),
                 .list(from: KeyCursor(rawValue: 1), limit: 100_000),
+            ])
+    }
+
+    @Test("For clients of Redis Cluster, which ask every master, a node lists and counts its own share")
+    func share() {
+        let harness = SessionHarness(configuration: SessionConfiguration(isCluster: true))
+        for command in ["SCAN 0", "KEYS *", "DBSIZE", "FLUSHDB"] { harness.command(command) }
+
+        #expect(
+            harness.surveys == [
+                .share(.list(limit: 10)), .share(.list(limit: 100_000)), .share(.count), .flush(.zero),
             ])
     }
 

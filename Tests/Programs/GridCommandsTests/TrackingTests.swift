@@ -80,7 +80,33 @@ struct TrackingTests {
             tracked(by: "CLIENT TRACKING ON BCAST PREFIX a", "CLIENT TRACKING ON BCAST PREFIX b", "GET a")
                 == [])
 
-        #expect(harness.administrativeRequests.last == .trackPrefixes([[0x61], [0x62]]))
+        #expect(harness.administrativeRequests == [.changeTracking, .changeTracking])
+        #expect(harness.session.tracking.prefixes == [[0x61], [0x62]])
+    }
+
+    @Test(
+        "Without being switched off, tracking changes its mode except to or from BCAST and between OPTIN and OPTOUT",
+        arguments: [
+            ("NOLOOP", "OPTIN", true), ("OPTOUT", "NOLOOP", true), ("OPTIN", "OPTOUT", false),
+            ("NOLOOP", "BCAST", false), ("BCAST", "NOLOOP", false),
+        ])
+    func switching(first: String, second: String, isTaken: Bool) {
+        harness.command("CLIENT TRACKING ON \(first)")
+
+        #expect(
+            harness.command("CLIENT TRACKING ON \(second)").hasPrefix(
+                isTaken ? "+OK" : "-ERR You can't switch"))
+    }
+
+    @Test("The keys of a script are tracked provisionally, and its reads are counted")
+    func scripts() {
+        harness.command("CLIENT TRACKING ON")
+
+        harness.command("EVAL return·redis.call('set',KEYS[1],1) 1 a")
+        #expect(harness.trackedKeys == [TrackedKey(name: [0x61], isProvisional: true)])
+        #expect(harness.session.tracking.scriptedReadCount == 0)
+        harness.command("EVAL return·redis.call('get',KEYS[1]) 1 a")
+        #expect(harness.session.tracking.scriptedReadCount == 1)
     }
 
     @Test(
@@ -88,7 +114,7 @@ struct TrackingTests {
         arguments: [
             ("PREFIX a", "PREFIX option requires BCAST"),
             ("BCAST OPTIN", "OPTIN and OPTOUT are not compatible"), ("BCAST PREFIX", "syntax"),
-            ("BCAST PREFIX a PREFIX ab", "Prefix 'ab' overlaps"), ("REDIRECT 99", "The client ID you want"),
+            ("BCAST PREFIX a PREFIX ab", "Prefix 'a' overlaps"), ("REDIRECT 99", "The client ID you want"),
         ])
     func mistakes(options: String, error: String) {
         #expect(harness.command("CLIENT TRACKING ON \(options)").hasPrefix("-ERR \(error)"))

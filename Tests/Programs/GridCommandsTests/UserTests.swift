@@ -68,15 +68,41 @@ struct UserTests {
         #expect(harness.command("DEL app:1 other") == ":1\r\n")
     }
 
-    @Test("After ten wrong passwords from one address, none is looked at for a minute")
-    func lockOut() throws {
+    @Test("A pool that retries an outdated password delays nobody at its address")
+    func stalePool() throws {
         let harness = try harness()
-        for _ in 0..<10 { #expect(harness.command("AUTH app wrong") == wrongPassword) }
+        for _ in 0..<50 { #expect(harness.command("AUTH app outdated") == wrongPassword) }
 
-        #expect(
-            harness.command("AUTH app secret").hasPrefix("-WRONGPASS too many failed attempts"))
-        harness.now = harness.now + .seconds(60)
         #expect(harness.command("AUTH app secret") == "+OK\r\n")
+    }
+
+    @Test("After ten different wrong passwords every attempt waits, and a right one is then accepted")
+    func guessing() throws {
+        let harness = try harness()
+        for number in 0..<10 { #expect(harness.command("AUTH app guess\(number)") == wrongPassword) }
+
+        for number in 10..<20 {
+            #expect(
+                harness.command("HELLO 2 AUTH app guess\(number)") + harness.wait(.milliseconds(99)) == "")
+            #expect(harness.wait(.milliseconds(1)) == wrongPassword)
+        }
+        // A success forgives nothing: it may be that of a neighbour.
+        for _ in 0..<2 {
+            #expect(harness.command("AUTH app secret") + harness.wait(.milliseconds(999)) == "")
+            #expect(harness.wait(.milliseconds(1)) == "+OK\r\n")
+        }
+        #expect(harness.command("GET app:1") == "$-1\r\n")
+        #expect(harness.wait(.seconds(58)) + harness.command("AUTH app secret") == "+OK\r\n")
+    }
+
+    @Test("Neither a pipeline nor a transaction gets more guesses through")
+    func guessingInBulk() throws {
+        let guesses = (0..<30).map { "AUTH app guess\($0)\r\n" }.joined()
+        #expect(try harness().sendRaw(guesses) == String(repeating: wrongPassword, count: 10))
+
+        let harness = try harness()
+        harness.sendRaw("AUTH root secret\r\nMULTI\r\n" + guesses + "AUTH app secret\r\n")
+        #expect(harness.command("EXEC").hasSuffix("authenticate outside of MULTI\r\n"))
     }
 
     @Test("Other users hold from the next authentication on")
@@ -129,8 +155,10 @@ struct UserTests {
         "A line that makes no user is named with its number",
         arguments: [
             ("user a on\n\nnobody", 3, UserProblem.notAUser), ("user", 1, .notAUser),
-            ("# x\nuser a +nosuch", 2, .unknownRule("+nosuch")), ("user a %R~x", 1, .unknownRule("%R~x")),
-            ("user a #12", 1, .unknownRule("#12")), ("user a on\nuser a off", 2, .repeated("a")),
+            ("# x\nuser a +nosuch", 2, .unknownRule("+nosuch")), ("user a %X~x", 1, .unknownRule("%X~x")),
+            ("user a -flushal", 1, .unknownRule("-flushal")), ("user a (~x +get", 1, .openSelector),
+            ("user a (>x)", 1, .unknownRule(">x")), ("user a +config|sett", 1, .unknownRule("+config|sett")),
+            ("user a #12", 1, .unknownRule("#12")), ("user a on\ruser a off", 2, .repeated("a")),
         ])
     func problems(file: String, line: Int, reason: UserProblem) {
         // A word that is no rule may be a password without its sign.

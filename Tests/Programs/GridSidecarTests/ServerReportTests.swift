@@ -109,6 +109,7 @@ struct ServerReportTests {
     func storeCounters() throws {
         var snapshot = try snapshot()
         snapshot.keySpaces = [KeySpaceUsage(entryCount: 12, byteCount: 900)]
+        snapshot.expiringCounts = [5]
         snapshot.store.hitCount = 3
         snapshot.store.missCount = 4
         snapshot.store.evictionCount = 5
@@ -122,7 +123,7 @@ struct ServerReportTests {
         let memory = ServerReport(snapshot).text(ofSections: ["memory"])
         #expect(memory.contains("used_memory:1572864\r\nused_memory_human:1.50M\r\n"))
         let keyspace = ServerReport(snapshot).text(ofSections: ["keyspace"])
-        #expect(keyspace == "# Keyspace\r\ndb0:keys=12,expires=0,avg_ttl=0\r\n")
+        #expect(keyspace == "# Keyspace\r\ndb0:keys=12,expires=5,avg_ttl=0\r\n")
     }
 
     @Test("Exporters find what happens in a second, and who listens")

@@ -54,6 +54,19 @@ struct MemberOptionsTests {
         #expect(try load("--resp-bind-addr", "off").respServerConfiguration == nil)
     }
 
+    @Test(
+        "A Unix socket serves clients without a port, with the mode as chmod takes it",
+        arguments: ["640", "0640"])
+    func unixSocket(mode: String) throws {
+        let server = try load(
+            "--resp-bind-addr", "off", "--resp-unix-socket", "s", "--resp-unix-socket-mode", mode
+        )
+        .respServerConfiguration
+
+        #expect(server?.unixSocketPath == "s")
+        #expect(server?.unixSocketMode == 0o640)
+    }
+
     @Test("An HTTP port that is still open to others keeps its token until it is closed to them")
     func tokenOfOpenPort() throws {
         let start = try load("--http-bind-addr", "0.0.0.0:7980", "--http-token-file", "token")

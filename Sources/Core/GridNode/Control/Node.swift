@@ -39,6 +39,8 @@ package struct Node: ~Copyable, LinkOwner {
         static let handoffQuestion: UInt8 = 22
         /// The same fingerprint, if it has; otherwise there is no answer.
         static let handoffAnswer: UInt8 = 23
+        /// The selection of keyspace notifications, as a ``GridReplication/StampedSetting``.
+        static let keyEvents: UInt8 = 24
     }
 
     package let configuration: NodeConfiguration
@@ -54,6 +56,7 @@ package struct Node: ~Copyable, LinkOwner {
     private var checks: CheckSchedule
     private var tombstones: TombstoneGC
     private var fenceGossip = FenceGossip()
+    private var settingGossip = SettingGossip()
     private var refusals = SeedRefusals()
     /// The incarnation with which this node last contradicted a rumour about itself.
     private var spokenUpAs: UInt64 = 0
@@ -251,6 +254,7 @@ package struct Node: ~Copyable, LinkOwner {
                 tombstones.tellLineage(isAnswer: false, on: link, through: &links, at: now)
             }
             fenceGossip.exchange(of: replica, on: link, through: &links, at: now)
+            settingGossip.tell(replica.clients.keyEvents, on: link, through: &links)
             let message = try reader.readBytes(reader.remainingByteCount)
             try membership.receive(
                 message, from: address, speakingAs: links.peer(of: link)?.name, at: now.instant,
@@ -266,6 +270,8 @@ package struct Node: ~Copyable, LinkOwner {
                 &reader, on: link, through: &links, in: membership, during: &handoff, at: now, into: &effects)
         case MessageKind.fences:
             fenceGossip.receive(try reader.readFlushFences(), at: replica, now: now)
+        case MessageKind.keyEvents:
+            replica.clients.adopt(keyEvents: try reader.readStampedSetting())
         case MessageKind.progress:
             tombstones.receiveProgress(try reader.readProgress(), on: link, through: &links)
         case MessageKind.horizon:

@@ -1,6 +1,7 @@
 import GridCollections
 import GridDeterminism
 import GridIdentity
+import GridPlacement
 import GridReplication
 import GridStore
 import GridWire
@@ -46,8 +47,17 @@ struct ClusterQueries: ~Copyable {
     /// Begins a survey; its answer is a ``CompletedSurvey``.
     mutating func begin(_ id: SurveyID, _ survey: ClusterSurvey, over rpc: inout PeerRPC, at now: Moment) {
         let ownership = replica.ownership
+        var (survey, share) = (survey, SlotSet?.none)
+        if case .share(let whole, let slots) = survey {
+            let slots = slots ?? SlotSet(ownership.localSlots.sorted.filter(ownership.isPrimary))
+            guard whole != .count, !slots.isEmpty else {
+                let findings = MemberReport(replica: replica).count(in: slots)
+                return rpc.effects.surveyed.append(CompletedSurvey(survey: id, result: .success(findings)))
+            }
+            (survey, share) = (whole, slots)
+        }
         let operation = SurveyOperation(
-            survey, in: ownership.table, localKeyCount: replica.store.liveEntryCount)
+            survey, of: share, in: ownership.table, localKeyCount: replica.store.liveEntryCount)
         let key = surveys.insert(
             Survey(id: id, ownership: ownership, operation: operation, needsBarrier: barrier.isNeeded))
         resume(key, over: &rpc, at: now)
@@ -128,6 +138,8 @@ struct ClusterQueries: ~Copyable {
         case .ask(let member, .snapshots)
         where !ownership.hosts.contains(member) || !rpc.member(member, of: ownership, supports: .snapshots):
             receive(.snapshots([]), for: key, over: &rpc, at: now)
+        case .ask(let member, .keyEvents) where !rpc.member(member, of: ownership, supports: .sharedKeyEvents):
+            finish(key, with: .success(SurveyFindings()), into: &rpc.effects)
         case .ask(let member, let question):
             let purpose = PeerRequest.Purpose.survey(key)
             let request = rpc.ask(
@@ -159,7 +171,7 @@ extension MemberQuestion {
         switch self {
         case .list(let question): question.isThorough
         case .draw: true
-        case .count, .clientAddress, .custody, .snapshots: false
+        case .count, .clientAddress, .custody, .snapshots, .keyEvents: false
         }
     }
 }

@@ -15,14 +15,29 @@ struct MemberReport {
     let replica: Replica
 
     func answer(_ question: MemberQuestion, at wall: WallTime) -> MemberAnswer {
-        switch question {
+        if case .keyEvents(let setting) = question { replica.clients.adopt(keyEvents: setting) }
+        return switch question {
+        case .keyEvents: .adopted
         case .list(let list): .listed(page(for: list, at: wall))
         case .count: .counted(replica.store.usage(of: .zero).entryCount)
         case .draw(let draw): .drawn(KeyListing(of: replica.store).anyKey(draw, at: wall))
-        case .clientAddress: .serves(replica.clientAddress)
+        case .clientAddress: .serves(replica.clients.address)
         case .custody: .owns(custody)
         case .snapshots(let bytes): .snapshots(replica.snapshots.answer(bytes))
         }
+    }
+
+    /// How many keys of key space 0 are in `slots`, which only their owner can say.
+    func count(in slots: SlotSet) -> SurveyFindings {
+        guard slots.subtracting(replica.ownership.localSlots).isEmpty else {
+            var findings = SurveyFindings()
+            findings.isUnsupported = true
+            return findings
+        }
+        let store = replica.store
+        return SurveyFindings(
+            keyCount: slots.count == KeySlot.count
+                ? store.usage(of: .zero).entryCount : KeyCensus(of: store).entryCount(in: slots))
     }
 
     private var custody: Custody {

@@ -1,4 +1,5 @@
 private import GridCollections
+package import GridVersioning
 private import Synchronization
 
 /// Tells any number of subscribers which keys change, as far as this node hears of it.
@@ -7,9 +8,10 @@ private import Synchronization
 /// news is lost on the way; see ``CopyHolders``.
 package final class ChangeWatch: Sendable {
     package enum Change: Hashable, Sendable {
-        case key([UInt8])
+        /// With the version that a write has given it; `nil` when the store has removed it.
+        case key([UInt8], Version?)
         /// A key of other owners, who name it by its hash.
-        case copiedKey(hash: UInt64)
+        case copiedKey(hash: UInt64, Version)
         /// From now on this node owns other slots, or it has forgotten everything.
         case everything
     }
@@ -46,8 +48,8 @@ package final class ChangeWatch: Sendable {
         }
     }
 
-    func noteChange(ofKey key: Span<UInt8>) {
-        if isWatching { pass(.key([UInt8](copying: key))) }
+    func noteChange(ofKey key: Span<UInt8>, to version: Version? = nil) {
+        if isWatching { pass(.key([UInt8](copying: key), version)) }
     }
 
     func note(_ change: Change) {

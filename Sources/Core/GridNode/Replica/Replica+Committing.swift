@@ -182,15 +182,19 @@ extension Replica {
         of version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, _ effect: ChangeEffect
     ) {
         hotCache.hearNews(ofKey: key, version)
-        if effect.isVisible { noteChange(ofKey: key, in: slot) } else { waits.noteChange(ofKey: key) }
+        if effect.isVisible {
+            noteChange(ofKey: key, in: slot, to: version)
+        } else {
+            waits.noteChange(ofKey: key)
+        }
         if let kind = effect.kind { changeLog.note(kind, ofKey: key, in: slot, version, store) }
     }
 
     /// Tells those at this node who watch the key.
     @inline(__always)
-    func noteChange(ofKey key: Span<UInt8>, in slot: KeySlot) {
+    func noteChange(ofKey key: Span<UInt8>, in slot: KeySlot, to version: Version? = nil) {
         guard _slowPath(audience.exists) else { return }
-        changeWatch.noteChange(ofKey: key)
+        changeWatch.noteChange(ofKey: key, to: version)
         watchedAbsences.noteChange(ofKey: key, in: slot)
         waits.noteChange(ofKey: key)
     }

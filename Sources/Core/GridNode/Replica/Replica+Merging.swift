@@ -50,7 +50,7 @@ extension Replica {
                 stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,
                 at: wall)
             counters.count(outcome == .applied ? .applied : .superseded)
-            if outcome == .applied { noteChange(ofKey: key, in: slot) }
+            if outcome == .applied { noteChange(ofKey: key, in: slot, to: metadata.version) }
             return .merged
         } catch {
             counters.count(.entryRefused)
@@ -115,7 +115,7 @@ extension Replica {
             } else {
                 hotCache.removeCopy(ofKey: key.span)
             }
-            if result.isApplied, !isWatchTold { changeWatch.noteChange(ofKey: key.span) }
+            if result.isApplied, !isWatchTold { changeWatch.noteChange(ofKey: key.span, to: result.version) }
         }
     }
 }

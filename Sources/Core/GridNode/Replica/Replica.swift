@@ -29,6 +29,7 @@ package final class Replica: Sendable {
     package let tags: TagKeeper
     package let changeLog: ChangeLog
     package let snapshots: SnapshotDesk
+    package let clients = ClientService()
     let audience = Audience()
 
     package let slots = SlotTable()
@@ -49,7 +50,6 @@ package final class Replica: Sendable {
     private let steadyClock = Locked(SteadyWallClock())
     private let placementDue = Atomic(false)
     private let offersEnd = Atomic<UInt64>(0)
-    private let servingAddress = Locked<NodeAddress?>(nil)
     private let entryObservers = Locked<[EntryEvent.Observer]>([])
 
     package init(
@@ -106,12 +106,6 @@ package final class Replica: Sendable {
                 if event != .added { changeWatch.noteChange(ofKey: key) }
             }
         }
-    }
-
-    /// Where this node serves clients of the Redis protocol, if it does; peers pass it on to their clients.
-    package var clientAddress: NodeAddress? {
-        get { servingAddress.withLock { $0 } }
-        set { servingAddress.withLock { $0 = newValue } }
     }
 
     /// Removes what has expired, and deletions that need not be remembered, as ``GridStore/ShardedStore/sweep(budget:at:)`` does.

@@ -31,7 +31,7 @@ struct DeltaMerger {
         }
         guard isSuperseded || outcome == .applied else { return false }
         replica.counters.count(isSuperseded ? .superseded : .applied)
-        if !isSuperseded { replica.noteChange(ofKey: key, in: fingerprint.slot) }
+        if !isSuperseded { replica.noteChange(ofKey: key, in: fingerprint.slot, to: version) }
         return true
     }
 }

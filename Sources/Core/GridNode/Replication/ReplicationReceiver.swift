@@ -172,7 +172,7 @@ struct ReplicationReceiver: ~Copyable {
         for news in try reader.readChangeNews() {
             replica.hotCache.hearNews(of: news.keyHash, news.version)
             replica.waits.noteChange(of: news.keyHash)
-            replica.changeWatch.note(.copiedKey(hash: news.keyHash))
+            replica.changeWatch.note(.copiedKey(hash: news.keyHash, news.version))
         }
     }
 }

@@ -12,8 +12,10 @@ package enum ClusterSurvey: Hashable, Sendable {
     case count
     /// Any key; which one depends on this number.
     case draw(UInt64)
-    /// Where members serve clients of the Redis protocol.
-    case clientAddresses
+    /// A list or a count of the keys in some slots only; without `slots`, in those of which this node is primary.
+    indirect case share(ClusterSurvey, slots: SlotSet? = nil)
+    /// What one member answers; callers ask several side by side.
+    case member(NodeID, MemberQuestion)
     /// How far members have come with the slots that they own.
     case custody
     /// What the snapshot service of each member that owns slots answers to these bytes.
@@ -56,15 +58,17 @@ package struct SurveyFindings: Hashable, Sendable {
     package var keys: [[UInt8]] = []
     /// How many keys there are, if that was asked.
     package var keyCount = 0
-    /// Who serves clients, of those that answered.
-    package var servingMembers: [ServingMember] = []
+    /// Of the one member that was asked; `nil` when it is silent, gone or too old for the question.
+    package var answer: MemberAnswer?
     /// What each member says of its slots.
     package var custodies: [MemberCustody] = []
     /// Of the members that have answered.
     package var snapshotReplies: [SnapshotReply] = []
     /// Where the list goes on; `nil` at its end.
     package var next: KeyCursor?
-    /// Whether nothing was flushed, because a member of wire 1.0 takes part: the keys have to be deleted one by one.
+    /// Whether the keys have to be gone through one by one.
+    ///
+    /// Nothing is flushed while a member of wire 1.0 takes part, and a share is not counted by a node that does not own it.
     package var isUnsupported = false
     /// What has changed, if that was asked.
     package var changes: ChangePage?

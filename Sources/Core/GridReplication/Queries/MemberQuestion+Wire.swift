@@ -11,6 +11,7 @@ private enum Tag {
     static let clientAddress: UInt8 = 3
     static let custody: UInt8 = 4
     static let snapshots: UInt8 = 5
+    static let keyEvents: UInt8 = 6
 }
 
 /// What else is said of a list, as bits.
@@ -88,6 +89,9 @@ extension WireWriter {
             writeCountedBytes(bytes.span)
         case .custody:
             write(Tag.custody)
+        case .keyEvents(let setting):
+            write(Tag.keyEvents)
+            write(setting)
         }
     }
 
@@ -115,6 +119,8 @@ extension WireWriter {
         case .snapshots(let bytes):
             write(Tag.snapshots)
             writeCountedBytes(bytes.span)
+        case .adopted:
+            write(Tag.keyEvents)
         case .owns(let custody):
             write(Tag.custody)
             write(custody.flags)
@@ -147,6 +153,7 @@ extension WireReader {
         case Tag.draw: return .draw(try readUInt64())
         case Tag.clientAddress: return .clientAddress
         case Tag.custody: return .custody
+        case Tag.keyEvents: return .keyEvents(try readStampedSetting())
         case Tag.snapshots:
             return .snapshots(
                 [UInt8](
@@ -167,6 +174,7 @@ extension WireReader {
         case Tag.clientAddress:
             guard try readUInt8() != 0 else { return .serves(nil) }
             return .serves(try readNodeAddress())
+        case Tag.keyEvents: return .adopted
         case Tag.custody: return .owns(try Custody(from: &self))
         case Tag.snapshots:
             return .snapshots(

@@ -13,6 +13,8 @@ package enum MemberQuestion: Hashable, Sendable {
     /// How far it has come with the slots that it owns.
     case custody
     case snapshots([UInt8])
+    /// It is to adopt this selection of keyspace notifications.
+    case keyEvents(StampedSetting)
 }
 
 /// A question for the next keys of a part.
@@ -51,6 +53,7 @@ package enum MemberAnswer: Hashable, Sendable {
     /// `nil` when it serves none.
     case serves(NodeAddress?)
     case owns(Custody)
+    case adopted
     case snapshots([UInt8])
 }
 

@@ -1,5 +1,5 @@
 import GridCollections
-import GridIdentity
+package import GridIdentity
 package import GridPlacement
 
 /// Finds the answer to a ``ClusterSurvey``: whom to ask next, and what follows from the answers.
@@ -20,7 +20,11 @@ package struct SurveyOperation: Sendable {
     private static let maximumByteCount = 64 << 20
 
     private let survey: ClusterSurvey
+    /// The slots that a list is limited to.
+    private let share: SlotSet?
     private var table: PlacementTable
+    /// The primaries of the share, ascending: others are asked in a thorough pass only.
+    private var primaries: [UInt16]?
     private var position: KeyPosition
     private var findings = SurveyFindings()
     private var examinedCount = 0
@@ -30,9 +34,12 @@ package struct SurveyOperation: Sendable {
     private var silentMembers: [UInt16] = []
 
     /// Begins under a placement that has members; `localKeyCount` tells how large the cache is, about.
-    package init(_ survey: ClusterSurvey, in table: PlacementTable, localKeyCount: Int) {
+    package init(
+        _ survey: ClusterSurvey, of share: SlotSet? = nil, in table: PlacementTable, localKeyCount: Int
+    ) {
         precondition(!table.members.isEmpty, "nobody can be asked for keys")
         self.survey = survey
+        self.share = share
         self.table = table
         var partCount = 1
         while partCount < SlotPart.maximumCount, localKeyCount / partCount > Self.keyCountOfPart {
@@ -42,9 +49,11 @@ package struct SurveyOperation: Sendable {
         switch survey {
         case .list(let cursor?, _, _): position = cursor.position(in: table)
         case .draw(let draw): position.member = UInt16((draw >> 16) % UInt64(table.members.count))
-        case .list(nil, _, _), .count, .clientAddresses, .custody, .snapshots: break
-        case .flush, .invalidate, .changes: preconditionFailure("\(survey) does not go from member to member")
+        case .list(nil, _, _), .count, .member, .custody, .snapshots: break
+        case .flush, .invalidate, .changes, .share:
+            preconditionFailure("\(survey) does not go from member to member")
         }
+        findPrimaries()
     }
 
     /// The first question, or the next one.
@@ -63,10 +72,12 @@ package struct SurveyOperation: Sendable {
                         limit: min(limit - examinedCount, KeyListQuestion.maximumLimit), pattern: pattern)))
         case .count: return .ask(position.member, .count)
         case .draw(let draw): return .ask(position.member, .draw(draw))
-        case .clientAddresses: return .ask(position.member, .clientAddress)
+        case .member(let node, let question):
+            return table.index(of: node).map { .ask($0, question) } ?? .finished(findings)
         case .custody: return .ask(position.member, .custody)
         case .snapshots(let bytes): return .ask(position.member, .snapshots(bytes))
-        case .flush, .invalidate, .changes: preconditionFailure("\(survey) does not go from member to member")
+        case .flush, .invalidate, .changes, .share:
+            preconditionFailure("\(survey) does not go from member to member")
         }
     }
 
@@ -80,10 +91,9 @@ package struct SurveyOperation: Sendable {
         case (.draw, .drawn(let key)):
             guard let key else { return nextTurn() }
             return .finished(SurveyFindings(keys: [key]))
-        case (.clientAddresses, .serves(let address)):
-            let node = table.members[Int(position.member)].id
-            if let address { findings.servingMembers.append(ServingMember(node: node, address: address)) }
-            return nextTurn()
+        case (.member, _):
+            findings.answer = answer
+            return .finished(findings)
         case (.custody, .owns(let custody)):
             let node = table.members[Int(position.member)].id
             findings.custodies.append(MemberCustody(node: node, custody: custody))
@@ -93,7 +103,7 @@ package struct SurveyOperation: Sendable {
             findings.snapshotReplies.append(SnapshotReply(node: node, bytes: bytes))
             return nextTurn()
         // Whatever a peer says, it is no answer to another question.
-        case (.list, _), (.count, _), (.draw, _), (.clientAddresses, _), (.custody, _), (.flush, _),
+        case (.list, _), (.count, _), (.draw, _), (.share, _), (.custody, _), (.flush, _),
             (.invalidate, _), (.changes, _), (.snapshots, _):
             return fail()
         }
@@ -101,8 +111,7 @@ package struct SurveyOperation: Sendable {
 
     /// The member that was asked does not answer: the others hold copies of what it has.
     package mutating func fail() -> Step {
-        // Who is silent sends no clients away: the others answer for him.
-        if case .clientAddresses = survey { return nextTurn() }
+        if case .member = survey { return .finished(findings) }
         if case .snapshots = survey { return nextTurn() }
         silentMembers.append(position.member)
         // Nobody can speak for another member's copies.
@@ -112,8 +121,9 @@ package struct SurveyOperation: Sendable {
         case .list:
             guard position.isThorough else { return beginAnew() }
             return nextMember()
-        case .count, .custody, .flush, .invalidate, .changes: return .failed(silent: silentMembers)
-        case .draw, .clientAddresses, .snapshots: return nextTurn()
+        case .count, .custody, .flush, .invalidate, .changes, .share, .member:
+            return .failed(silent: silentMembers)
+        case .draw, .snapshots: return nextTurn()
         }
     }
 
@@ -124,11 +134,28 @@ package struct SurveyOperation: Sendable {
         silentMembers = []
         turnCount = 0
         findings.keyCount = 0
-        findings.servingMembers = []
         findings.custodies = []
         findings.snapshotReplies = []
         position = KeyPosition(part: position.part)
+        findPrimaries()
         return step
+    }
+
+    /// Finds the primaries of the share, and goes on to the next of them.
+    private mutating func findPrimaries() {
+        guard let share else { return }
+        var isPrimary = table.members.map { _ in false }
+        for slot in share.sorted {
+            if let member = table.primary(of: slot) { isPrimary[Int(member)] = true }
+        }
+        primaries = isPrimary.indices.filter { isPrimary[$0] }.map(UInt16.init)
+        guard isPassedOver(position.member), let next = primaries?.first(where: { $0 > position.member })
+        else { return }
+        position = KeyPosition(part: position.part, member: next)
+    }
+
+    private func isPassedOver(_ member: UInt16) -> Bool {
+        silentMembers.contains(member) || !position.isThorough && primaries?.contains(member) == false
     }
 
     private mutating func receive(_ page: KeyPage) -> Step {
@@ -138,7 +165,7 @@ package struct SurveyOperation: Sendable {
         }
         // Its keys are left to the thorough pass, which first waits for deletions that are on their way.
         guard page.isComplete || position.isThorough else { return beginAnew() }
-        findings.keys += page.keys
+        findings.keys += page.keys.filter { share?.contains(KeySlot(of: $0.span)) ?? true }
         examinedCount += page.examinedCount
         byteCount += page.keys.reduce(0) { $0 + $1.count }
         guard let place = page.nextPlace else { return nextMember() }
@@ -160,7 +187,9 @@ package struct SurveyOperation: Sendable {
 
     /// Passes the silent members over; behind the last member comes the next part.
     private mutating func nextSpeaker() -> Step {
-        while silentMembers.contains(position.member) { position.member += 1 }
+        while Int(position.member) < table.members.count, isPassedOver(position.member) {
+            position.member += 1
+        }
         guard Int(position.member) >= table.members.count else { return step }
         guard let next = position.part.next else { return .finished(findings) }
         position = KeyPosition(part: next, isThorough: !silentMembers.isEmpty)

@@ -20,6 +20,7 @@ package struct ClusterTopology: Hashable, Sendable {
     }
 
     struct Member: Hashable, Sendable {
+        let node: NodeID
         /// 40 hexadecimal digits.
         let id: String
         /// Where the node serves clients.
@@ -30,23 +31,39 @@ package struct ClusterTopology: Hashable, Sendable {
     }
 
     private(set) var members: [Member]
+    /// The slots that this node is master of.
+    package private(set) var localSlots = SlotSet()
+    /// For each slot the position of its master among the members.
+    private var masters: [UInt16] = []
 
-    /// Gives each slot to the first of its owners that serves clients, or to this node.
+    /// Gives each slot to the first of its owners that serves clients.
     ///
-    /// - Precondition: `local` is among the members that serve clients.
+    /// A slot without such an owner goes to a member that every node picks alike, so that no key has two masters.
+    ///
+    /// - Precondition: `local` is among the members that serve clients, which are in the order of the table.
     package init(_ table: PlacementTable, served members: [ServingMember], local: NodeID) {
+        precondition(members.contains { $0.node == local }, "\(local) serves clients and is not listed")
         self.members = members.map { member in
-            Member(id: Self.id(of: member.node), address: member.address, isLocal: member.node == local)
-        }
-        guard let localPosition = members.firstIndex(where: { $0.node == local }) else {
-            preconditionFailure("\(local) serves clients and is not listed")
+            Member(
+                node: member.node, id: Self.id(of: member.node), address: member.address,
+                isLocal: member.node == local)
         }
         let positions = table.members.map { member in members.firstIndex { $0.node == member.id } }
         for index in 0..<UInt16(KeySlot.count) {
-            let owners = table.owners(of: KeySlot(index: index))
-            let position = owners.lazy.compactMap { positions[Int($0)] }.first ?? localPosition
+            let slot = KeySlot(index: index)
+            let position =
+                table.owners(of: slot).lazy.compactMap { positions[Int($0)] }.first
+                ?? Int(table.primary(of: slot) ?? 0) % members.count
             self.members[position].add(index)
+            masters.append(UInt16(position))
+            if self.members[position].isLocal { localSlots.insert(slot) }
         }
+    }
+
+    /// The master of a slot; `nil` when that is this node.
+    package func remoteMaster(of slot: KeySlot) -> NodeID? {
+        let master = members[Int(masters[Int(slot.index)])]
+        return master.isLocal ? nil : master.node
     }
 
     /// A name that is different for every life of a node.

@@ -56,7 +56,8 @@ extension CommandTable {
     }
 
     static func clientInfo(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        client.reply.writeVerbatim(client.description(at: client.now))
+        client.reply.writeVerbatim(
+            client.description(at: client.now, inputByteCount: request.buffer.count - request.start))
         return .replied
     }
 
@@ -211,18 +212,21 @@ extension ClientState {
         return flags.isEmpty ? "N" : flags
     }
 
-    /// The connection in one line, as `CLIENT LIST` has it.
-    func description(at now: WallTime) -> String {
+    /// The connection in one line, as `CLIENT LIST` has it; buffers that only Redis has are given as empty.
+    func description(at now: WallTime, inputByteCount: Int, outputByteCount: Int = 0) -> String {
         let table = configuration.dialect == .redis ? CommandTable.standard : .memcached
         let age = now.elapsed(since: connection.openedAt).components.seconds
         let idleTime = now.elapsed(since: self.now).components.seconds
         return """
             id=\(connection.id) addr=\(connection.remoteAddress) laddr=\(connection.localAddress) \
-            name=\(String(decoding: name, as: UTF8.self)) age=\(age) idle=\(idleTime) \
+            fd=-1 name=\(String(decoding: name, as: UTF8.self)) age=\(age) idle=\(idleTime) \
             flags=\(flags) db=\(keySpace.number) \
             sub=\(subscriptions.channels.count) psub=\(subscriptions.patterns.count) ssub=0 \
-            multi=\(transaction.isQueueing ? transaction.queue.count : -1) cmd=\(table.name(at: latestCommand) ?? "NULL") user=\(user?.name ?? "(none)") \
-            resp=\(reply.version.rawValue) lib-name=\(String(decoding: libraryName, as: UTF8.self)) \
+            multi=\(transaction.isQueueing ? transaction.queue.count : -1) qbuf=\(inputByteCount) qbuf-free=0 \
+            argv-mem=0 multi-mem=\(transaction.queuedByteCount) rbs=0 rbp=0 obl=0 oll=0 omem=\(outputByteCount) \
+            tot-mem=\(inputByteCount + transaction.queuedByteCount + outputByteCount) events=r \
+            cmd=\(table.name(at: latestCommand) ?? "NULL") user=\(user?.name ?? "(none)") \
+            redir=\(tracking.toldConnection) resp=\(reply.version.rawValue) lib-name=\(String(decoding: libraryName, as: UTF8.self)) \
             lib-ver=\(String(decoding: libraryVersion, as: UTF8.self))
 
             """

@@ -142,6 +142,11 @@ extension ClientState {
             }
             return .everybody
         }
+        // The commands of a transaction cannot be made to wait.
+        guard !transaction.isExecuting || users.delay(for: connection.remoteHost, at: now) == nil else {
+            throw CommandError(
+                "WRONGPASS too many failed attempts from this address; authenticate outside of MULTI")
+        }
         return try users.authenticate(name, password, from: connection.remoteHost, at: now)
     }
 }

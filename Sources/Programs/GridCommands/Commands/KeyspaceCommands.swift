@@ -16,7 +16,8 @@ extension CommandTable {
     /// `DBSIZE`: the other key spaces are counted key by key; of number 0 each member says how many it holds.
     static func countEntries(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         guard client.keySpace != .zero else {
-            return .survey(.count) { findings, client in
+            return .survey(client.scoped(.count)) { findings, client in
+                if findings.isUnsupported { return countKeys(from: nil, counted: KeyCount(), client) }
                 client.reply.writeInteger(Int64(findings.keyCount))
                 return .replied
             }
@@ -28,7 +29,7 @@ extension CommandTable {
         from cursor: KeyCursor?, counted: KeyCount, _ client: ClientState
     ) -> CommandOutcome {
         let page = ClusterSurvey.list(from: cursor, limit: pageCount, matching: client.keySpace.everyKey)
-        return .survey(page) { findings, client in
+        return .survey(client.scoped(page)) { findings, client in
             let count = counted.adding(findings.keys)
             if let next = findings.next { return countKeys(from: next, counted: count, client) }
             client.reply.writeInteger(Int64(count.total))
@@ -58,7 +59,8 @@ extension CommandTable {
     static func listAllKeys(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let limit = client.configuration.maximumListedKeyCount
         let pattern = client.keySpace.pattern(request.bytes(at: 1))
-        return .survey(.list(limit: limit, matching: pattern)) { findings, client throws(CommandError) in
+        return .survey(client.scoped(.list(limit: limit, matching: pattern))) {
+            findings, client throws(CommandError) in
             guard findings.next == nil else {
                 throw CommandError(
                     "ERR more than \(limit) keys to examine; use SCAN instead")
@@ -99,7 +101,8 @@ extension CommandTable {
             client.writePage(SurveyFindings())
             return .replied
         }
-        return .survey(.list(from: cursor, limit: count, matching: pattern)) { findings, client in
+        return .survey(client.scoped(.list(from: cursor, limit: count, matching: pattern))) {
+            findings, client in
             client.writePage(findings)
             return .replied
         }

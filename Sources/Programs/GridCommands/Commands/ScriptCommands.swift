@@ -116,10 +116,12 @@ extension ScriptCall {
                 if monitor.isWatched, byteCount <= CommandMonitor.maximumScriptedByteCount {
                     monitored.append(request)
                 }
+                trial.tracking.noteScripted(request)
                 guard carryOut(request, on: &workspace, &trial) else { return false }
                 defer { trial.reply.forgetOutput() }
                 return reply(trial.reply.output)
             }
+            client.tracking.scriptedReadCount = trial.tracking.scriptedReadCount
             switch outcome {
             case .replied:
                 for request in monitored where CommandTable.standard.isToldToMonitors(request) {

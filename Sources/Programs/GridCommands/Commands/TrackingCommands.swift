@@ -12,9 +12,7 @@ extension CommandTable {
         } else {
             throw .syntax
         }
-        if client.tracking.mode == .broadcast { return .administer(.trackPrefixes(client.tracking.prefixes)) }
-        client.reply.writeOkay()
-        return .replied
+        return .administer(.changeTracking)
     }
 
     /// `CLIENT CACHING YES | NO`: the exception for the next command that reads.

@@ -44,7 +44,9 @@ struct TrackingOptions {
         }
         var latest = wanted
         latest.mode = modes.first ?? .everything
-        guard former.mode == nil || former.mode == latest.mode else {
+        latest.scriptedReadCount = former.scriptedReadCount
+        let isReversed = Set([former.mode, latest.mode]) == [.optIn, .optOut]
+        guard former.mode == nil || (former.mode == .broadcast) == isBroadcast && !isReversed else {
             let subject = isBroadcast || former.mode == .broadcast ? "BCAST mode on/off" : "OPTIN/OPTOUT mode"
             throw CommandError(
                 "ERR You can't switch \(subject) before disabling tracking for this client, and then re-enabling it with a different mode."
@@ -61,8 +63,11 @@ struct TrackingOptions {
                 throw CommandError("ERR a client can track at most \(Self.maximumPrefixCount) prefixes")
             }
             if let other = prefixes.first(where: { $0.starts(with: prefix) || prefix.starts(with: $0) }) {
-                let texts = [prefix, other].map { String(decoding: $0, as: UTF8.self) }
-                let kind = former.contains(other) ? "an existing" : "another provided"
+                let isExisting = former.contains(other)
+                let texts = (isExisting ? [prefix, other] : [other, prefix]).map {
+                    String(decoding: $0, as: UTF8.self)
+                }
+                let kind = isExisting ? "an existing" : "another provided"
                 throw CommandError(
                     "ERR Prefix '\(texts[0])' overlaps with \(kind) prefix '\(texts[1])'. Prefixes for a single client must not overlap."
                 )

@@ -33,14 +33,13 @@ extension CommandTable {
         client.reply.writeBulk("passwords")
         client.reply.beginArray(count: user.passwordDigests.count)
         for digest in user.passwordDigests { client.reply.writeBulk(digest) }
-        client.reply.writeBulk("commands")
-        client.reply.writeBulk(user.commandDescription)
-        client.reply.writeBulk("keys")
-        client.reply.writeBulk(user.keyDescription)
-        client.reply.writeBulk("channels")
-        client.reply.writeBulk(user.channelDescription)
+        user.permissions[0].writeFields(to: &client.reply)
         client.reply.writeBulk("selectors")
-        client.reply.beginArray(count: 0)
+        client.reply.beginArray(count: user.permissions.count - 1)
+        for selector in user.permissions.dropFirst() {
+            client.reply.beginMap(count: 3)
+            selector.writeFields(to: &client.reply)
+        }
         return .replied
     }
 
@@ -62,5 +61,14 @@ extension CommandTable {
         client.reply.beginArray(count: names.count)
         for name in names { client.reply.writeBulk(name) }
         return .replied
+    }
+}
+
+extension Permissions {
+    /// Writes three entries of a map.
+    fileprivate func writeFields(to reply: inout RESPWriter) {
+        for word in ["commands", commandDescription, "keys", keyDescription, "channels", channelDescription] {
+            reply.writeBulk(word)
+        }
     }
 }

@@ -53,7 +53,8 @@ extension CommandSession {
     ///
     /// Requests about the connection never wait, so an operator can end the pause.
     func pauseEnd(at now: WallTime) -> WallTime? {
-        guard parser.request.refusal == nil, let command = table.specification(of: parser.request),
+        guard client.facilities.pause.mayHold, parser.request.refusal == nil,
+            let command = table.specification(of: parser.request),
             !command.topics.contains(.connection)
         else { return nil }
         let isWrite =

@@ -3,6 +3,11 @@ import GridReplication
 
 /// Replies to what was found among all keys.
 extension ClientState {
+    /// Limits a list or a count to this node's slots where clients of Redis Cluster ask every master and add up.
+    func scoped(_ survey: ClusterSurvey) -> ClusterSurvey {
+        configuration.isCluster ? .share(survey) : survey
+    }
+
     /// Writes where the list goes on, and the keys of this part of it, each once.
     mutating func writePage(_ findings: SurveyFindings) {
         reply.beginArray(count: 2)

@@ -18,6 +18,8 @@ struct ClientState: Sendable {
     private(set) var isRestricted = false
     /// How many commands it has sent while nobody knew who it is.
     var anonymousCommandCount = 0
+    /// Until when the next request waits, because the client's host has been guessing passwords.
+    var attemptDueAt: WallTime?
     /// Whether it has asked who owns which keys, and is to be told when it asks the wrong node.
     var followsRedirections = false
     /// The fingerprint of the placement by which it was told last.

@@ -88,7 +88,9 @@ package struct CommandSession: ~Copyable {
     package mutating func stopListening() -> [SubscriptionChange] { client.subscriptions.removeAll() }
 
     /// The connection in one line, as `CLIENT LIST` has it.
-    package func description(at now: WallTime) -> String { client.description(at: now) }
+    package func description(at now: WallTime, unsentByteCount: Int = 0) -> String {
+        client.description(at: now, inputByteCount: bufferedByteCount, outputByteCount: unsentByteCount)
+    }
 
     package func isIncluded(in selection: ClientSelection) -> Bool { selection.includes(client) }
 
@@ -115,7 +117,7 @@ package struct CommandSession: ~Copyable {
     }
 
     /// Whether a command has begun whose last reply is not written.
-    var isWithinCommand: Bool {
+    package var isWithinCommand: Bool {
         isAwaitingAnswer || followUp != nil || client.transaction.isExecuting || !scripts.isEmpty
     }
 
@@ -204,7 +206,7 @@ package struct CommandSession: ~Copyable {
                 parser.holdRequest()
                 return .needsInput
             }
-            if client.facilities.pause.mayHold, let end = pauseEnd(at: now) {
+            if let end = pauseEnd(at: now) ?? client.throttleEnd(of: parser.request, in: table, at: now) {
                 parser.holdRequest()
                 return .postpone(until: end)
             }
@@ -322,6 +324,7 @@ package struct CommandSession: ~Copyable {
     {
         guard case .proceed(let requests, let continuation) = outcome, requests.count == 1, let replica,
             !client.transaction.isExecuting, client.facilities.supervision.isIdle,
+            !client.tracking.excludesOwnChanges,
             let answer = LocalJudge(replica).answer(requests[0], at: now, waking: &wokenOutboxes)
         else { return carryOut(outcome) }
         goOn(continuation, after: [answer], isUpdate: requests[0].isUpdate)

@@ -47,13 +47,19 @@ package final class KeyEvents: Sendable {
     /// Has `wake` called when there are messages and there were none; it must be brief and must not call the store.
     package func observe(_ wake: @escaping @Sendable () -> Void) { state.withLock { $0.wake = wake } }
 
-    /// Removes and returns what is to be published; `speaksFor` tells whether that includes what the store did in a slot.
-    package func takeMessages(speaksFor: (KeySlot) -> Bool) -> [ChannelMessage] {
+    /// Removes and returns what is to be published, with the slots of the keys.
+    ///
+    /// `speaksFor` tells whether that includes what the store did in a slot.
+    package func takeMessages(speaksFor: (KeySlot) -> Bool) -> [(slot: KeySlot, message: ChannelMessage)] {
         let events = state.withLock { state in
             state.byteCount = 0
             return exchange(&state.events, with: [])
         }
-        return events.filter { !$0.isOfStore || speaksFor(KeySlot(of: $0.name.span)) }.flatMap(messages)
+        return events.flatMap { event in
+            let slot = KeySlot(of: event.name.span)
+            return !event.isOfStore || speaksFor(slot)
+                ? messages(of: event).map { (slot: slot, message: $0) } : []
+        }
     }
 
     package func note(_ event: EntryEvent, ofKey name: Span<UInt8>) {

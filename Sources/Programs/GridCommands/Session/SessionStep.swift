@@ -80,8 +80,8 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case saveSnapshot
     /// When the latest snapshot was completed, in seconds since 1970; answered by ``AdministrativeAnswer/count(_:)``.
     case tellLatestSave
-    /// From now on tell the client of changes of keys that begin so; answered by ``AdministrativeAnswer/done``.
-    case trackPrefixes([[UInt8]])
+    /// Follow what ``CommandSession/tracking`` says now; answered by ``AdministrativeAnswer/done``.
+    case changeTracking
     /// The settings whose names match any of the patterns; answered by ``AdministrativeAnswer/settings(_:)``.
     case listSettings(matching: [GlobPattern])
 }

@@ -3,7 +3,7 @@ import GridIdentity
 /// Which of the keys that a client reads it keeps in its own memory, so that it has to be told when they change.
 ///
 /// Source: redis.io, "Client-side caching in Redis".
-struct Tracking: Hashable, Sendable {
+package struct Tracking: Hashable, Sendable {
     enum Mode: String, Hashable, Sendable {
         case everything = ""
         /// Only what is read right after `CLIENT CACHING YES`.
@@ -16,13 +16,25 @@ struct Tracking: Hashable, Sendable {
 
     /// `nil` when the client keeps nothing.
     var mode: Mode?
-    var prefixes: [[UInt8]] = []
+    /// Those of a broadcast, which has at least the empty one.
+    package internal(set) var prefixes: [[UInt8]] = []
     /// The number of the connection that is told in place of this one.
     var redirection: Int64?
-    /// Whether the client asked not to be told of its own changes; it is told all the same, which does no harm.
-    var excludesOwnChanges = false
+    /// Whether the client asked not to be told of its own changes.
+    package internal(set) var excludesOwnChanges = false
+    /// How many commands that read the client's scripts have called.
+    package internal(set) var scriptedReadCount = 0
     /// Whether the client has made the exception of its mode for the next command that reads.
     var isException = false
+
+    package var isOn: Bool { mode != nil }
+
+    /// A script calls a command.
+    mutating func noteScripted(_ request: RESPRequest) {
+        guard isOn, CommandTable.standard.specification(of: request)?.flags.contains(.readsOnly) == true
+        else { return }
+        scriptedReadCount += 1
+    }
 
     /// Whether the client keeps what the command reads that comes now.
     mutating func takeDecision() -> Bool {
@@ -54,7 +66,13 @@ package struct TrackedKey: Hashable, Sendable {
     /// The key as the client names it.
     package var key: [UInt8] { KeySpace.key(named: name) }
 
-    package init(name: [UInt8]) { self.name = name }
+    /// Whether a script has declared it; such a key is given up again if the script reads nothing.
+    package let isProvisional: Bool
+
+    package init(name: [UInt8], isProvisional: Bool = false) {
+        self.name = name
+        self.isProvisional = isProvisional
+    }
 }
 
 extension ClientState {
@@ -63,8 +81,9 @@ extension ClientState {
         guard tracking.mode != nil, reply.version == .three || tracking.redirection != nil else { return [] }
         let isExecution = transaction.isQueueing && request.isKeyword("EXEC", at: 0)
         let keys = (isExecution ? transaction.queue : [request]).flatMap { request in
-            CommandTable.standard.keysRead(by: request).map {
-                TrackedKey(name: keySpace.name(of: $0))
+            let isScript = !isExecution && CommandTable.standard.script(of: request) != nil
+            return CommandTable.standard.keysRead(by: request).map {
+                TrackedKey(name: keySpace.name(of: $0), isProvisional: isScript)
             }
         }
         guard !keys.isEmpty, tracking.takeDecision() else { return [] }
@@ -83,8 +102,7 @@ extension CommandTable {
 
 /// What clients are told of the keys that they keep.
 extension CommandSession {
-    /// Whether the client wants to hear of all keys with some prefixes.
-    package var tracksPrefixes: Bool { client.tracking.mode == .broadcast }
+    package var tracking: Tracking { client.tracking }
 
     /// Tells the client that keys have changed which it keeps.
     ///
@@ -93,7 +111,7 @@ extension CommandSession {
         // Nobody may fill the connections of other users.
         guard invalidation.redirectingUser.map({ $0 == client.user?.name }) ?? true else { return }
         heldPushes.hold(invalidation)
-        if !isWithinCommand { writeInvalidations() }
+        if !isWithinCommand, !client.reply.isMuted { writeInvalidations() }
     }
 
     /// Writes what waited for the end of a command.

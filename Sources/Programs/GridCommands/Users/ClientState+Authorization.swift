@@ -1,3 +1,5 @@
+import GridDeterminism
+
 /// What a client may do.
 extension ClientState {
     /// Requires that the client may carry out a request.
@@ -8,16 +10,34 @@ extension ClientState {
             }
             return
         }
-        guard user.mayUse(command) || command.flags.contains(.withoutAuthentication) else {
+        guard !command.flags.contains(.withoutAuthentication) else { return }
+        // Of several refusals the client hears the one that came furthest.
+        var (coversCommand, coversKeys) = (false, false)
+        for permissions in user.permissions where permissions.cover(command, in: request) {
+            coversCommand = true
+            let hasKeys = command.keys.indices(in: request).allSatisfy {
+                permissions.cover(key: request.bytes(at: $0), for: KeyAccess(of: request, as: command))
+            }
+            guard hasKeys else { continue }
+            coversKeys = true
+            if request.channels(of: command).allSatisfy(permissions.cover(channel:)) { return }
+        }
+        guard coversCommand else {
             throw CommandError(
                 "NOPERM User \(user.name) has no permissions to run the '\(command.name)' command")
         }
-        guard command.keys.indices(in: request).allSatisfy({ user.mayUse(key: request.bytes(at: $0)) }) else {
-            throw CommandError("NOPERM No permissions to access a key")
-        }
-        guard request.channels(of: command).allSatisfy(user.mayUse(channel:)) else {
-            throw CommandError("NOPERM No permissions to access a channel")
-        }
+        throw CommandError("NOPERM No permissions to access a \(coversKeys ? "channel" : "key")")
+    }
+
+    /// Until when a request that may hold a password has to wait; `nil` when it goes ahead now.
+    mutating func throttleEnd(of request: RESPRequest, in table: CommandTable, at now: WallTime) -> WallTime?
+    {
+        guard let users = facilities.users, request.refusal == nil,
+            user == nil || table.specification(of: request)?.flags.contains(.withoutAuthentication) == true
+        else { return nil }
+        let end = attemptDueAt ?? users.delay(for: connection.remoteHost, at: now).map { now + $0 }
+        attemptDueAt = end.flatMap { now < $0 ? $0 : nil }
+        return attemptDueAt
     }
 }
 

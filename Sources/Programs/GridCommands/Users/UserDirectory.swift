@@ -3,19 +3,8 @@ import GridDeterminism
 
 /// The users of a node, and who has tried wrong passwords lately.
 package final class UserDirectory: Sendable {
-    /// So many wrong passwords from one host, and no further one is looked at for a while.
-    private static let maximumFailureCount = 10
-    private static let penalty = Duration.seconds(60)
-    /// Beyond so many hosts all are forgiven: memory must not follow them.
-    private static let maximumHostCount = 10_000
-
-    private struct Failures {
-        var count = 0
-        var latest: WallTime
-    }
-
     private let users: Locked<[User]>
-    private let failures = Locked<[String: Failures]>([:])
+    private let throttle = Locked(GuessThrottle())
 
     /// Reads a user from each line; empty lines and those that begin with `#` are skipped.
     ///
@@ -24,7 +13,8 @@ package final class UserDirectory: Sendable {
     /// - Throws: ``Problem`` with the number of the line.
     package init(_ text: String) throws(Problem) {
         var users: [User] = []
-        for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
+        let lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r" || $0 == "\r\n" }
+        for (index, line) in lines.enumerated() {
             guard let first = line.first(where: { !$0.isWhitespace }), first != "#" else { continue }
             do throws(UserProblem) {
                 let user = try User(line)
@@ -60,34 +50,19 @@ package final class UserDirectory: Sendable {
         return user?.needsNoPassword == true && user?.isEnabled == true ? user : nil
     }
 
-    /// Finds out whether somebody at `host` is who he says he is.
+    /// How long somebody at `host` has to wait before a password is checked; `nil` for not at all.
+    func delay(for host: String, at now: WallTime) -> Duration? {
+        throttle.withLock { $0.delay(for: host, at: now) }
+    }
+
+    /// Finds out whether somebody at `host` is who he says he is; he has waited for ``delay(for:at:)``.
     func authenticate(
         _ name: String, _ password: [UInt8], from host: String, at now: WallTime
     ) throws(CommandError) -> User {
-        let isLockedOut = failures.withLock { failures in
-            guard let known = failures[host] else { return false }
-            return known.count >= Self.maximumFailureCount && now < known.latest + Self.penalty
-        }
-        guard !isLockedOut else {
-            throw CommandError(
-                "WRONGPASS too many failed attempts from this address; try again in a minute")
-        }
         guard let user = user(named: name), user.hasPassword(password) else {
-            noteFailure(from: host, at: now)
+            throttle.withLock { $0.noteFailure(of: name, password, from: host, at: now) }
             throw CommandError("WRONGPASS invalid username-password pair or user is disabled.")
         }
-        failures.withLock { $0[host] = nil }
         return user
-    }
-
-    private func noteFailure(from host: String, at now: WallTime) {
-        failures.withLock { failures in
-            if failures.count >= Self.maximumHostCount { failures.removeAll() }
-            var known = failures[host] ?? Failures(latest: now)
-            if known.latest + Self.penalty <= now { known.count = 0 }
-            known.count += 1
-            known.latest = now
-            failures[host] = known
-        }
     }
 }

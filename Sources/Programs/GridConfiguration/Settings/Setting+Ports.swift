@@ -5,6 +5,13 @@ extension Setting {
             "resp.bind_addr", \.resp.bindAddress, .optionalAddress,
             "Listen address for Redis clients; off disables it, and port 0 picks a free port."),
         Setting(
+            "resp.unix_socket", \.resp.unixSocket, .socketPath,
+            "Path of a Unix socket for Redis clients, beside or instead of resp.bind_addr; it does not use TLS."
+        ),
+        Setting(
+            "resp.unix_socket_mode", \.resp.unixSocketMode, .fileMode,
+            "Permissions of the Unix socket; a client needs write permission."),
+        Setting(
             "resp.memcached_addr", \.resp.memcachedAddress, .optionalAddress,
             "Listen address for memcached clients; off disables it, and port 0 picks a free port."),
         Setting(
@@ -35,6 +42,10 @@ extension Setting {
             "resp.cluster_redirect", \.resp.redirects, .boolean,
             "Reply MOVED, once per ownership change, when a cluster client reads from a non-owner, so it "
                 + "refreshes its slot map."),
+        Setting(
+            "resp.announce_addr", \.resp.announcedAddress, .optionalAddress,
+            "Address reported to Redis Cluster clients, for port mapping or certificates with names; off, port 0 "
+                + "or an empty host keep what resp.bind_addr gives."),
         Setting(
             "resp.tls.certificate_file", \.resp.certificateFile, .optionalPath,
             "Server certificate (PEM) for the name that clients connect to; when set, clients must use "

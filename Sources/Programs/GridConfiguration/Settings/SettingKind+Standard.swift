@@ -36,6 +36,14 @@ extension SettingKind where Value == String {
             .matching("a path, absolute or relative to the working directory") { !$0.utf8.contains(0) },
             format: \.self)
     }
+
+    /// A path that fits into the address of a Unix socket, or nothing.
+    static var socketPath: SettingKind {
+        SettingKind(
+            "FILE",
+            .matching("a path of at most 103 bytes") { $0.utf8.count <= 103 && !$0.utf8.contains(0) },
+            format: \.self)
+    }
 }
 
 extension SettingKind where Value == String {
@@ -76,6 +84,11 @@ extension SettingKind where Value == Int {
     /// A size in bytes, which may be written with a unit.
     static func bytes(in range: ClosedRange<Int>) -> SettingKind {
         SettingKind("SIZE", .byteCount(in: range), format: \.description)
+    }
+
+    /// The permissions of a file, as `chmod` takes them.
+    static var fileMode: SettingKind {
+        SettingKind("MODE", .fileMode) { String(String(0o1000 | $0, radix: 8).dropFirst()) }
     }
 
     /// A count that is a power of two.
@@ -206,6 +219,17 @@ extension ScalarKind where Value == ClusterName {
 }
 
 extension ScalarKind where Value == Int {
+    fileprivate static var fileMode: ScalarKind {
+        ScalarKind(expected: "three octal digits, such as 660") { text in
+            let digits = text.dropFirst(
+                text.hasPrefix("0o") ? 2 : text.count == 4 && text.hasPrefix("0") ? 1 : 0)
+            guard digits.count == 3, digits.allSatisfy(\.isNumber), let mode = Int(digits, radix: 8) else {
+                return .mismatch()
+            }
+            return .value(mode)
+        }
+    }
+
     fileprivate static func powerOfTwo(in range: ClosedRange<Int>) -> ScalarKind {
         let integer = ScalarKind.integer(in: range)
         let expected = "a power of two from \(range.lowerBound) to \(range.upperBound)"

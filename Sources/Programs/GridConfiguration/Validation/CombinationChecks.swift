@@ -79,6 +79,16 @@ struct CombinationChecks {
         if configuration.resp.memcachedAddress != nil, configuration.resp.bindAddress == nil {
             reject("resp.memcached_addr") { "\($0[0]) has no effect while resp.bind_addr is off" }
         }
+        if configuration.resp.isCluster, configuration.resp.bindAddress == nil,
+            !configuration.resp.unixSocket.isEmpty
+        {
+            reject("resp.cluster") {
+                "\($0[0]) requires resp.bind_addr, because cluster clients connect over TCP"
+            }
+        }
+        if configuration.resp.announcedAddress != nil, !configuration.resp.isCluster {
+            warn("resp.announce_addr") { "\($0[0]) has no effect while resp.cluster is false" }
+        }
         for (index, port) in ports.enumerated() {
             guard let address = port.1, address.port != 0 else { continue }
             for other in ports[..<index] where other.1?.port == address.port {

@@ -11,18 +11,27 @@ extension Administration {
     /// What `CONFIG GET` tells: settings that clients and exporters look at, under the names that Redis gives them.
     var settings: [ServerSetting] { (fixedSettings + limits + observations).sorted { $0.name < $1.name } }
 
+    /// The one setting that holds for the whole cluster, because a listener hears of events at every node.
+    private static let keyEventsName = "notify-keyspace-events"
+
     private var fixedSettings: [ServerSetting] {
         [
             .init(name: "appendonly", value: "no"),
             .init(name: "bind", value: boundAddress.host),
             .init(name: "cluster-enabled", value: configuration.session.isCluster ? "yes" : "no"),
             .init(name: "cluster-require-full-coverage", value: "no"),
+            .init(name: "daemonize", value: "no"),
             .init(name: "databases", value: "\(KeySpace.count)"),
+            .init(name: "maxmemory-clients", value: "0"),
             .init(name: "maxmemory-policy", value: "allkeys-lru"),
+            .init(name: "maxmemory-samples", value: "5"),
             .init(name: "port", value: "\(boundAddress.port)"),
             .init(name: "proto-max-bulk-len", value: "\(configuration.session.limits.maximumBulkByteCount)"),
+            .init(name: "replicaof", value: ""),
             .init(name: "save", value: ""),
+            .init(name: "slaveof", value: ""),
             .init(name: "tcp-keepalive", value: "60"),
+            .init(name: "unixsocket", value: configuration.unixSocketPath ?? ""),
         ]
     }
 
@@ -44,6 +53,11 @@ extension Administration {
             ServerSetting(
                 name: "timeout", number: idleTimeoutInSeconds.withLock { $0 }, in: 0...Int(Int32.max)
             ) { latest in self.idleTimeoutInSeconds.withLock { $0 = latest } },
+            ServerSetting(
+                name: "tracking-table-max-keys", number: trackedKeys.maximumKeyCount, in: 0...Int.max
+            ) {
+                self.trackedKeys.maximumKeyCount = $0
+            },
         ]
     }
 
@@ -67,10 +81,12 @@ extension Administration {
                 parse: Self.percentiles, otherwise: "expected up to 16 percentiles from 0 to 100"
             ) { latest in self.percentiles.withLock { $0 = latest } },
             ServerSetting(
-                name: "notify-keyspace-events", value: "\(keyEvents.selection)",
+                name: Self.keyEventsName, value: "\(keyEvents.selection)",
                 parse: KeyEventSelection.init(_:),
                 otherwise: "Invalid event class character. Use 'Ag$lshzxeKEtmdn'."
-            ) { keyEvents.selection = $0 },
+            ) { _ in
+                // It takes effect when it is shared, in the same order at every member.
+            },
             ServerSetting(
                 name: "slowlog-log-slower-than", number: Int(slowLog.thresholdInMicroseconds),
                 in: -1...Int.max
@@ -81,17 +97,30 @@ extension Administration {
         ]
     }
 
+    /// Changes settings, and passes the selection of keyspace notifications on to all members.
+    func change(
+        _ changes: [AdministrativeAnswer.Setting], on plane: PlaneDriver,
+        _ completion: @escaping (AdministrativeAnswer) -> Void
+    ) {
+        let answer = change(changes)
+        guard answer == .done, let shared = changes.first(where: { $0.name == Self.keyEventsName }),
+            let selection = KeyEventSelection(shared.value)
+        else { return completion(answer) }
+        shareKeyEvents(selection, on: plane) { completion(.done) }
+    }
+
     /// Changes all of these settings or none.
     ///
     /// One that stays what it is may always be set.
-    func change(_ changes: [AdministrativeAnswer.Setting]) -> AdministrativeAnswer {
+    private func change(_ changes: [AdministrativeAnswer.Setting]) -> AdministrativeAnswer {
+        var names: Set<String> = []
+        if let repeated = changes.first(where: { !names.insert($0.name).inserted }) {
+            return refuse(repeated, "duplicate parameter")
+        }
         var applications: [() -> Void] = []
-        for (index, change) in changes.enumerated() {
+        for change in changes {
             guard let current = settings.first(where: { $0.name == change.name }) else {
                 return .refused("ERR Unknown option or number of arguments for CONFIG SET - '\(change.name)'")
-            }
-            guard !changes[..<index].contains(where: { $0.name == change.name }) else {
-                return refuse(change, "duplicate parameter")
             }
             guard current.value != change.value else { continue }
             do {

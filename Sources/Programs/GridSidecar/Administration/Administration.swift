@@ -18,6 +18,7 @@ final class Administration: Sendable {
     let counters: ServerCounters
     let channels: ChannelHub
     let trackedKeys: TrackedKeys
+    let directory: ClusterDirectory
     let facilities: ClientFacilities
     /// One for each plane.
     let rosters: [ConnectionRoster]
@@ -39,18 +40,20 @@ final class Administration: Sendable {
         self.counters = counters
         self.channels = channels
         self.facilities = facilities
-        trackedKeys = TrackedKeys(of: node.replica, on: node.loops[0], telling: facilities.trackers)
+        trackedKeys = TrackedKeys(of: node.replica, on: node.loops[0])
+        directory = ClusterDirectory(of: node)
         rosters = node.planes.map { ConnectionRoster(on: $0.loop, traffic: counters.addLoop()) }
     }
 
-    /// Answers the request of a client; `completion` runs on `loop`, which the caller is on.
+    /// Answers the request of a client; `completion` runs on the loop of `plane`, which the caller is on.
     func answer(
-        _ request: AdministrativeRequest, of clientID: Int64, on loop: EventLoop,
+        _ request: AdministrativeRequest, of clientID: Int64, on plane: PlaneDriver,
         _ completion: @escaping @Sendable (AdministrativeAnswer) -> Void
     ) {
+        let loop = plane.loop
         switch request {
         case .publish(let message):
-            node.planes.first { $0.loop === loop }?.publish(message)
+            plane.publish(message)
             completion(.count(channels.deliver(message)))
         case .listChannels(let pattern):
             completion(.names(channels.channels(matching: pattern)))
@@ -63,11 +66,10 @@ final class Administration: Sendable {
         case .listSettings(let patterns):
             let matching = settings.filter { setting in patterns.contains { $0.matches(setting.name) } }
             completion(.settings(matching.map { .init(name: $0.name, value: $0.value) }))
-        case .trackPrefixes(let prefixes):
-            trackedKeys.broadcast(prefixes, to: clientID)
+        case .changeTracking:
             completion(.done)
         case .changeSettings(let changes):
-            completion(change(changes))
+            change(changes, on: plane, completion)
         case .listClients(let selection):
             gather(
                 from: 0, [],
@@ -109,7 +111,9 @@ final class Administration: Sendable {
             let time = node.snapshots?.statistics.completedAt?.milliseconds ?? node.identity.node.epoch
             completion(.count(Int(time / 1_000)))
         case .describeCluster(let form):
-            describeCluster(as: form, on: loop, completion)
+            directory.findTopology(on: plane) { topology in
+                completion(topology.map { .cluster($0, as: form) } ?? .failed(.notReady))
+            }
         case .describe(let sections):
             addPlanes(from: 0, to: DataPlaneStatistics()) { planes in
                 self.finish(on: loop) {
@@ -142,30 +146,6 @@ final class Administration: Sendable {
             self.gather(from: index + 1, found + part(self.rosters[index]), part, completion)
         }
         if !isTaken { gather(from: index + 1, found, part, completion) }
-    }
-
-    /// Asks all members where they serve clients, and tells which of them owns what.
-    private func describeCluster(
-        as form: ClusterTopology.Form, on loop: EventLoop,
-        _ completion: @escaping @Sendable (AdministrativeAnswer) -> Void
-    ) {
-        guard let plane = node.planes.first(where: { $0.loop === loop }) else {
-            return completion(.failed(.shuttingDown))
-        }
-        plane.perform(.clientAddresses) { result in
-            switch result {
-            case .success(let findings):
-                let table = self.node.replica.ownership.table
-                // This node may have been given another epoch since it was asked.
-                guard let local = findings.servingMembers.first(where: { $0.node == self.node.replica.node })
-                else {
-                    return completion(.failed(.notReady))
-                }
-                let topology = ClusterTopology(table, served: findings.servingMembers, local: local.node)
-                completion(.cluster(topology, as: form))
-            case .failure(let failure): completion(.failed(failure))
-            }
-        }
     }
 
     /// Forgets everything, if this node is the whole cluster.
@@ -207,10 +187,10 @@ final class Administration: Sendable {
             maximumClientCount: counters.maximumClientCount, wall: clock.wall,
             uptime: clock.monotonic.elapsed(since: startedAt), process: .current,
             server: server, rates: rates, channelCount: channels.channels(matching: nil).count,
-            patternCount: channels.patternCount, trackingClientCount: trackedKeys.clientCount,
-            trackedKeyCount: trackedKeys.keyCount,
+            patternCount: channels.patternCount, tracking: trackedKeys.statistics,
             scriptCount: facilities.scripts.count, store: store,
             keySpaces: KeySpace.all.map(node.replica.store.usage),
+            expiringCounts: KeySpace.all.map(KeyCensus(of: node.replica.store).expiringCount),
             memoryLimitInBytes: node.replica.store.memoryLimitInBytes,
             replica: node.replica.statistics, settledSlotCount: node.replica.slots.settledCount,
             planes: planes, commands: commands, percentiles: percentiles.withLock { $0 },

@@ -12,6 +12,9 @@ final class ConnectionRoster: @unchecked Sendable {
     /// Who does nothing for two looks that he has to do is cut off, so in less than ten seconds.
     private static let period = Duration.seconds(4)
 
+    /// So that many waiting connections do not have the loop go through all of them without end.
+    private static let minimumPause = Duration.milliseconds(10)
+
     let loop: EventLoop
     let traffic: LoopTraffic
     private let redisTally = CommandTally(for: .redis) { SystemClock().monotonic }
@@ -20,6 +23,7 @@ final class ConnectionRoster: @unchecked Sendable {
     private var timer: LoopTimer?
     /// Fires when connections are to look whether they still have to wait.
     private var pauseTimer: LoopTimer?
+    private var resumesAt = Instant.distantFuture
 
     init(on loop: EventLoop, traffic: LoopTraffic) {
         self.loop = loop
@@ -66,11 +70,14 @@ final class ConnectionRoster: @unchecked Sendable {
         endWaiting()
     }
 
-    /// Has all connections go on after some time, when a pause is over.
+    /// Has all connections go on after some time at the latest; those that still have to wait then ask again.
     func resumeAll(after delay: Duration) {
+        let due = SystemClock().monotonic + max(delay, Self.minimumPause)
+        guard due < resumesAt else { return }
+        resumesAt = due
         let timer = pauseTimer ?? LoopTimer(on: loop)
         timer.onFire = { [unowned self] in resumeAll() }
-        timer.arm(at: SystemClock().monotonic + delay)
+        timer.arm(at: due)
         pauseTimer = timer
     }
 
@@ -84,6 +91,7 @@ final class ConnectionRoster: @unchecked Sendable {
         pauseTimer?.onFire = nil
         pauseTimer?.close()
         pauseTimer = nil
+        resumesAt = .distantFuture
     }
 
     /// Those that are selected, in the order in which they came.

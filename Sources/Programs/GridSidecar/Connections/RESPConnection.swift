@@ -39,8 +39,8 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
     @safe @exclusivity(unchecked) private var isAwaitingDrain = false
     private var isReadingPaused = false
     private var isClosed = false
-    /// Whether the client has ever kept a key in its own memory.
-    private var isTracking = false
+    /// There is one while the client keeps keys in its own memory.
+    @safe @exclusivity(unchecked) private var tracking: ClientTracking?
     private var isMonitoring = false
     /// Whether the client asked for its own end.
     private var endsAfterReply = false
@@ -63,7 +63,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
             client, stream, on: plane, configuration, administration: administration, roster: roster,
             counters: counters, onOccurrence: onOccurrence)
         roster.insert(connection)
-        connection.listenForInvalidations()
+        connection.feeds.open()
         // From here on the stream keeps the connection alive, and lets go of it when it ends.
         stream.onRead = { bytes in connection.receive(bytes) }
         stream.onDrained = { connection.outputDrained() }
@@ -138,7 +138,8 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         isClosed = true
         backlog.stop()
         roster.remove(self)
-        stopListening()
+        feeds.close(after: session.stopListening())
+        tracking.take()?.end()
         countCommands()
     }
 
@@ -151,7 +152,9 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
 
     func isIncluded(in selection: ClientSelection) -> Bool { session.isIncluded(in: selection) }
 
-    func description(at now: WallTime) -> String { session.description(at: now) }
+    func description(at now: WallTime) -> String {
+        session.description(at: now, unsentByteCount: stream.queuedByteCount)
+    }
 
     /// Cuts the client off if it was behind at the last look already, and has not come forward, or if it has been idle for too long.
     ///
@@ -189,6 +192,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         let now = replica.wall
         var needsNothing = false
         while !needsNothing, !isAwaitingDrain, !session.isAwaitingAnswer {
+            if tracking != nil, !session.isWithinCommand { pushInvalidations() }
             let step = session.next(at: now, using: replica)
             // A client that loses its connection finds another node; an error it may pass on to its user.
             if step.asksCluster, !replica.acceptsRequests { return end() }
@@ -197,9 +201,11 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
             case .performAll(let requests): performAll(requests, at: now)
             case .dispatch(let request, let part, let ticket): dispatch(request, part, for: ticket, at: now)
             case .survey(let survey): perform(survey)
-            case .resubscribe(let changes): resubscribe(changes)
+            case .resubscribe(let changes): feeds.resubscribe(changes)
             case .track(let keys): track(keys, at: now)
-            case .monitor: monitor()
+            case .monitor:
+                isMonitoring = true
+                feeds.monitor()
             case .administer(let request): administer(request)
             case .postpone(let end):
                 roster.resumeAll(after: min(end.elapsed(since: now), Self.maximumPause))
@@ -211,6 +217,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
             }
         }
         guard !isClosed else { return }
+        if tracking != nil, !session.isWithinCommand { pushInvalidations() }
         isAdvancing = false
         guard !endsAfterReply else { return end() }
         if !session.gathersOutput { deliverOutput() }
@@ -257,7 +264,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
     }
 
     private func dispatch(_ request: CacheRequest, _ part: ValuePart, for ticket: Int, at now: WallTime) {
-        guard administration.trackedKeys.hasPrefixes else {
+        guard administration.trackedKeys.isInUse else {
             return plane.perform(request, part: part, for: self, ticket: ticket)
         }
         administration.trackedKeys.note(request, at: now)
@@ -293,66 +300,52 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
     private func note(_ request: CacheRequest, _ answer: CacheAnswer) {
         let keyEvents = administration.facilities.keyEvents
         if keyEvents.watchesRequests { keyEvents.note(request, answer) }
-        guard isTracking || administration.trackedKeys.hasPrefixes, case .found(let entry) = answer,
-            let expiry = entry.expiry
-        else { return }
-        administration.trackedKeys.shorten(request.key, until: expiry)
+        administration.trackedKeys.note(request, answer)
+        tracking?.note(request, answer, under: session.tracking)
     }
 
     private func perform(_ survey: ClusterSurvey) {
-        plane.perform(survey) { [self] result in
+        administration.directory.perform(survey, on: plane) { [self] result in
             guard !isClosed else { return }
             session.resume(with: result)
             advance()
         }
     }
 
-    private func resubscribe(_ changes: [SubscriptionChange]) {
-        let loop = plane.loop
-        administration.channels.apply(changes, of: session.connectionID) { [weak self] message, pattern in
-            guard let connection = self else { return }
-            loop.submit { connection.deliver { $0.push(message, matching: pattern) } }
+    private var feeds: ClientFeeds {
+        ClientFeeds(id: id, administration: administration) { [self] push in
+            plane.loop.submit { self.deliver(push) }
         }
-    }
-
-    private func stopListening() {
-        let changes = session.stopListening()
-        if !changes.isEmpty { resubscribe(changes) }
-        administration.trackedKeys.removeClient(id)
-        administration.facilities.trackers[id] = nil
-        administration.facilities.monitor.remove(id)
     }
 
     private func track(_ keys: [TrackedKey], at now: WallTime) {
-        isTracking = true
-        let refused = administration.trackedKeys.insert(keys, of: id, at: now)
+        pushInvalidations()
+        let refused = tracking?.track(keys, under: session.tracking, at: now) ?? []
         if !refused.isEmpty { session.push(Invalidation(of: refused)) }
     }
 
-    /// Any connection may be named as the one that is told for another one.
-    private func listenForInvalidations() {
-        administration.facilities.trackers[id] = { [self, loop = plane.loop] invalidation in
-            loop.submit { self.hear(invalidation) }
+    private func adoptTracking() {
+        pushInvalidations()
+        guard session.tracking.isOn else { return }
+        if tracking == nil {
+            tracking = ClientTracking(session.tracking, on: plane.loop, of: administration) { [self] in
+                if !isClosed, !session.isWithinCommand, pushInvalidations() { deliver() }
+            }
         }
+        tracking?.adopt(session.tracking)
     }
 
-    private func hear(_ invalidation: Invalidation) {
-        let trackedKeys = administration.trackedKeys
-        if trackedKeys.hasPrefixes, !session.tracksPrefixes { trackedKeys.broadcast([], to: id) }
-        deliver { $0.push(invalidation) }
-    }
-
-    private func monitor() {
-        isMonitoring = true
-        let loop = plane.loop
-        administration.facilities.monitor.insert(id) { [weak self] line in
-            guard let connection = self else { return }
-            loop.submit { connection.deliver { $0.pushCommand(line) } }
-        }
+    /// Passes the changes of tracked keys to the session, or ends tracking if the client has; returns whether there were any.
+    @discardableResult
+    private func pushInvalidations() -> Bool {
+        if !session.tracking.isOn { tracking.take()?.end() }
+        let invalidations = tracking?.takeInvalidations(under: session.tracking) ?? []
+        for invalidation in invalidations { session.push(invalidation) }
+        return !invalidations.isEmpty
     }
 
     /// Has the session write something that the client listens for.
-    private func deliver(_ push: (inout CommandSession) -> Void) {
+    private func deliver(_ push: (inout CommandSession) -> Void = { _ in }) {
         guard !isClosed else { return }
         push(&session)
         guard backlog.admitsMessage() else { return cutOff() }
@@ -360,7 +353,8 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
     }
 
     private func administer(_ request: AdministrativeRequest) {
-        administration.answer(request, of: id, on: plane.loop) { [self] answer in
+        if request == .changeTracking { adoptTracking() }
+        administration.answer(request, of: id, on: plane) { [self] answer in
             guard !isClosed else { return }
             session.resume(with: answer)
             advance()

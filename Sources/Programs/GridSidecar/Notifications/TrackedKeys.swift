@@ -7,36 +7,27 @@ import GridNode
 import GridReplication
 import GridRuntime
 import GridStore
+import GridVersioning
 import Synchronization
 
-/// Which clients of this node keep which keys in their own memory; from any thread.
+/// Tells the clients of this node when keys change that they keep in their own memory; from any thread.
 ///
 /// They are told once when a key changes or expires, and track it again when they read it again. Of keys that other nodes own news
 /// may be lost, so those are given up after a while.
 ///
 /// Who tracks prefixes is told of every change of keys that this node owns, and tracks what any client asks of others through it.
 final class TrackedKeys: Sendable {
-    private struct Registration {
-        let client: Int64
-        let key: [UInt8]
-        /// When the client has to forget the key, even if nothing happens.
-        var endsAt: WallTime?
-    }
-
     private struct Clients {
-        var ids: Set<Int64> = []
+        var trackers: [ObjectIdentifier: Tracker] = [:]
         /// Those who have to forget everything at the next sweep.
-        var overtaxed: Set<Int64> = []
+        var overtaxed: [ObjectIdentifier: Tracker] = [:]
         /// Whether a timer looks for expired keys.
         var isSwept = false
         /// There is one while there are clients.
         var subscription: ChangeWatch.Subscription?
     }
 
-    private static let segmentCount = 16
-    /// So many keys are tracked in each segment; clients forget further ones at once.
-    private static let maximumCountPerSegment = 8_192
-    /// Clients forget longer keys at once, too, so that the number of keys bounds their memory.
+    /// Clients forget longer keys at once, so that the number of keys bounds their memory.
     private static let maximumKeyByteCount = 1_024
     /// For how long a client keeps a key that other nodes own.
     private static let foreignLifetime = Duration.seconds(10)
@@ -45,128 +36,162 @@ final class TrackedKeys: Sendable {
 
     private let replica: Replica
     private let loop: EventLoop
-    private let directory: TrackerDirectory
-    private let prefixes = Locked<[Int64: [[UInt8]]]>([:])
-    private let isBroadcasting = Atomic(false)
+    private let table = TrackingTable()
+    private let echoes = Locked(WriteEchoes())
     private let clients = Locked(Clients())
-    private let segments = InlineArray<16, Locked<[UInt64: [Registration]]>> { _ in Locked([:]) }
+    private let broadcasts = Locked<[(tracker: Tracker, prefixes: [[UInt8]])]>([])
+    private let hasClients = Atomic(false)
+    private let hasPrefixes = Atomic(false)
 
     /// Expired keys are looked for on `loop`.
-    init(of replica: Replica, on loop: EventLoop, telling directory: TrackerDirectory) {
-        self.directory = directory
+    init(of replica: Replica, on loop: EventLoop) {
         self.replica = replica
         self.loop = loop
     }
 
-    /// Has a client told when one of the keys changes; returns those that cannot be tracked.
-    func insert(_ keys: [TrackedKey], of client: Int64, at now: WallTime) -> [[UInt8]] {
-        admit(client)
-        return keys.filter { !insert($0, of: client, at: now) }.map(\.key)
-    }
+    // MARK: Clients
 
-    /// Has a client told of changes of all keys that begin with one of the prefixes, in place of those before.
-    func broadcast(_ latest: [[UInt8]], to client: Int64) {
-        if !latest.isEmpty { admit(client) }
-        prefixes.withLock { prefixes in
-            prefixes[client] = latest.isEmpty ? nil : latest
-            isBroadcasting.store(!prefixes.isEmpty, ordering: .relaxed)
-        }
-    }
+    /// Whether any client tracks; if so, requests and their answers have to be noted.
+    var isInUse: Bool { hasClients.load(ordering: .relaxed) }
 
-    /// Whether anybody tracks prefixes.
-    var hasPrefixes: Bool { isBroadcasting.load(ordering: .relaxed) }
-
-    /// Tells those who track a prefix of a key that it has changed.
-    private func broadcastChange(of name: Span<UInt8>) {
-        guard hasPrefixes else { return }
-        let key = KeySpace.key(named: [UInt8](copying: name))
-        for client in clients(withPrefixOf: key) { directory[client]?(Invalidation(of: [key])) }
-    }
-
-    /// Somebody is about to read or write keys: if others own them, those who track their prefixes track them from now on.
-    func note(_ request: CacheRequest, at now: WallTime) {
-        guard hasPrefixes else { return }
-        for name in request.keys where !replica.owns(KeySlot(of: name.span)) {
-            let tracked = TrackedKey(name: name)
-            for client in clients(withPrefixOf: tracked.key) where !insert(tracked, of: client, at: now) {
-                // There is no room to remember it, and to be told now would be before the reply.
-                clients.withLock { _ = $0.overtaxed.insert(client) }
-            }
-        }
-    }
-
-    private func clients(withPrefixOf key: [UInt8]) -> [Int64] {
-        prefixes.withLock {
-            $0.compactMap { client, prefixes in prefixes.contains { key.starts(with: $0) } ? client : nil }
-        }
-    }
-
-    private func admit(_ client: Int64) {
+    /// From now on tells a client of the keys that it inserts, and of all that begin with one of `prefixes`.
+    func admit(_ tracker: Tracker, prefixes: [[UInt8]]) {
         clients.withLock { clients in
-            if clients.ids.isEmpty { clients.subscription = watchChanges() }
-            clients.ids.insert(client)
+            if clients.trackers.isEmpty { clients.subscription = watchChanges() }
+            clients.trackers[ObjectIdentifier(tracker)] = tracker
+            hasClients.store(true, ordering: .relaxed)
             if !clients.isSwept { clients.isSwept = beginSweeping() }
         }
+        broadcast(prefixes, to: tracker)
     }
 
-    private func insert(_ tracked: TrackedKey, of client: Int64, at now: WallTime) -> Bool {
-        let (name, key) = (tracked.name, tracked.key)
-        guard key.count <= Self.maximumKeyByteCount else { return false }
+    /// The client tracks no more; what it kept is forgotten at the next opportunity.
+    func remove(_ tracker: Tracker) {
+        tracker.end()
+        broadcast([], to: tracker)
+        clients.withLock { clients in
+            clients.trackers[ObjectIdentifier(tracker)] = nil
+            guard clients.trackers.isEmpty else { return }
+            hasClients.store(false, ordering: .relaxed)
+            clients.subscription.take().map(replica.changeWatch.cancel)
+        }
+    }
+
+    private func broadcast(_ prefixes: [[UInt8]], to tracker: Tracker) {
+        broadcasts.withLock { broadcasts in
+            broadcasts.removeAll { $0.tracker === tracker }
+            if !prefixes.isEmpty { broadcasts.append((tracker, prefixes)) }
+            hasPrefixes.store(!broadcasts.isEmpty, ordering: .relaxed)
+        }
+    }
+
+    private func trackers(withPrefixOf key: [UInt8]) -> [Tracker] {
+        broadcasts.withLock { $0.filter { $0.prefixes.contains { key.starts(with: $0) } }.map(\.tracker) }
+    }
+
+    var statistics: TrackingStatistics {
+        var statistics = table.statistics
+        statistics.clientCount = clients.withLock { $0.trackers.count }
+        statistics.prefixCount = Set(broadcasts.withLock { $0.flatMap(\.prefixes) }).count
+        return statistics
+    }
+
+    // MARK: Keys
+
+    /// How many keys are tracked at most; when it is lowered, clients are told to forget what is too much.
+    var maximumKeyCount: Int {
+        get { table.maximumKeyCount }
+        set {
+            table.maximumKeyCount = newValue
+            tell(table.removeEnded(at: replica.wall))
+        }
+    }
+
+    /// Has a client told when a key changes.
+    func insert(_ name: [UInt8], of tracker: Tracker, isOfPrefix: Bool = false, at now: WallTime)
+        -> TrackingTable.Insertion
+    {
+        let key = KeySpace.key(named: name)
+        guard key.count <= Self.maximumKeyByteCount else { return .refused }
         let (hash, slot) = (ChangeWatch.hash(of: name.span), KeySlot(of: name.span))
         let endsAt = replica.owns(slot) ? nil : now + Self.foreignLifetime
-        let isTaken = segments[Int(hash % UInt64(Self.segmentCount))].withLock { segment in
-            let known = segment[hash] ?? []
-            guard !known.contains(where: { $0.client == client && $0.key == key }) else { return true }
-            guard segment.count < Self.maximumCountPerSegment else { return false }
-            segment[hash] = known + [Registration(client: client, key: key, endsAt: endsAt)]
-            return true
-        }
+        let insertion = table.insert(
+            .init(tracker: tracker, key: key, endsAt: endsAt, isOfPrefix: isOfPrefix), for: hash)
         // Looked up afterwards: a change in between finds the registration, and the store calls here within its locks.
         if let expiry = replica.store.metadata(forKey: name.span, in: slot)?.expiry {
-            shorten(name, until: expiry)
+            table.shorten(hash, until: expiry)
         }
-        return isTaken
+        return insertion
     }
 
-    /// It has become known when the entry expires that is kept under `name`.
-    func shorten(_ name: [UInt8], until expiry: WallTime) {
-        let hash = ChangeWatch.hash(of: name.span)
-        segments[Int(hash % UInt64(Self.segmentCount))].withLock { segment in
-            guard let registrations = segment[hash] else { return }
-            segment[hash] = registrations.map { registration in
-                var registration = registration
-                registration.endsAt = min(registration.endsAt ?? expiry, expiry)
-                return registration
-            }
+    func remove(_ name: [UInt8], of tracker: Tracker) {
+        table.remove(KeySpace.key(named: name), of: tracker, for: ChangeWatch.hash(of: name.span))
+    }
+
+    /// If others own the key, has those who track a prefix of it told when it changes, or at `expiry`.
+    func follow(_ name: [UInt8], until expiry: WallTime? = nil, at now: WallTime) {
+        guard hasPrefixes.load(ordering: .relaxed), isForeign(name) else { return }
+        for tracker in trackers(withPrefixOf: KeySpace.key(named: name))
+        where insert(name, of: tracker, isOfPrefix: true, at: now) == .refused {
+            // There is no room to remember it, and to be told now would be before the reply.
+            clients.withLock { $0.overtaxed[ObjectIdentifier(tracker)] = tracker }
         }
+        if let expiry { table.shorten(ChangeWatch.hash(of: name.span), until: expiry) }
     }
 
-    /// How many clients keep keys.
-    var clientCount: Int { clients.withLock { $0.ids.count } }
+    private func isForeign(_ name: [UInt8]) -> Bool { !replica.owns(KeySlot(of: name.span)) }
 
-    /// How many keys they keep.
-    var keyCount: Int {
-        segments.indices.reduce(0) { sum, index in sum + segments[index].withLock { $0.count } }
-    }
+    // MARK: Requests
 
-    /// The client is gone; what it kept is forgotten at the next opportunity.
-    func removeClient(_ client: Int64) {
-        if hasPrefixes { broadcast([], to: client) }
-        clients.withLock { clients in
-            guard clients.ids.remove(client) != nil else { return }
-            if clients.ids.isEmpty { clients.subscription.take().map(replica.changeWatch.cancel) }
+    /// Any client is about to read or write keys.
+    func note(_ request: CacheRequest, at now: WallTime) {
+        guard isInUse else { return }
+        for name in request.keys { follow(name, at: now) }
+        for (update, _) in request.writes(answeredBy: nil) where isForeign(update.key) {
+            echoes.withLock { $0.beginWrite(of: ChangeWatch.hash(of: update.key.span)) }
         }
     }
+
+    /// The request has been answered.
+    func note(_ request: CacheRequest, _ answer: CacheAnswer) {
+        guard isInUse else { return }
+        if case .found(let entry) = answer, let expiry = entry.expiry {
+            let name = request.key
+            table.shorten(ChangeWatch.hash(of: name.span), until: expiry)
+        }
+        for (update, version) in request.writes(answeredBy: answer) where isForeign(update.key) {
+            let hash = ChangeWatch.hash(of: update.key.span)
+            if let news = echoes.withLock({ $0.endWrite(of: hash, as: version) }) { tell(news) }
+        }
+    }
+
+    // MARK: Changes
 
     private func watchChanges() -> ChangeWatch.Subscription {
-        replica.changeWatch.subscribe { [weak self] change in
-            switch change {
-            case .key(let name):
-                self?.changed(ChangeWatch.hash(of: name.span))
-                self?.broadcastChange(of: name.span)
-            case .copiedKey(let hash): self?.changed(hash)
-            case .everything: self?.forgetEverything()
-            }
+        replica.changeWatch.subscribe { [weak self] change in self?.hear(change) }
+    }
+
+    private func hear(_ change: ChangeWatch.Change) {
+        switch change {
+        case .key(let name, let version):
+            tell(table.removeAll(for: ChangeWatch.hash(of: name.span)).filter { !$0.isOfPrefix }, of: version)
+            guard hasPrefixes.load(ordering: .relaxed) else { return }
+            let notice = Tracker.Notice(key: KeySpace.key(named: name), version: version)
+            for tracker in trackers(withPrefixOf: notice.key) { tracker.tell(notice) }
+        case .copiedKey(let hash, let version):
+            let news = WriteEchoes.News(hash: hash, version: version)
+            if echoes.withLock({ $0.admits(news) }) { tell(news) }
+        case .everything:
+            table.removeAll()
+            for tracker in clients.withLock({ $0.trackers }).values { tracker.tellOfEverything() }
+        }
+    }
+
+    private func tell(_ news: WriteEchoes.News) { tell(table.removeAll(for: news.hash), of: news.version) }
+
+    private func tell(_ registrations: [TrackingTable.Registration], of version: Version? = nil) {
+        for registration in registrations {
+            registration.tracker.tell(Tracker.Notice(key: registration.key, version: version))
         }
     }
 
@@ -179,52 +204,20 @@ final class TrackedKeys: Sendable {
         }
     }
 
-    private func changed(_ hash: UInt64) {
-        let registrations = segments[Int(hash % UInt64(Self.segmentCount))].withLock {
-            $0.removeValue(forKey: hash)
-        }
-        if let registrations { tell(registrations) }
-    }
-
-    private func forgetEverything() {
-        for index in segments.indices { segments[index].withLock { $0.removeAll() } }
-        for client in clients.withLock({ $0.ids }) { directory[client]?(Invalidation(of: nil)) }
-    }
-
     /// Ends what has expired, and itself when nobody tracks anything any more.
     private func sweep(_ timer: LoopTimer) {
         let isSwept = clients.withLock { clients in
-            clients.isSwept = !clients.ids.isEmpty
+            clients.isSwept = !clients.trackers.isEmpty
             return clients.isSwept
         }
-        for client in clients.withLock({ exchange(&$0.overtaxed, with: []) }) {
-            directory[client]?(Invalidation(of: nil))
+        for tracker in clients.withLock({ exchange(&$0.overtaxed, with: [:]) }).values {
+            tracker.tellOfEverything()
         }
-        let now = replica.wall
-        for index in segments.indices {
-            var ended: [Registration] = []
-            segments[index].withLock { segment in
-                // Asked within the lock: whoever has a registration here was admitted before.
-                let known = clients.withLock { $0.ids }
-                for (hash, registrations) in segment {
-                    let kept = registrations.filter { registration in
-                        known.contains(registration.client) && registration.endsAt.map { now < $0 } ?? true
-                    }
-                    guard kept.count < registrations.count else { continue }
-                    ended += registrations.filter { $0.endsAt.map { $0 <= now } ?? false }
-                    segment[hash] = kept.isEmpty ? nil : kept
-                }
-            }
-            tell(ended)
-        }
+        for news in echoes.withLock({ $0.age() }) { tell(news) }
+        tell(table.removeEnded(at: replica.wall))
         guard !isSwept else { return timer.arm(at: SystemClock().monotonic + Self.period) }
+        for news in echoes.withLock({ $0.age() }) { tell(news) }
         timer.onFire = nil
         timer.close()
-    }
-
-    private func tell(_ registrations: [Registration]) {
-        for registration in registrations {
-            directory[registration.client]?(Invalidation(of: [registration.key]))
-        }
     }
 }

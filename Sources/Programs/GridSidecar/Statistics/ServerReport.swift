@@ -87,7 +87,7 @@ struct ServerReport {
             ("connected_clients", snapshot.server.connectedClientCount),
             ("maxclients", snapshot.maximumClientCount),
             ("blocked_clients", 0),
-            ("tracking_clients", snapshot.trackingClientCount),
+            ("tracking_clients", snapshot.tracking.clientCount),
         ]
     }
 
@@ -109,6 +109,8 @@ struct ServerReport {
             ("maxmemory_human", Self.binaryUnits(snapshot.memoryLimitInBytes)),
             ("maxmemory_policy", "allkeys-lru"),
             ("mem_fragmentation_ratio", fragmentationRatio),
+            ("mem_not_counted_for_evict", 0),
+            ("lazyfree_pending_objects", 0),
         ]
     }
 
@@ -150,7 +152,9 @@ struct ServerReport {
             ("keyspace_misses", snapshot.store.missCount),
             ("pubsub_channels", snapshot.channelCount),
             ("pubsub_patterns", snapshot.patternCount),
-            ("tracking_total_keys", snapshot.trackedKeyCount),
+            ("tracking_total_keys", snapshot.tracking.keyCount),
+            ("tracking_total_items", snapshot.tracking.registrationCount),
+            ("tracking_total_prefixes", snapshot.tracking.prefixCount),
             ("total_error_replies", snapshot.commands.errorCount),
         ]
     }
@@ -193,11 +197,9 @@ struct ServerReport {
     }
 
     /// As in Redis, a key space without keys is not listed.
-    ///
-    /// Keys that expire are not counted apart.
     private var keyspaceLines: [Line] {
         snapshot.keySpaces.enumerated().filter { $1.entryCount > 0 }.map {
-            ("db\($0)", "keys=\($1.entryCount),expires=0,avg_ttl=0")
+            ("db\($0)", "keys=\($1.entryCount),expires=\(snapshot.expiringCounts[$0]),avg_ttl=0")
         }
     }
 

@@ -24,13 +24,13 @@ struct ServerSnapshot: Sendable {
     /// What clients of this node listen to.
     var channelCount = 0
     var patternCount = 0
-    /// Clients that are told when keys change.
-    var trackingClientCount = 0
-    var trackedKeyCount = 0
+    var tracking = TrackingStatistics()
     var scriptCount = 0
     var store: StoreStatistics
     /// By their numbers.
     var keySpaces: [KeySpaceUsage] = []
+    /// How many keys of each key space have an expiry.
+    var expiringCounts = KeySpace.all.map { _ in 0 }
     var memoryLimitInBytes: Int
     var replica: ReplicaStatistics
     /// How many slots this node owns and knows completely.

@@ -26,7 +26,8 @@ struct KeyspaceModel {
         case .count: return SurveyFindings(keyCount: keys.count)
         case .draw(let number):
             return SurveyFindings(keys: keys.isEmpty ? [] : [keys[Int(number % UInt64(keys.count))]])
-        case .clientAddresses, .custody, .snapshots, .invalidate, .changes: return SurveyFindings()
+        case .share(let whole, _): return findings(whole, at: now)
+        case .member, .custody, .snapshots, .invalidate, .changes: return SurveyFindings()
         case .flush(let space):
             var findings = SurveyFindings()
             findings.isUnsupported = !supportsFences

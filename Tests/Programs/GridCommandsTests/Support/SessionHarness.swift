@@ -154,7 +154,7 @@ final class SessionHarness {
         case .removeAllEntries:
             keyspace.removeAll()
             return .done
-        case .changeSettings, .resetStatistics, .resumeClients, .trackPrefixes: return .done
+        case .changeSettings, .resetStatistics, .resumeClients, .changeTracking: return .done
         case .listStatistics: return .settings([.init(name: "curr_items", value: "3")])
         case .listClients: return .text("")
         case .endClients: return .count(0)

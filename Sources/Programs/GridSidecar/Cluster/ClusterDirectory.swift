@@ -1,0 +1,94 @@
+import GridCollections
+import GridCommands
+import GridDeterminism
+import GridDriver
+import GridIdentity
+import GridMembership
+import GridNode
+import GridPlacement
+import GridReplication
+import GridRuntime
+
+/// The topology for clients of Redis Cluster, kept ready so that no silent member delays them; from any thread.
+final class ClusterDirectory: Sendable {
+    private struct Snapshot {
+        let placement: UInt64
+        let served: [ServingMember]
+        let topology: ClusterTopology
+    }
+
+    private let node: NodeDriver
+    private let book = Locked(AddressBook())
+    private let latest = Locked<Snapshot?>(nil)
+
+    init(of node: NodeDriver) { self.node = node }
+
+    /// From now on learns the addresses of members before a client asks.
+    func start() {
+        let plane = node.planes[0]
+        plane.loop.submit { [self] in
+            let timer = LoopTimer(on: plane.loop)
+            timer.onFire = { [self] in
+                let (now, peers) = (SystemClock().monotonic, node.replica.ownership.peers)
+                ask(book.withLock { $0.takeDue(among: peers, at: now) }, on: plane) {}
+                timer.arm(at: now + AddressBook.retryInterval)
+            }
+            timer.arm(at: SystemClock().monotonic + AddressBook.retryInterval)
+        }
+    }
+
+    /// The topology by what is known now, without the members that are suspected; `nil` before the node takes part.
+    var topology: ClusterTopology? {
+        let ownership = node.replica.ownership
+        guard let localIndex = ownership.localIndex, let localAddress = node.replica.clients.address else {
+            return nil
+        }
+        let (table, book) = (ownership.table, book.withLock { $0 })
+        let local = table.members[Int(localIndex)].id
+        let suspects = node.overview.members.filter { $0.state != .alive }.map(\.id)
+        let served = table.members.compactMap { member -> ServingMember? in
+            let known = suspects.contains(member.id) ? nil : book.address(of: member.id)
+            return (member.id == local ? localAddress : known).map {
+                ServingMember(node: member.id, address: $0)
+            }
+        }
+        if let known = latest.withLock({ $0 }), known.placement == table.fingerprint, known.served == served {
+            return known.topology
+        }
+        let topology = ClusterTopology(table, served: served, local: local)
+        latest.withLock { $0 = Snapshot(placement: table.fingerprint, served: served, topology: topology) }
+        return topology
+    }
+
+    /// The same, after members that have just joined were asked; `completion` runs on the plane's loop.
+    func findTopology(on plane: PlaneDriver, _ completion: @escaping (ClusterTopology?) -> Void) {
+        let peers = node.replica.ownership.peers
+        ask(book.withLock { $0.strangers(among: peers) }, on: plane) { completion(self.topology) }
+    }
+
+    /// Carries out a survey; a share is that of the slots which clients are told this node is master of.
+    func perform(
+        _ survey: ClusterSurvey, on plane: PlaneDriver,
+        _ completion: @escaping (Result<SurveyFindings, OperationFailure>) -> Void
+    ) {
+        guard case .share(let whole, nil) = survey else { return plane.perform(survey, completion) }
+        findTopology(on: plane) { plane.perform(.share(whole, slots: $0?.localSlots), completion) }
+    }
+
+    private func ask(_ members: [NodeID], on plane: PlaneDriver, _ completion: @escaping () -> Void) {
+        RollCall.ask(members, .clientAddress, on: plane) { [self] answers in
+            let now = SystemClock().monotonic
+            book.withLock { book in
+                for member in members { book.note(answers[member], of: member, at: now) }
+            }
+            completion()
+        }
+    }
+}
+
+extension Ownership {
+    /// All members but this node.
+    var peers: [NodeID] {
+        table.members.indices.filter { UInt16($0) != localIndex }.map { table.members[$0].id }
+    }
+}

@@ -1,0 +1,94 @@
+import GridCommands
+import GridDeterminism
+import GridDriver
+import GridIdentity
+import GridReplication
+import GridRuntime
+import GridVersioning
+
+/// Turns the changes of keys into the invalidations of one connection.
+///
+/// They are made between commands: only then is it known which changes were the client's own, and which keys changed together.
+/// Confined to the thread of the connection's loop.
+final class ClientTracking {
+    private let keys: TrackedKeys
+    private let tracker: Tracker
+    /// With `NOLOOP`: the versions that the latest command has written, and those of the one before.
+    private var ownVersions: (latest: Set<Version>, former: Set<Version>) = ([], [])
+    /// The keys that are tracked only because the latest script has declared them, and how often scripts had read before it.
+    private var provisional: (names: [[UInt8]], readCount: Int) = ([], 0)
+
+    /// `onNews` runs on `loop` when ``takeInvalidations(under:)`` may have some.
+    ///
+    /// For a broadcast, a writer on another loop wakes it only at the end of its iteration, when its command has changed all keys.
+    init(
+        _ tracking: Tracking, on loop: EventLoop, of administration: Administration,
+        onNews: @escaping @Sendable () -> Void
+    ) {
+        let writerLoops = tracking.prefixes.isEmpty ? [] : administration.node.planes.map(\.loop)
+        keys = administration.trackedKeys
+        tracker = Tracker {
+            if let writer = writerLoops.first(where: \.isCurrent), writer !== loop {
+                writer.runAtIterationEnd { loop.submit(onNews) }
+            } else {
+                loop.submit(onNews)
+            }
+        }
+    }
+
+    func adopt(_ tracking: Tracking) { keys.admit(tracker, prefixes: tracking.prefixes) }
+
+    func end() { keys.remove(tracker) }
+
+    /// Tracks the keys that a command is about to read; returns those that cannot be tracked.
+    func track(_ tracked: [TrackedKey], under tracking: Tracking, at now: WallTime) -> [[UInt8]] {
+        provisional = ([], tracking.scriptedReadCount)
+        return tracked.compactMap { key in
+            let insertion = keys.insert(key.name, of: tracker, at: now)
+            if insertion == .added, key.isProvisional { provisional.names.append(key.name) }
+            return insertion == .refused ? key.key : nil
+        }
+    }
+
+    /// Notes the answer to a request of this client.
+    func note(_ request: CacheRequest, _ answer: CacheAnswer, under tracking: Tracking) {
+        guard tracking.excludesOwnChanges else { return }
+        for case (let update, let version?) in request.writes(answeredBy: answer) {
+            let expiry: WallTime? = if case .at(let time) = update.expiry { time } else { nil }
+            // A value that has expired on its way is never stored, so this change is all that is heard of its expiry.
+            guard expiry.map({ $0 > version.timestamp.wall }) ?? true else { continue }
+            ownVersions.latest.insert(version)
+            keys.follow(update.key, until: expiry, at: version.timestamp.wall)
+        }
+    }
+
+    /// What the client is to be told; call it after a command has ended and before the next one reads or writes.
+    func takeInvalidations(under tracking: Tracking) -> [Invalidation] {
+        let withdrawn = withdrawProvisionalKeys(under: tracking)
+        let news = tracker.takeNews()
+        let changed = news.notices.filter { !withdrawn.contains($0.key) && !isOwn($0.version) }.map(\.key)
+        if !ownVersions.latest.isEmpty { ownVersions = ([], ownVersions.latest) }
+        return (news.isOfEverything ? [Invalidation(of: nil)] : [])
+            + Self.group(changed, by: tracking.prefixes).map { Invalidation(of: $0) }
+    }
+
+    /// As in Redis, a broadcast has one message for each prefix, and otherwise each key has its own.
+    static func group(_ keys: [[UInt8]], by prefixes: [[UInt8]]) -> [[[UInt8]]] {
+        guard !prefixes.isEmpty, !keys.isEmpty else { return keys.map { [$0] } }
+        var seen: Set<[UInt8]> = []
+        let distinct = keys.filter { seen.insert($0).inserted }
+        return prefixes.map { prefix in distinct.filter { $0.starts(with: prefix) } }.filter { !$0.isEmpty }
+    }
+
+    private func isOwn(_ version: Version?) -> Bool {
+        version.map { ownVersions.latest.contains($0) || ownVersions.former.contains($0) } ?? false
+    }
+
+    /// Returns the keys that the latest script has declared, if it has read nothing; they are tracked no more.
+    private func withdrawProvisionalKeys(under tracking: Tracking) -> Set<[UInt8]> {
+        let names = exchange(&provisional.names, with: [])
+        guard provisional.readCount == tracking.scriptedReadCount else { return [] }
+        for name in names { keys.remove(name, of: tracker) }
+        return Set(names.map { KeySpace.key(named: $0) })
+    }
+}

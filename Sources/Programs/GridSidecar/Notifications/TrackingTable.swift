@@ -1,0 +1,137 @@
+import GridCollections
+import GridDeterminism
+import Synchronization
+
+/// Which trackers keep which keys, by the hashes of the keys' names; from any thread.
+final class TrackingTable: Sendable {
+    struct Registration: Sendable {
+        let tracker: Tracker
+        /// As the client names it.
+        let key: [UInt8]
+        /// When the client has to forget the key, even if nothing happens.
+        var endsAt: WallTime?
+        /// Whether the client tracks a prefix of the key, which other nodes own.
+        var isOfPrefix = false
+    }
+
+    enum Insertion {
+        case added
+        case known
+        case refused
+    }
+
+    private typealias Segment = [UInt64: [Registration]]
+
+    /// So many keys are tracked at most, whatever the limit is.
+    static let capacity = 131_072
+
+    private let segments = InlineArray<16, Locked<Segment>> { _ in Locked([:]) }
+    private let count = Atomic(0)
+    private let limit = Atomic(TrackingTable.capacity)
+
+    /// As a client has set it; 0 stands for the capacity.
+    var maximumKeyCount: Int {
+        get { limit.load(ordering: .relaxed) }
+        set { limit.store(newValue, ordering: .relaxed) }
+    }
+
+    private var freeCount: Int {
+        (maximumKeyCount == 0 ? Self.capacity : min(maximumKeyCount, Self.capacity))
+            - count.load(ordering: .relaxed)
+    }
+
+    func insert(_ registration: Registration, for hash: UInt64) -> Insertion {
+        withSegment(of: hash) { segment in
+            let known = segment[hash] ?? []
+            if known.contains(where: { $0.tracker === registration.tracker && $0.key == registration.key }) {
+                return .known
+            }
+            guard !known.isEmpty || freeCount > 0 else { return .refused }
+            segment[hash] = known + [registration]
+            return .added
+        }
+    }
+
+    /// Lets the registrations of a key end by `expiry`.
+    func shorten(_ hash: UInt64, until expiry: WallTime) {
+        withSegment(of: hash) { segment in
+            segment[hash] = segment[hash]?.map { registration in
+                var registration = registration
+                registration.endsAt = min(registration.endsAt ?? expiry, expiry)
+                return registration
+            }
+        }
+    }
+
+    func removeAll(for hash: UInt64) -> [Registration] {
+        withSegment(of: hash) { $0.removeValue(forKey: hash) } ?? []
+    }
+
+    func remove(_ key: [UInt8], of tracker: Tracker, for hash: UInt64) {
+        withSegment(of: hash) { segment in
+            let kept = segment[hash]?.filter { $0.tracker !== tracker || $0.key != key } ?? []
+            segment[hash] = kept.isEmpty ? nil : kept
+        }
+    }
+
+    func removeAll() {
+        for index in segments.indices { withSegment(of: UInt64(index)) { $0.removeAll() } }
+    }
+
+    /// Removes and returns the registrations whose time or tracker has ended, and those of keys above the limit.
+    func removeEnded(at now: WallTime) -> [Registration] {
+        func hasEnded(_ registration: Registration) -> Bool {
+            !registration.tracker.isActive || registration.endsAt.map { $0 <= now } ?? false
+        }
+        var removed: [Registration] = []
+        for index in segments.indices {
+            withSegment(of: UInt64(index)) { segment in
+                for (hash, registrations) in segment where registrations.contains(where: hasEnded) {
+                    let kept = registrations.filter { !hasEnded($0) }
+                    removed += registrations.filter(hasEnded)
+                    segment[hash] = kept.isEmpty ? nil : kept
+                }
+            }
+        }
+        for index in segments.indices where freeCount < 0 {
+            withSegment(of: UInt64(index)) { segment in
+                for hash in Array(segment.keys.prefix(max(0, -freeCount))) {
+                    removed += segment.removeValue(forKey: hash) ?? []
+                }
+            }
+        }
+        return removed
+    }
+
+    /// The keys that clients have read, and how many clients keep each, added up.
+    var statistics: TrackingStatistics {
+        var statistics = TrackingStatistics()
+        for index in segments.indices {
+            segments[index].withLock { segment in
+                for registrations in segment.values {
+                    let count = registrations.count { $0.tracker.isActive && !$0.isOfPrefix }
+                    statistics.keyCount += min(count, 1)
+                    statistics.registrationCount += count
+                }
+            }
+        }
+        return statistics
+    }
+
+    private func withSegment<Result: Sendable>(of hash: UInt64, _ body: (inout Segment) -> Result) -> Result {
+        segments[Int(hash % UInt64(segments.count))].withLock { segment in
+            let former = segment.count
+            let result = body(&segment)
+            if segment.count != former { count.add(segment.count - former, ordering: .relaxed) }
+            return result
+        }
+    }
+}
+
+/// What `INFO` tells of client tracking.
+struct TrackingStatistics: Hashable, Sendable {
+    var clientCount = 0
+    var keyCount = 0
+    var registrationCount = 0
+    var prefixCount = 0
+}
