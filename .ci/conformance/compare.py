@@ -1,91 +1,83 @@
-"""Runs the suites against gridcached, and against a Redis that has only its commands; see .ci/full/70-conformance."""
+"""Runs the suites against gridcached, and against a Redis that has only its commands."""
 
-import contextlib
-import os
-import pathlib
+import argparse
 import re
-import subprocess
 import sys
-import time
+from collections.abc import Callable, Sequence
+from functools import partial
+from pathlib import Path
 from xml.etree import ElementTree
 
-UNITS = "type/string type/incr keyspace expire other multi pubsub scan info".split()
-MODULES = "commands pipeline pubsub scripting lock monitor encoding cache command_parser connection_pool".split()
+from servers import MEMBER_COUNT, PORT, Server, cluster, output, redis_with, single_node
+
+# These run on one node, and through each member of a cluster.
+CLUSTER_UNITS = ["tracking", "introspection"]
+UNITS = ["type/string", "type/incr", "keyspace", "expire", "other", "multi", "pubsub", "scan", "info"]
+MODULES = ["commands", "pipeline", "pubsub", "scripting", "lock", "monitor", "encoding", "cache"]
+MODULES += ["command_parser", "connection_pool"]
 # These wait for a script that never ends, and here every script does.
 ENDLESS = [f"{name} and script timeout" for name in ["MULTI", "EXEC", "MULTI-EXEC body", "just EXEC"]]
 
-
-def output(command, folder=None):
-    environment = {**os.environ, "TERM": "dumb"}
-    return subprocess.run(command, cwd=folder, env=environment, capture_output=True, errors="replace", timeout=300).stdout
+Suite = Callable[[Server], set[str]]
 
 
-@contextlib.contextmanager
-def running(server):
-    process = subprocess.Popen(server, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    try:
-        deadline = time.monotonic() + 10
-        while output(["redis-cli", "exists", "ready"]) != "0\n":
-            assert time.monotonic() < deadline, f"{server[0]} does not answer"
-        yield
-        assert process.poll() is None, f"{server[0]} has ended"
-    finally:
-        process.kill()
-        process.wait()
-
-
-def commands(server):
-    with running(server):
-        return set(output(["redis-cli", "command", "list"]).split())
-
-
-def redis_with(wanted):
-    redis = ["redis-server", "--bind", "127.0.0.1", "--save", ""]
-    others = sorted(commands(redis) - wanted)
-    forbidden = ["-" + name for name in others if "|" in name and name.split("|")[0] in wanted]
-    renamed = [word for name in others if "|" not in name for word in ["--rename-command", name, ""]]
-    return redis + "--user default on nopass ~* &* +@all".split() + forbidden + renamed
-
-
-def passed_of_redis(server):
-    helper = "tclsh tests/test_helper.tcl --host 127.0.0.1 --port 6379 --durable --clients 1 --tags -needs:repl".split()
+def passed_of_redis(unit: str, server: Server) -> set[str]:
+    helper = ["tclsh", "tests/test_helper.tcl", "--host", "127.0.0.1", "--port", str(PORT), "--durable"]
+    helper += ["--clients", "1", "--tags", "-needs:repl", "--timeout", "60", "--single", f"unit/{unit}"]
     helper += [word for name in ENDLESS for word in ["--skiptest", name]]
-    for unit in UNITS:
-        with running(server):
-            report = output(helper + ["--single", f"unit/{unit}"], "server")
-        yield from re.findall(r"^\[ok\]: (.*) \(\d+ ms\)$", report, re.MULTILINE)
+    with server.running():
+        report = output(helper, "server")
+    Path("report.txt").write_text(report)
+    return set(re.findall(r"^\[ok\]: (.*) \(\d+ ms\)$", report, re.MULTILINE))
 
 
-def passed_of_client(server, protocol):
-    report = pathlib.Path("report.xml").absolute()
+def passed_of_client(protocol: int, server: Server) -> set[str]:
+    report = Path("report.xml").absolute()
     report.unlink(missing_ok=True)
-    pytest = [sys.executable, "-m", "pytest", "--tb=no", "--timeout=4", f"--protocol={protocol}", f"--junitxml={report}"]
-    pytest += ["--redis-mod-url=redis://localhost:6379", "-m", "not (onlycluster or redismod or ssl or replica)"]
-    with running(server):
+    pytest = [sys.executable, "-m", "pytest", "--tb=no", "--timeout=4", f"--protocol={protocol}"]
+    pytest += [f"--junitxml={report}", f"--redis-mod-url=redis://localhost:{PORT}"]
+    pytest += ["-m", "not (onlycluster or redismod or ssl or replica)"]
+    with server.running():
         output(pytest + [f"tests/test_{name}.py" for name in MODULES], "client")
     # A test that did not pass has an element that says why.
     tests = ElementTree.parse(report).iter("testcase")
-    return [f"{test.get('classname').split('.')[-1]}.{test.get('name')}" for test in tests if len(test) == 0]
-
-
-def main():
-    gridcached = sys.argv[1:] + "--local-node-id a --local-address 127.0.0.1:0 --http-bind-addr off --resp-bind-addr 127.0.0.1:6379".split()
-    redis = redis_with(commands(gridcached))
-    known = set(pathlib.Path(__file__).with_name("differences").read_text().splitlines())
-    suites = {
-        "Redis": passed_of_redis,
-        "redis-py, protocol 2": lambda server: passed_of_client(server, 2),
-        "redis-py, protocol 3": lambda server: passed_of_client(server, 3),
+    return {
+        f"{test.get('classname', '').split('.')[-1]}.{test.get('name')}" for test in tests if len(test) == 0
     }
-    surprises = set()
-    for title, passed in suites.items():
-        expected = set(passed(redis))
-        assert expected, f"{title}: Redis passes nothing"
-        failed = expected - set(passed(gridcached))
-        print(f"{title}: {len(expected) - len(failed)} of {len(expected)}", flush=True)
-        surprises |= failed - known
+
+
+def suites(gridcached: Sequence[str]) -> list[tuple[str, Suite, dict[str, Server]]]:
+    """Each suite with its name, and the servers that it runs against."""
+    alone = {"one node": single_node(gridcached)}
+    members = {f"through member {entry}": cluster(gridcached, entry) for entry in range(MEMBER_COUNT)}
+    return [
+        *((f"unit/{unit}", partial(passed_of_redis, unit), alone) for unit in UNITS),
+        *((f"unit/{unit}", partial(passed_of_redis, unit), alone | members) for unit in CLUSTER_UNITS),
+        *((f"redis-py/{protocol}", partial(passed_of_client, protocol), alone) for protocol in (2, 3)),
+    ]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--only", default="", help="a regular expression for the names of the suites to run")
+    parser.add_argument("gridcached", nargs=argparse.REMAINDER, help="the program, and further flags for it")
+    arguments = parser.parse_args()
+    redis = redis_with(single_node(arguments.gridcached).commands())
+    known = set(Path(__file__).with_name("differences").read_text().splitlines())
+    surprises = []
+    for name, passed, servers in suites(arguments.gridcached):
+        if not re.search(arguments.only, name):
+            continue
+        expected = passed(redis)
+        if not expected:
+            sys.exit(f"{name}: Redis passes nothing")
+        for place, server in servers.items():
+            failed = expected - passed(server)
+            print(f"{name}, {place}: {len(expected) - len(failed)} of {len(expected)}", flush=True)
+            surprises += [f"{name}, {place}: {test}" for test in sorted(failed - known)]
     if surprises:
-        sys.exit("only Redis passes:\n" + "\n".join(sorted(surprises)))
+        sys.exit("only Redis passes:\n" + "\n".join(surprises))
 
 
-main()
+if __name__ == "__main__":
+    main()
