@@ -30,10 +30,12 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let ownsNothing = Capabilities(rawValue: 256)
     /// Questions about snapshots.
     package static let snapshots = Capabilities(rawValue: 512)
+    /// Labels with the marks of memcached items.
+    package static let itemMarks = Capabilities(rawValue: 4_096)
 
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .bundles, .deltas, .labels,
-        .snapshots,
+        .snapshots, .itemMarks,
     ]
 }

@@ -3,7 +3,7 @@ import GridIdentity
 import GridPlacement
 package import GridReplication
 package import GridStore
-import GridVersioning
+package import GridVersioning
 
 /// Gets the value of a key, or the turn to load it.
 ///
@@ -36,10 +36,13 @@ package struct LeaseClaim: Sendable {
 
     /// What the result is to be stored with.
     package let label: EntryLabel
+    /// How long the lease lasts that the next step asks for.
+    package var duration: Duration
+    /// Whether a value that stays under the lease keeps its ``ItemMark``, or gets one; every member must know those.
+    package var marksItem = false
 
     private let replica: Replica
     private let key: [UInt8]
-    private let duration: Duration
     private var replaced: FoundEntry?
     private var attemptCount = 0
 
@@ -79,7 +82,9 @@ package struct LeaseClaim: Sendable {
         }
         if let entry = result.previous {
             if isAcceptable(entry) { return .found(entry) }
-            if let rest = remainingLease(of: entry, at: wall), !PlantedDefect.sharedLease.isPlanted {
+            if let rest = Self.remainingLease(of: entry, at: wall, among: replica.ownership),
+                !PlantedDefect.sharedLease.isPlanted
+            {
                 return .busy(for: min(rest, Self.longestWait))
             }
         }
@@ -94,17 +99,26 @@ package struct LeaseClaim: Sendable {
         replaced = entry.flatMap { $0.standing(at: wall).hasValue ? $0 : nil }
         // A value that stays keeps its basis, or an invalidation that is under way would miss it.
         var leased = replaced?.parsedLabel ?? label
-        leased.mark = .lease(
-            holder: OriginTag(of: ownership.table.members[Int(index)].id), end: wall + duration)
+        let (holder, end) = (OriginTag(of: ownership.table.members[Int(index)].id), wall + duration)
+        if marksItem, var mark = replaced?.itemMark {
+            mark.lease = ItemMark.Lease(holder: holder, end: end)
+            leased.mark = .item(mark)
+        } else {
+            leased.mark = .lease(holder: holder, end: end)
+        }
         var update = EntryUpdate(
             leasing: key, if: entry.map { .ifVersion($0.version) } ?? .ifAbsent, replaced, behind: leased)
         update.reportsPrevious = true
         return .send(update)
     }
 
-    private func remainingLease(of entry: FoundEntry, at wall: WallTime) -> Duration? {
-        guard case .lease(let holder, var end) = entry.parsedLabel?.mark else { return nil }
-        if !replica.ownership.table.members.contains(where: { OriginTag(of: $0.id) == holder }) {
+    /// For how long somebody still holds a lease on `entry`; `nil` when nobody does.
+    package static func remainingLease(of entry: FoundEntry, at wall: WallTime, among ownership: Ownership)
+        -> Duration?
+    {
+        guard let lease = entry.parsedLabel?.mark?.heldLease else { return nil }
+        var end = lease.end
+        if !ownership.table.members.contains(where: { OriginTag(of: $0.id) == lease.holder }) {
             end = min(end, entry.version.timestamp.wall + Self.joiningTime)
         }
         return wall < end ? end.elapsed(since: wall) : nil
@@ -114,10 +128,10 @@ package struct LeaseClaim: Sendable {
 /// The turn to load one key; each of its updates is applied only if nothing has changed the key since.
 package struct Lease: Sendable {
     package let key: [UInt8]
-    let version: Version
+    package let version: Version
     package let label: EntryLabel
     /// The value that is kept under the lease.
-    let replaced: FoundEntry?
+    package let replaced: FoundEntry?
 
     /// Stores the result.
     package func fill(with value: [UInt8], expiry: EntryUpdate.ExpiryChange) -> EntryUpdate {
@@ -141,7 +155,7 @@ package struct Lease: Sendable {
             return update
         }
         var restored = replaced.parsedLabel ?? label
-        restored.mark = nil
+        if case .lease = restored.mark { restored.mark = nil }
         return EntryUpdate(leasing: key, if: condition, replaced, behind: restored)
     }
 

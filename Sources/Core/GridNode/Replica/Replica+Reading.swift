@@ -66,9 +66,13 @@ extension Replica {
     package func localAnswer(forKey key: Span<UInt8>, part: ValuePart = .whole, at wall: WallTime)
         -> CacheAnswer?
     {
-        var answer = CacheAnswer.missing
+        var (answer, hasItemMark) = (CacheAnswer.missing, false)
         let visit = visitLocalEntry(forKey: key, fingerprint(of: key), part: part, at: wall) {
             answer = .found(FoundEntry($0, of: $1))
+            hasItemMark = $1.hasItemMark
+        }
+        if hasItemMark, part == .whole, let form = self.answer(forKey: key, in: KeySlot(of: key)).form {
+            return self.answer(from: form, ofKey: key, at: wall)
         }
         return visit.isAnswer ? answer : nil
     }

@@ -81,7 +81,8 @@ extension Entry {
         -> Bool
     {
         let outline = EntryOutline(
-            version: version, expiry: metadata.expiry, byteCount: uncompressedByteCount)
+            version: version, expiry: metadata.expiry, byteCount: uncompressedByteCount,
+            hasItemMark: isLabelled && label.hasItemMark)
         let range = part.range(inByteCount: outline.byteCount)
         guard isCompressed, !isLabelledRawValue, !range.isEmpty else {
             // As above.

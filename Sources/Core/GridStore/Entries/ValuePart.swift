@@ -38,8 +38,11 @@ package struct EntryOutline: Hashable, Sendable {
     package let expiry: WallTime?
     /// The length of the whole value, not compressed.
     package let byteCount: Int
+    /// Whether its label has an ``ItemMark``.
+    package let hasItemMark: Bool
 
-    package init(version: Version, expiry: WallTime?, byteCount: Int) {
+    package init(version: Version, expiry: WallTime?, byteCount: Int, hasItemMark: Bool = false) {
+        self.hasItemMark = hasItemMark
         self.version = version
         self.expiry = expiry
         self.byteCount = byteCount

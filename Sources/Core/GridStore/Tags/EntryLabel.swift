@@ -3,12 +3,13 @@ package import GridVersioning
 
 /// What an entry carries in front of its value: its tags, and the state of a load.
 ///
-///     ┌───────────┬──────┬──────────────┬───────┬────────┬───────┬──────────┐
-///     │ tag count │ mark │ stale window │ basis │ tags   │ [end] │ [holder] │
-///     │ 1         │ 1    │ 6            │ 8     │ 8 each │ 8     │ 4        │
-///     └───────────┴──────┴──────────────┴───────┴────────┴───────┴──────────┘
+///     ┌───────────┬──────┬──────────────┬───────┬────────┬───────┬──────────┬───────────────┐
+///     │ tag count │ mark │ stale window │ basis │ tags   │ [end] │ [holder] │ [write stamp] │
+///     │ 1         │ 1    │ 6            │ 8     │ 8 each │ 8     │ 4        │ 8             │
+///     └───────────┴──────┴──────────────┴───────┴────────┴───────┴──────────┴───────────────┘
 ///
-/// Integers are little-endian, times are milliseconds, and the fields in brackets are there unless the mark is 0.
+/// Integers are little-endian and times are milliseconds. End and holder are there unless the mark is 0, and the write stamp if it is
+/// 3 or 4.
 ///
 /// A label can keep its entry in the store after the expiry. Ordinary requests find nothing then, and only loaders see it.
 package struct EntryLabel: Hashable, Sendable {
@@ -18,6 +19,8 @@ package struct EntryLabel: Hashable, Sendable {
         case lease(holder: OriginTag, end: WallTime)
         /// The origin has no value, which is believed until `end`.
         case absence(end: WallTime)
+        /// What memcached clients know of the value. Like any mark it goes when the value is written or edited.
+        case item(ItemMark)
     }
 
     /// How many tags an entry may have beside that of its namespace.
@@ -31,9 +34,10 @@ package struct EntryLabel: Hashable, Sendable {
     private static var absenceGraceInMilliseconds: UInt64 { 5_000 }
     static var basisOffset: Int { 8 }
     fileprivate static var tagOffset: Int { 16 }
-    fileprivate static var markByteCount: Int { 12 }
     private static var leaseMark: UInt8 { 1 }
     private static var absenceMark: UInt8 { 2 }
+    fileprivate static var itemMark: UInt8 { 3 }
+    private static var staleItemMark: UInt8 { 4 }
 
     package var tags: [TagID]
     /// When the value was current: an invalidation of a tag at or after this stamp ends the entry.
@@ -61,14 +65,21 @@ package struct EntryLabel: Hashable, Sendable {
         guard let offset = Self.endOffset(in: bytes) else { return }
         let end = WallTime(milliseconds: Self.word(at: offset, in: bytes))
         let holder = OriginTag(rawValue: UInt32(Self.word(at: offset + 4, in: bytes) >> 32))
-        guard end.milliseconds > 0 else { return }
-        mark = bytes[1] == Self.leaseMark ? .lease(holder: holder, end: end) : .absence(end: end)
+        if bytes[1] >= Self.itemMark {
+            mark = .item(
+                ItemMark(
+                    writeStamp: HybridTimestamp(packed: Self.word(at: offset + 12, in: bytes)),
+                    isStale: bytes[1] == Self.staleItemMark,
+                    lease: end.milliseconds > 0 ? ItemMark.Lease(holder: holder, end: end) : nil))
+        } else if end.milliseconds > 0 {
+            mark = bytes[1] == Self.leaseMark ? .lease(holder: holder, end: end) : .absence(end: end)
+        }
     }
 
     /// The label as it is stored and sent.
     package var bytes: [UInt8] {
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(Self.tagOffset + 8 * tags.count + Self.markByteCount)
+        bytes.reserveCapacity(Self.tagOffset + 8 * tags.count + Self.byteCount(ofMark: Self.itemMark))
         func append(_ word: UInt64, byteCount: Int = 8) {
             for index in 0..<byteCount { bytes.append(UInt8(truncatingIfNeeded: word >> UInt64(8 * index))) }
         }
@@ -77,6 +88,11 @@ package struct EntryLabel: Hashable, Sendable {
             case nil: (0, 0, 0)
             case .lease(let holder, let end): (Self.leaseMark, end.milliseconds, holder.rawValue)
             case .absence(let end): (Self.absenceMark, end.milliseconds, 0)
+            case .item(let item):
+                (
+                    item.isStale ? Self.staleItemMark : Self.itemMark, item.lease?.end.milliseconds ?? 0,
+                    item.lease?.holder.rawValue ?? 0
+                )
             }
         bytes += [UInt8(tags.count), kind]
         append(min(staleWindow.wholeMilliseconds, WallTime.maximum.milliseconds), byteCount: 6)
@@ -85,6 +101,7 @@ package struct EntryLabel: Hashable, Sendable {
         guard mark != nil else { return bytes }
         append(end)
         append(UInt64(holder), byteCount: 4)
+        if case .item(let item) = mark { append(item.writeStamp.packed) }
         return bytes
     }
 
@@ -93,12 +110,15 @@ package struct EntryLabel: Hashable, Sendable {
     /// The length of the label that `bytes` begin with; `nil` when they are no label.
     @inline(__always)
     package static func byteCount(beginning bytes: Span<UInt8>) -> Int? {
-        guard bytes.count >= tagOffset, Int(bytes[0]) <= maximumTagCount + 1, bytes[1] <= absenceMark else {
+        guard bytes.count >= tagOffset, Int(bytes[0]) <= maximumTagCount + 1, bytes[1] <= staleItemMark else {
             return nil
         }
-        let byteCount = tagOffset &+ 8 &* Int(bytes[0]) &+ (bytes[1] == 0 ? 0 : markByteCount)
+        let byteCount = tagOffset &+ 8 &* Int(bytes[0]) &+ Self.byteCount(ofMark: bytes[1])
         return byteCount <= bytes.count ? byteCount : nil
     }
+
+    @inline(__always)
+    fileprivate static func byteCount(ofMark mark: UInt8) -> Int { mark == 0 ? 0 : mark < itemMark ? 12 : 20 }
 
     /// Until when an entry with these bytes and this expiry is kept.
     package static func end(beginning bytes: Span<UInt8>, expiringAt expiry: WallTime) -> WallTime {
@@ -112,12 +132,12 @@ package struct EntryLabel: Hashable, Sendable {
         guard let offset = endOffset(in: label) else { return staleEnd }
         let end = WallTime(milliseconds: word(at: offset, in: label)).milliseconds
         return max(
-            staleEnd, end + (label[1] == leaseMark ? leaseGraceInMilliseconds : absenceGraceInMilliseconds))
+            staleEnd, end + (label[1] == absenceMark ? absenceGraceInMilliseconds : leaseGraceInMilliseconds))
     }
 
     /// Whether a load of the entry with this label is under way.
     static func hasLease(_ label: Span<UInt8>, at now: WallTime) -> Bool {
-        guard label[1] == leaseMark, let offset = endOffset(in: label) else { return false }
+        guard label[1] != absenceMark, let offset = endOffset(in: label) else { return false }
         return now.milliseconds < word(at: offset, in: label)
     }
 
@@ -152,10 +172,13 @@ package struct EntryLabel: Hashable, Sendable {
 
     var byteCount: Int {
         @inline(__always) get {
-            let hasMark = unsafe start.load(fromByteOffset: 1, as: UInt8.self) != 0
-            return EntryLabel.tagOffset &+ 8 &* tagCount &+ (hasMark ? EntryLabel.markByteCount : 0)
+            EntryLabel.tagOffset &+ 8 &* tagCount &+ EntryLabel.byteCount(ofMark: mark)
         }
     }
+
+    var hasItemMark: Bool { @inline(__always) get { mark >= EntryLabel.itemMark } }
+
+    private var mark: UInt8 { @inline(__always) get { unsafe start.load(fromByteOffset: 1, as: UInt8.self) } }
 
     /// The length of the value when it is not compressed.
     var valueByteCount: Int {

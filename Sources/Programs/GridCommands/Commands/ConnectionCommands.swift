@@ -135,7 +135,7 @@ extension ClientState {
     /// Finds out whether the client is who it says it is.
     ///
     /// Where there are no users, the default one may give any password.
-    fileprivate func authenticate(_ name: String, _ password: [UInt8]) throws(CommandError) -> User {
+    func authenticate(_ name: String, _ password: [UInt8]) throws(CommandError) -> User {
         guard let users = facilities.users else {
             guard name == User.everybody.name else {
                 throw CommandError("WRONGPASS invalid username-password pair or user is disabled.")

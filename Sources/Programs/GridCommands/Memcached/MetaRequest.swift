@@ -1,5 +1,4 @@
 import GridDeterminism
-import GridReplication
 
 /// A command of two letters: `name key [length] flag …`, where a flag is a letter that a token may follow.
 struct MetaRequest: Sendable {
@@ -38,6 +37,11 @@ struct MetaRequest: Sendable {
 
     func has(_ letter: Unicode.Scalar) -> Bool { flags.contains { $0.letter == UInt8(ascii: letter) } }
 
+    /// Whether both flags are there, in this order.
+    func has(_ first: Unicode.Scalar, before second: Unicode.Scalar) -> Bool {
+        flags.drop { $0.letter != UInt8(ascii: first) }.contains { $0.letter == UInt8(ascii: second) }
+    }
+
     /// The text behind a flag; `nil` without the flag.
     func text(_ letter: Unicode.Scalar) -> String? {
         flags.first { $0.letter == UInt8(ascii: letter) }.map { String(decoding: $0.token, as: UTF8.self) }
@@ -53,28 +57,21 @@ struct MetaRequest: Sendable {
     }
 
     /// What the client wants to be told, in the order in which it asked.
-    func answers(about entry: FoundEntry?, at now: WallTime) -> String {
-        let item = entry?.item
+    func answers(about held: HeldItem?, at now: WallTime) -> String {
+        let item = held?.item
         return flags.map { flag in
             let token = String(decoding: flag.token, as: UTF8.self)
             return switch flag.letter {
             case UInt8(ascii: "O"): " O\(token)"
             case UInt8(ascii: "k"):
                 " k\(String(decoding: sentKey, as: UTF8.self))" + (has("b") ? " b" : "")
-            case UInt8(ascii: "c"): entry.map { " c\($0.casUnique)" } ?? ""
+            case UInt8(ascii: "c"): held.map { " c\($0.token)" } ?? ""
             case UInt8(ascii: "f"): item.map { " f\($0.flags)" } ?? ""
             case UInt8(ascii: "s"): item.map { " s\($0.data.count)" } ?? ""
-            case UInt8(ascii: "t"): entry.map { " t\($0.secondsToLive(at: now))" } ?? ""
+            case UInt8(ascii: "t"): held.map { " t\($0.secondsToLive(at: now))" } ?? ""
             default: ""
             }
         }.joined()
-    }
-}
-
-extension FoundEntry {
-    /// −1 when the entry does not expire.
-    func secondsToLive(at now: WallTime) -> Int64 {
-        expiry.map { $0.elapsed(since: now).components.seconds } ?? -1
     }
 }
 

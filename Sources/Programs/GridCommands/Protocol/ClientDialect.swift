@@ -1,6 +1,6 @@
 /// The protocol that the clients of a port speak.
 package enum ClientDialect: Hashable, Sendable {
     case redis
-    /// That of memcached, in text.
+    /// Those of memcached: text or binary, as the first byte of a connection tells.
     case memcached
 }

@@ -30,6 +30,9 @@ package struct RESPParser: Sendable {
     /// It is valid until the next call of ``nextRequest()`` or ``receive(_:)``.
     package internal(set) var request = RESPRequest()
 
+    /// Reads the stream instead if that is in the binary protocol of memcached.
+    private(set) var binary = BinaryFramer()
+
     private var state: State = .betweenRequests
     /// Whether the request that was found is to be found once more.
     private(set) var holdsRequest = false
@@ -51,7 +54,7 @@ package struct RESPParser: Sendable {
     /// Whether a part of a request has arrived, and not the rest.
     var isWithinRequest: Bool {
         switch state {
-        case .betweenRequests: bufferedByteCount > 0
+        case .betweenRequests: bufferedByteCount > 0 || binary.isDiscarding
         case .inArguments, .discarding: true
         case .complete, .failed: false
         }
@@ -125,7 +128,12 @@ package struct RESPParser: Sendable {
         case .betweenRequests:
             guard position < request.buffer.count else { return false }
             guard request.buffer[position] == UInt8(ascii: "*"), dialect == .redis else {
-                return try readInlineRequest()
+                guard dialect == .memcached, binary.takes(request.buffer[position]) else {
+                    return try readInlineRequest()
+                }
+                guard binary.read(&request, at: &position, within: limits) else { return false }
+                state = .complete
+                return true
             }
             return try readArgumentCount()
         case .inArguments(let remaining, let byteCount):

@@ -6,27 +6,22 @@ extension ClientState {
     mutating func write(_ error: CommandError) {
         switch configuration.dialect {
         case .redis: reply.writeError(error.message)
-        case .memcached:
-            reply.noteError(error.message)
-            writeLine(error.memcachedLine)
+        case .memcached: writeToMemcachedClient(error)
         }
     }
 
     /// Writes what the server has answered.
     mutating func write(_ answer: AdministrativeAnswer) {
         if answer == .done { return writeOkay() }
-        guard configuration.dialect == .memcached, case .settings(let statistics) = answer else {
-            return answer.write(to: &reply)
-        }
-        for figure in statistics { writeLine("STAT \(figure.name) \(figure.value)") }
-        writeLine("END")
+        guard configuration.dialect == .memcached else { return answer.write(to: &reply) }
+        writeToMemcachedClient(answer)
     }
 
     /// Writes that something was done that has no other result.
     mutating func writeOkay() {
         switch configuration.dialect {
         case .redis: reply.writeOkay()
-        case .memcached: writeLine("OK")
+        case .memcached: if let binaryFrame { binaryFrame.writeSuccess(to: &reply) } else { writeLine("OK") }
         }
     }
 

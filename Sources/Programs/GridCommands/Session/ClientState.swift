@@ -30,6 +30,8 @@ struct ClientState: Sendable {
     var latestCommand = CommandPlace()
     /// Whether the client wants no reply to the command in progress, which only those of memcached can say.
     var isSilent = false
+    /// The header of the command in progress, if the client speaks the binary protocol of memcached.
+    var binaryFrame: BinaryFrame?
     /// How many of the next commands have no reply.
     var mutedCommandCount = 0
     /// When the command in progress began.

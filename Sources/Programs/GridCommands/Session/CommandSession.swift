@@ -252,7 +252,7 @@ package struct CommandSession: ~Copyable {
             if client.mutedCommandCount < .max { client.mutedCommandCount -= 1 }
             client.reply.mute()
         }
-        client.isSilent = false
+        (client.isSilent, client.binaryFrame) = (false, parser.binary.frame)
         if parser.request.refusal == nil, parser.request.isHTTP {
             phase = .aborted
             return .abort
@@ -297,6 +297,9 @@ package struct CommandSession: ~Copyable {
     private mutating func handler() throws(CommandError) -> CommandHandler {
         do throws(CommandError) {
             if let refusal = parser.request.refusal { throw CommandError(refusal) }
+            if client.configuration.dialect == .memcached {
+                return try memcachedHandler(of: parser.request, for: &client)
+            }
             guard client.isRestricted else {
                 return try table.handler(of: parser.request, noting: &client.latestCommand)
             }

@@ -78,13 +78,13 @@ package final class KeyEvents: Sendable {
     }
 
     private func note(_ update: EntryUpdate, _ result: UpdateResult) {
-        guard let version = result.version else { return }
+        guard let version = result.version, !update.claimsLease else { return }
         let name = update.key
         if case .at(let expiry) = update.expiry, expiry <= version.timestamp.wall {
             return add("del", .generic, name.span)
         }
         switch update.value {
-        case .store: add("set", .string, name.span)
+        case .store: if !update.keepsWriteStamp { add("set", .string, name.span) }
         case .delete: if update.condition != .ifAbsent { add("del", .generic, name.span) }
         case .keep:
             if update.expiry == .never,

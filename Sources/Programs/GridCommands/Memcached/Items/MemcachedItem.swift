@@ -1,6 +1,3 @@
-import GridReplication
-import GridVersioning
-
 /// A value as clients of memcached see it: bytes with a number that only they understand.
 ///
 /// A number other than 0 is kept in front of the bytes, behind a mark. So what such a client stores without one is what clients of the
@@ -30,11 +27,11 @@ struct MemcachedItem: Hashable, Sendable {
         guard flags != 0 || data.starts(with: Self.mark) else { return data }
         return Self.mark + (0..<4).map { UInt8(truncatingIfNeeded: flags >> (24 - 8 * $0)) } + data
     }
-}
 
-extension FoundEntry {
-    /// The number by which clients of memcached tell versions apart.
-    var casUnique: UInt64 { version.timestamp.packed }
-
-    var item: MemcachedItem { MemcachedItem(value) }
+    /// The item with another number, which wraps around at the top and stops at 0.
+    func adding(_ amount: UInt64, isIncrement: Bool) throws(CommandError) -> MemcachedItem {
+        guard let number = UInt64(String(decoding: data, as: UTF8.self)) else { throw .itemNotNumeric }
+        let sum = isIncrement ? number &+ amount : number > amount ? number - amount : 0
+        return MemcachedItem(flags: flags, data: Array("\(sum)".utf8))
+    }
 }

@@ -1,0 +1,115 @@
+import GridDeterminism
+import GridNode
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// A change that depends on the item that is there: the primary is asked for it, and changes it if it is still the same.
+struct ItemEdit: Sendable {
+    /// How often others may change the item in between.
+    private static let maximumAttemptCount = 100
+
+    /// What is to be done with an item.
+    enum Decision: Sendable {
+        case leave(ItemOutcome)
+        case store([UInt8], expiry: EntryUpdate.ExpiryChange, mark: ItemMark? = nil)
+        /// Give it another expiry.
+        case keep(expiry: EntryUpdate.ExpiryChange)
+        case delete
+    }
+
+    let key: [UInt8]
+    /// Whether a lease on a key without a live value counts as an item.
+    var seesLeases = false
+    /// Decides with the entry, if there is one. It is asked again when others were faster, with the entry that they replaced.
+    let decide:
+        @Sendable (_ entry: FoundEntry?, _ replaced: FoundEntry?, ClientState) throws(CommandError) ->
+            Decision
+
+    func begin(_ client: ClientState, then finish: @escaping ItemContinuation) -> CommandOutcome {
+        attempt(1, after: nil, client, finish)
+    }
+
+    private func attempt(
+        _ number: Int, after replaced: FoundEntry?, _ client: ClientState,
+        _ finish: @escaping ItemContinuation
+    ) -> CommandOutcome {
+        .proceed([look(client)]) { answers, client throws(CommandError) in
+            let entry = try self.entry(in: answers[0], client)
+            let decision = try decide(entry, replaced, client)
+            if case .leave(let outcome) = decision { return try finish(outcome, &client) }
+            let update = update(for: decision, of: entry, at: client.now)
+            return .proceed([client.change(update)]) { answers, client throws(CommandError) in
+                if let version = answers[0].update.version {
+                    return try finish(.done(decision.item(replacing: entry, as: version)), &client)
+                }
+                guard number < Self.maximumAttemptCount else { throw .itemContended }
+                return attempt(number + 1, after: entry, client, finish)
+            }
+        }
+    }
+
+    private func look(_ client: ClientState) -> CacheRequest {
+        seesLeases && client.mayMarkItems
+            ? .update(LeaseClaim.look(at: key), concern: .one)
+            : client.decide(SlotTransaction(steps: [.read(key: key)]))
+    }
+
+    private func entry(in answer: CacheAnswer, _ client: ClientState) throws(CommandError) -> FoundEntry? {
+        if case .updated(let result) = answer {
+            guard let entry = result.previous else { return nil }
+            let isItem =
+                entry.standing(at: client.now) == .fresh || HeldItem(entry, for: client).lease == .taken
+            return isItem ? entry : nil
+        }
+        let steps = answer.steps ?? []
+        if let error = CommandError(failuresOf: steps, isUpdate: false) { throw error }
+        return steps.first?.entry
+    }
+
+    private func update(for decision: Decision, of entry: FoundEntry?, at now: WallTime) -> EntryUpdate {
+        let condition = entry.map { EntryUpdate.Condition.ifVersion($0.version) } ?? .ifAbsent
+        let isOnlyLeased = entry.map { $0.label != nil && $0.standing(at: now) != .fresh } ?? false
+        var update: EntryUpdate
+        switch decision {
+        case .leave:
+            preconditionFailure("an item that is left needs no update")
+        case .store(let value, let expiry, nil) where !isOnlyLeased:
+            update = EntryUpdate(key: key, condition: condition, value: .store(value), expiry: expiry)
+        case .store(let value, let expiry, let mark):
+            var label = entry?.parsedLabel ?? EntryLabel(tags: [])
+            label.mark = mark.map { .item($0) }
+            update = EntryUpdate(key: key, condition: condition, value: value, behind: label, expiry: expiry)
+        case .keep(let expiry):
+            return EntryUpdate(key: key, condition: condition, value: .keep, expiry: expiry)
+        case .delete:
+            update = EntryUpdate(key: key, condition: condition, value: .delete)
+        }
+        if isOnlyLeased { update.labelling = .leasing }
+        return update
+    }
+}
+
+extension ItemEdit.Decision {
+    /// The item that the decision has made.
+    fileprivate func item(replacing entry: FoundEntry?, as version: Version) -> HeldItem? {
+        func item(_ value: [UInt8], _ expiry: EntryUpdate.ExpiryChange, _ mark: ItemMark?) -> HeldItem {
+            let stamp = mark.flatMap { $0.writeStamp == .zero ? nil : $0.writeStamp } ?? version.timestamp
+            return HeldItem(
+                item: MemcachedItem(value), token: stamp.packed, expiry: expiry.applied(to: entry),
+                isStale: mark?.isStale ?? false, lease: mark?.lease == nil ? .none : .taken)
+        }
+        switch self {
+        case .store(let value, let expiry, let mark):
+            return item(value, expiry, mark)
+        case .keep(let expiry):
+            guard let entry else { return nil }
+            guard case .item(let mark) = entry.parsedLabel?.mark else {
+                return item(entry.value, expiry, nil)
+            }
+            return item(entry.value, expiry, ItemMark(writeStamp: mark.writeStamp, isStale: mark.isStale))
+        case .leave, .delete:
+            return nil
+        }
+    }
+}
