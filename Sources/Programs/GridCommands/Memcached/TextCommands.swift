@@ -24,7 +24,7 @@ private let textCommands: [CommandSpecification] = [
     .init("decr", arity: -3, .writes, keys: .one, addToItem),
     .init("touch", arity: -3, .writes, keys: .one, touchItem),
     .init("flush_all", arity: -1, .writes, [], deleteItems),
-    .init("version", arity: 1, [], [], tellVersion),
+    .init("version", arity: -1, [], [], tellVersion),
     .init("verbosity", arity: -2, [], [], acceptVerbosity),
     .init("stats", arity: -1, [], [], tellStatistics),
     .init("quit", arity: -1, [], [], endConnection),
@@ -176,7 +176,11 @@ private func tellVersion(_ request: RESPRequest, _ client: inout ClientState) ->
     return .replied
 }
 
-private func acceptVerbosity(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
+/// `verbosity level [noreply]`.
+private func acceptVerbosity(
+    _ request: RESPRequest, _ client: inout ClientState
+) throws(CommandError) -> CommandOutcome {
+    guard request.count <= 3 else { throw .wrongArgumentCount(of: "verbosity") }
     heed(request, at: request.count - 1, &client)
     client.writeLine("OK")
     return .replied
