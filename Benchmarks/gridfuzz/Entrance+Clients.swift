@@ -10,19 +10,30 @@ final class ClientHost {
     private let replica = Founder().servingReplica()
     private let tally: CommandTally
     private var configuration = SessionConfiguration()
+    /// The lines of a users file.
+    private let users: String?
 
-    init(_ dialect: ClientDialect) {
+    init(_ dialect: ClientDialect, users: String? = nil) {
         tally = CommandTally(for: dialect)
         configuration.dialect = dialect
+        self.users = users
     }
 
     /// Has a session answer a client that sends `bytes` and nothing else, and forgets what it has stored.
-    func serve(_ bytes: Span<UInt8>) {
+    ///
+    /// - Returns: the replies that were not yet delivered when the session had no more to do.
+    @discardableResult
+    func serve(_ bytes: Span<UInt8>) -> [UInt8] {
         let now = Founder.now.wall
         let connection = ClientConnection(id: 1, remoteAddress: "a:1", localAddress: "b:1", openedAt: now)
-        var session = CommandSession(connection: connection, configuration: configuration, tally: tally)
+        // A directory remembers wrong passwords, so each client gets its own. The lines are valid.
+        let facilities = ClientFacilities(
+            users: users.flatMap { try? UserDirectory($0) },
+            replica: configuration.dialect == .memcached ? replica : nil)
+        var session = CommandSession(
+            connection: connection, configuration: configuration, facilities: facilities, tally: tally)
         defer { if replica.store.liveEntryCount > 0 { replica.store.removeAll() } }
-        if session.receive(bytes, at: now, using: replica) { return }
+        if session.receive(bytes, at: now, using: replica) { return session.takeOutput() }
         while true {
             switch session.next(at: now, using: replica) {
             case .perform(let request): session.resume(with: answer(request))
@@ -32,7 +43,7 @@ final class ClientHost {
             case .administer: session.resume(with: AdministrativeAnswer.done)
             case .resubscribe, .track, .monitor: break
             case .deliverOutput: _ = session.takeOutput()
-            case .postpone, .needsInput, .close, .abort: return
+            case .postpone, .needsInput, .close, .abort: return session.takeOutput()
             }
         }
     }

@@ -27,6 +27,8 @@ enum Entrance: String, CaseIterable {
     case lua
     /// What clients of memcached ask.
     case memcached
+    /// The same in its binary protocol.
+    case binary
     /// The first words of an encrypted connection.
     case tls
     #if QUIC
@@ -61,6 +63,9 @@ enum Entrance: String, CaseIterable {
         case .redis, .memcached:
             let host = ClientHost(self == .redis ? .redis : .memcached)
             return { host.serve($0) }
+        case .binary:
+            let hosts = [ClientHost(.memcached), ClientHost(.memcached, users: "user a on >b ~a* +@all")]
+            return { serveBinaryFrames($0, at: hosts) }
         case .lua:
             let host = ClientHost(.redis)
             return { script in
