@@ -62,6 +62,10 @@ class Node:
     def memcached(self) -> MemcachedClient:
         return MemcachedClient(self._endpoint("memcached.listening"))
 
+    def port(self, protocol: str) -> int:
+        """Where clients of `resp`, `memcached` or `http` connect."""
+        return self._endpoint(f"{protocol}.listening")[1]
+
     def get(self, path: str) -> tuple[int, str]:
         connection = http.client.HTTPConnection(*self._endpoint("http.listening"), timeout=30)
         try:
