@@ -78,6 +78,18 @@ struct MemcachedLeaseTests {
         #expect(client.ask("mg a v T200", "mg a v t") == "VA 1|2|VA 1 t70|3")
     }
 
+    @Test(
+        "A touched item that is live by the primary's clock keeps its data, whatever the client's node thinks"
+    )
+    func skewedClock() {
+        client.ask("set a 0 0 1", "x", "touch a 10")
+        let start = client.now
+
+        client.now = start + .seconds(10)
+        client.interference = { [unowned client] _ in client.now = start }
+        #expect(client.ask("append a 0 0 1", "y", "get a") == "STORED|VALUE a 0 2|xy|END")
+    }
+
     @Test("An item without room for a mark is still touched, and deleted instead of marked as stale")
     func longestItem() {
         client.ask("set a 0 0 1024", String(repeating: "x", count: 1_024))

@@ -16,7 +16,9 @@ package struct ItemMark: Hashable, Sendable {
 
     /// The stamp of the write that stored the value, which is its CAS token; zero for the stamp of the entry's version.
     package var writeStamp: HybridTimestamp
-    /// Whether the value is known to be out of date. It is served all the same.
+    /// Whether the value is known to be out of date.
+    ///
+    /// It is served all the same.
     package var isStale: Bool
     package var lease: Lease?
 

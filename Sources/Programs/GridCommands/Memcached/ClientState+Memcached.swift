@@ -4,7 +4,9 @@ import GridNode
 import GridReplication
 import GridStore
 
-/// The version of memcached that clients are told. They enable features by it, and libmemcached refuses a major version of 0.
+/// The version of memcached that clients are told.
+///
+/// They enable features by it, and libmemcached refuses a major version of 0.
 let advertisedMemcachedVersion = "1.6.18"
 
 /// What clients of the memcached protocols are told.

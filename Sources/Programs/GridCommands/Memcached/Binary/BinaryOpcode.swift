@@ -50,7 +50,9 @@ struct BinaryOpcode: Hashable, Sendable {
 }
 
 extension BinaryOpcode.Command {
-    /// The name of the text command that does the same. What follows `auth` is kept out of logs.
+    /// The name of the text command that does the same.
+    ///
+    /// What follows `auth` is kept out of logs.
     var name: String {
         switch self {
         case .get: "get"

@@ -40,7 +40,7 @@ extension HeldItem {
         switch entry.standing(at: client.now) {
         case .fresh: isStale = mark.isStale
         case .stale: (isStale, expiry) = (true, client.now + (rest ?? .zero))
-        case .absent, .wasAbsent, .nothing: (item.data, expiry) = ([], client.now + (rest ?? .zero))
+        case .absent, .wasAbsent, .nothing: expiry = client.now + (rest ?? .zero)
         }
     }
 }

@@ -3,7 +3,9 @@ import GridNode
 import GridReplication
 import GridStore
 
-/// Deletes an item, or marks it as stale. Either ends a lease, and outdates its token.
+/// Deletes an item, or marks it as stale.
+///
+/// Either ends a lease, and outdates its token.
 struct ItemDeletion: Sendable {
     let key: [UInt8]
     /// The CAS token that the item must have.

@@ -21,7 +21,9 @@ struct ItemEdit: Sendable {
     let key: [UInt8]
     /// Whether a lease on a key without a live value counts as an item.
     var seesLeases = false
-    /// Decides with the entry, if there is one. It is asked again when others were faster, with the entry that they replaced.
+    /// Decides with the entry, if there is one.
+    ///
+    /// It is asked again when others were faster, with the entry that they replaced.
     let decide:
         @Sendable (_ entry: FoundEntry?, _ replaced: FoundEntry?, ClientState) throws(CommandError) ->
             Decision
@@ -38,7 +40,7 @@ struct ItemEdit: Sendable {
             let entry = try self.entry(in: answers[0], client)
             let decision = try decide(entry, replaced, client)
             if case .leave(let outcome) = decision { return try finish(outcome, &client) }
-            let update = update(for: decision, of: entry, at: client.now)
+            let update = update(for: decision, of: entry, client)
             return .proceed([client.change(update)]) { answers, client throws(CommandError) in
                 if let version = answers[0].update.version {
                     return try finish(.done(decision.item(replacing: entry, as: version)), &client)
@@ -67,14 +69,15 @@ struct ItemEdit: Sendable {
         return steps.first?.entry
     }
 
-    private func update(for decision: Decision, of entry: FoundEntry?, at now: WallTime) -> EntryUpdate {
+    private func update(for decision: Decision, of entry: FoundEntry?, _ client: ClientState) -> EntryUpdate {
         let condition = entry.map { EntryUpdate.Condition.ifVersion($0.version) } ?? .ifAbsent
-        let isOnlyLeased = entry.map { $0.label != nil && $0.standing(at: now) != .fresh } ?? false
+        // By the primary's clock a label may be all that keeps the entry, and then only a loader's update finds it.
+        let mayBeKept = seesLeases && entry?.label != nil && client.mayMarkItems
         var update: EntryUpdate
         switch decision {
         case .leave:
             preconditionFailure("an item that is left needs no update")
-        case .store(let value, let expiry, nil) where !isOnlyLeased:
+        case .store(let value, let expiry, nil) where !mayBeKept:
             update = EntryUpdate(key: key, condition: condition, value: .store(value), expiry: expiry)
         case .store(let value, let expiry, let mark):
             var label = entry?.parsedLabel ?? EntryLabel(tags: [])
@@ -85,7 +88,7 @@ struct ItemEdit: Sendable {
         case .delete:
             update = EntryUpdate(key: key, condition: condition, value: .delete)
         }
-        if isOnlyLeased { update.labelling = .leasing }
+        if mayBeKept { update.labelling = .leasing }
         return update
     }
 }

@@ -77,6 +77,8 @@ struct ItemFetch: Sendable {
             guard let entry else { throw .itemContended }
             var held = HeldItem(entry, for: client)
             if case .busy = step { held.lease = .taken }
+            // A lease may outlast the value under it.
+            if !entry.standing(at: client.now).hasValue { held.item = MemcachedItem([]) }
             return try finish(.done(held), &client)
         case .granted(let lease):
             let placeholder = HeldItem(

@@ -38,7 +38,9 @@ struct ItemStorage: Sendable {
         }
     }
 
-    /// Refuses an item that is too long. What it was to replace is out of date, and is deleted.
+    /// Refuses an item that is too long.
+    ///
+    /// What it was to replace is out of date, and is deleted.
     static func refuse(replacing key: [UInt8], _ client: ClientState) -> CommandOutcome {
         let deletion = EntryUpdate(key: key, condition: .ifPresent, value: .delete)
         return .proceed([client.change(deletion)]) { _, _ throws(CommandError) in throw .itemTooLong }
