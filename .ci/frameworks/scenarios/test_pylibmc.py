@@ -40,7 +40,8 @@ def test_counters_and_cas_lose_no_update() -> None:
     def add(client: pylibmc.Client) -> list[int]:
         stored = 0
         for _ in range(5000):
-            value, token = client.gets("list")
+            # With several threads, pylibmc 1.6.3 sometimes misses a key that `gets` is given as `str`.
+            value, token = client.gets(b"list")
             client.touch("list", 100)
             stored += client.cas("list", [*value, 0], token)
             if stored == 20:
