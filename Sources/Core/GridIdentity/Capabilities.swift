@@ -30,13 +30,14 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let ownsNothing = Capabilities(rawValue: 256)
     /// Questions about snapshots.
     package static let snapshots = Capabilities(rawValue: 512)
-
+    /// Labels with the marks of memcached items.
+    package static let itemMarks = Capabilities(rawValue: 4_096)
     /// The selection of keyspace notifications as a setting that members share.
     package static let sharedKeyEvents = Capabilities(rawValue: 8_192)
 
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .bundles, .deltas, .labels,
-        .snapshots, .sharedKeyEvents,
+        .snapshots, .itemMarks, .sharedKeyEvents,
     ]
 }
