@@ -214,3 +214,6 @@ runs:
   - scenario: Simulator/regressions/random-190483.json
     seed: 190483
     cause: a new owner kept the entry that it carried for a read repair, without observing its stamp
+  - scenario: Simulator/regressions/random-195584.json
+    seed: 195584
+    cause: an owner forgot an expired write of a node that had started apart, before a former owner had offered its older copy

@@ -7,13 +7,11 @@ extension ShardedStore {
     ///
     /// It looks at up to `budget` entries, and gives up to 16 MiB back to the system, so it is brief. An expired value leaves a
     /// tombstone until the grace period of its version has passed, or ``forgetDeletions(upTo:)`` says that it is needed no more.
-    /// This sweep leaves tombstones for `extra` longer than the grace period.
     ///
     /// - Precondition: `budget` is positive.
-    package func sweep(budget: Int, at now: WallTime, extendingGraceBy extra: Duration = .zero) -> SweepResult
-    {
+    package func sweep(budget: Int, at now: WallTime) -> SweepResult {
         precondition(budget > 0, "a sweep of \(budget) entries")
-        return sweeper.sweep(self, budget: budget, at: now, extendingGraceBy: extra)
+        return sweeper.sweep(self, budget: budget, at: now)
     }
 
     /// Takes note that nothing older than what was written up to `stamp` can come from anywhere any more.
@@ -26,7 +24,7 @@ extension ShardedStore {
 
     /// Whether a tombstone that superseded this version may be gone.
     package func mayHaveForgottenDeletion(of version: Version, at now: WallTime) -> Bool {
-        shared.horizon.isPastGrace(version, at: now)
+        version.timestamp.packed <= shared.horizon.everForgottenStamp(at: now)
     }
 
     /// Keeps tombstones later than `stamp` beyond their grace period, until ``forgetDeletions(upTo:)`` names them.
@@ -38,6 +36,9 @@ extension ShardedStore {
 
     /// Keeps every tombstone while that `isNeeded`, because entries of any age may still be merged.
     package func keepAllDeletions(_ isNeeded: Bool) { shared.horizon.suspend(isNeeded) }
+
+    /// Keeps tombstones for five grace periods, whatever was agreed, while former owners have yet to offer what they hold.
+    package func awaitOffers(_ awaits: Bool) { shared.horizon.awaitOffers(awaits) }
 
     /// Forgets every entry, tombstones included, and gives the memory back.
     package func removeAll() {

@@ -124,7 +124,7 @@ struct ExpirySweepTests {
 
             let hasMore = [4, 100].enumerated().map { index, budget in
                 sweep.sweep(
-                    budget: budget, at: start + .seconds(2), extendingGraceBy: .zero, result: &results[index],
+                    budget: budget, at: start + .seconds(2), result: &results[index],
                     &evictor, &table)
             }
 
@@ -177,7 +177,7 @@ struct StoreComponentTests {
         let sweeper = StoreSweeper()
 
         let results = [60, 1_000].map {
-            sweeper.sweep(store, budget: $0, at: start + .seconds(2), extendingGraceBy: .zero)
+            sweeper.sweep(store, budget: $0, at: start + .seconds(2))
         }
 
         #expect(results.map(\.didCompleteRound) == [false, true])

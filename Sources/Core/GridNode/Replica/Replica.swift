@@ -115,10 +115,8 @@ package final class Replica: Sendable {
         primacy.endHolds(at: now.instant)
         // Before it takes part, a node does not know what time it is for others.
         let wall = ownership.localIndex == nil ? now.wall : followClock(at: now)
-        let awaitsOffers = !slots.isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed)
-        let result = store.sweep(
-            budget: budget, at: wall,
-            extendingGraceBy: awaitsOffers ? store.configuration.tombstoneGracePeriod * 4 : .zero)
+        store.awaitOffers(!slots.isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed))
+        let result = store.sweep(budget: budget, at: wall)
         if result.didCompleteRound {
             hotCache.removeOldCopies(at: now.wall)
             watchedAbsences.expire(at: wall)
@@ -137,7 +135,10 @@ package final class Replica: Sendable {
     /// Keeps tombstones five times as long until `end`: former owners have yet to offer what they hold, and may not know of them.
     ///
     /// A tombstone can arrive when it is older than its grace period already, from an owner that kept it for this node.
-    func awaitOffers(until end: Instant) { offersEnd.store(end.nanoseconds, ordering: .relaxed) }
+    func awaitOffers(until end: Instant) {
+        offersEnd.store(end.nanoseconds, ordering: .relaxed)
+        store.awaitOffers(!slots.isAlone)
+    }
 
     /// Lets stamps follow the wall clock as far as it is believed; returns what time it is.
     @discardableResult

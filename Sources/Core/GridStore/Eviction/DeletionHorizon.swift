@@ -9,6 +9,7 @@ final class DeletionHorizon: Sendable {
     private let packedStamp = Atomic<UInt64>(0)
     private let packedAgingLimit = Atomic<UInt64>(.max)
     private let isSuspended = Atomic(false)
+    private let isAwaitingOffers = Atomic(false)
     private let gracePeriodInMilliseconds: UInt64
 
     init(gracePeriod: Duration) { gracePeriodInMilliseconds = gracePeriod.wholeMilliseconds }
@@ -22,15 +23,29 @@ final class DeletionHorizon: Sendable {
     /// While it is suspended, nothing is forgotten.
     func suspend(_ suspends: Bool) { isSuspended.store(suspends, ordering: .relaxed) }
 
+    /// While former owners have yet to offer what they hold, deletions are kept for five grace periods, whatever was agreed.
+    ///
+    /// A node that has been apart brings writes from before the agreed stamp, and older copies of their keys may still come.
+    func awaitOffers(_ awaits: Bool) { isAwaitingOffers.store(awaits, ordering: .relaxed) }
+
     func advance(to stamp: HybridTimestamp) { packedStamp.max(stamp.packed, ordering: .relaxed) }
 
     /// The latest stamp, packed, whose deletion is old enough at `now` to be forgotten.
     func forgottenStamp(at now: WallTime) -> UInt64 {
+        isAwaitingOffers.load(ordering: .relaxed)
+            ? stamp(agreed: 0, orOlderThan: 5 * gracePeriodInMilliseconds, at: now) : everForgottenStamp(at: now)
+    }
+
+    /// The same, or what may have been forgotten before offers were awaited.
+    func everForgottenStamp(at now: WallTime) -> UInt64 {
+        stamp(agreed: packedStamp.load(ordering: .relaxed), orOlderThan: gracePeriodInMilliseconds, at: now)
+    }
+
+    private func stamp(agreed stamp: UInt64, orOlderThan milliseconds: UInt64, at now: WallTime) -> UInt64 {
         if PlantedDefect.earlyTombstoneCollection.isPlanted { return .max }
         guard !isSuspended.load(ordering: .relaxed) else { return 0 }
-        let stamp = packedStamp.load(ordering: .relaxed)
-        guard now.milliseconds >= gracePeriodInMilliseconds else { return stamp }
-        let wall = now.milliseconds - gracePeriodInMilliseconds
+        guard now.milliseconds >= milliseconds else { return stamp }
+        let wall = now.milliseconds - milliseconds
         return max(stamp, min(agingLimit, wall << 16 | 0xFFFF))
     }
 

@@ -12,14 +12,14 @@ struct ExpirySweep {
     /// Looks at entries from where the last call stopped until the result counts `budget` of them; returns
     /// `false` when the end of the shard was reached.
     mutating func sweep(
-        budget: Int, at now: WallTime, extendingGraceBy extra: Duration, result: inout SweepResult,
+        budget: Int, at now: WallTime, result: inout SweepResult,
         _ evictor: inout Evictor, _ table: inout EntryTable
     ) -> Bool {
         defer { table.reclaimAll() }
         evictor.noteSweep(at: now)
         guard evictor.sweepFlushed(budget: budget, result: &result, &table) else { return true }
         let bounds = PageEnds(
-            expiry: now.milliseconds, deletion: table.shared.horizon.forgottenStamp(at: now - extra))
+            expiry: now.milliseconds, deletion: table.shared.horizon.forgottenStamp(at: now))
         while result.visitedCount < budget {
             if position.placeIndex == 0 {
                 let next = table.arena.firstPage(from: position.pageNumber) { $0.ends.isReached(by: bounds) }

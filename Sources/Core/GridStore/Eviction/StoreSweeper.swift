@@ -6,13 +6,13 @@ struct StoreSweeper: ~Copyable, Sendable {
     private let shardIndex = Locked(0)
 
     func sweep(
-        _ store: ShardedStore, budget: Int, at now: WallTime, extendingGraceBy extra: Duration
+        _ store: ShardedStore, budget: Int, at now: WallTime
     ) -> SweepResult {
         var result = SweepResult()
         shardIndex.withLock { index in
             while result.visitedCount < budget, !result.didCompleteRound {
                 let hasMore = store.shards[index].withLock {
-                    $0.sweep(budget: budget, at: now, extendingGraceBy: extra, result: &result)
+                    $0.sweep(budget: budget, at: now, result: &result)
                 }
                 if hasMore { continue }
                 index = (index + 1) % store.shards.count

@@ -325,13 +325,13 @@ struct Shard: ~Copyable {
 
     /// Goes on with the sweep; returns `false` at the end of the shard, which then gives back what it does not use.
     mutating func sweep(
-        budget: Int, at now: WallTime, extendingGraceBy extra: Duration, result: inout SweepResult
+        budget: Int, at now: WallTime, result: inout SweepResult
     ) -> Bool {
         guard invalidations.sweep(budget: budget, at: now, result: &result, &evictor, &table) else {
             return true
         }
         let hasMore = expiry.sweep(
-            budget: budget, at: now, extendingGraceBy: extra, result: &result, &evictor, &table)
+            budget: budget, at: now, result: &result, &evictor, &table)
         if hasMore { return true }
         expiry = ExpirySweep()
         table.releaseMemory()
