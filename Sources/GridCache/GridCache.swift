@@ -6,6 +6,7 @@ internal import GridLink
 package import GridNode
 internal import GridReplication
 internal import GridRuntime
+internal import GridStore
 internal import GridVersioning
 
 /// A member of a cache cluster, inside your own process.
@@ -166,16 +167,17 @@ public final class GridCache: Sendable {
     public func get(
         _ key: some CacheBytes, maximumStaleness: Duration
     ) async throws(GridCacheError) -> [UInt8]? {
-        var value: [UInt8]?
+        var (value, isCollection) = ([UInt8]?.none, false)
         let wall = wall
         let visit: Replica.LocalVisit = key.withCacheBytes { bytes in
             let stamp = replica.latestStamp(before: maximumStaleness, at: wall)
             guard replica.isComplete(KeySlot(of: bytes), upTo: stamp) else { return .elsewhere }
             return replica.visitLocalEntry(forKey: bytes, replica.fingerprint(of: bytes), at: wall) {
-                found, _ in
-                value = [UInt8](copying: found)
+                found, outline in
+                (value, isCollection) = ([UInt8](copying: found), outline.kind != nil)
             }
         }
+        guard !isCollection else { throw .notAString }
         guard visit == .elsewhere else { return value }
         let request = CacheRequest.boundedRead(key: key.copiedBytes, maximumStaleness: maximumStaleness)
         return try await fetch(request)?.value
@@ -302,6 +304,7 @@ public final class GridCache: Sendable {
 
     func fetch(_ request: CacheRequest) async throws(GridCacheError) -> FoundEntry? {
         switch await perform(request) {
+        case .found(let entry) where entry.kind != nil: throw .notAString
         case .found(let entry): return entry
         case .missing: return nil
         case .failed(let failure): throw GridCacheError(failure)

@@ -51,6 +51,8 @@ public enum GridCacheError: Error, Hashable, Sendable {
     case needsUpgrade(members: [String])
     /// No snapshot was saved; the text says why. Earlier ones are unharmed.
     case snapshotFailed(String)
+    /// The key holds a hash, a set, a sorted set or a list, which only clients of the Redis protocol can read. Nothing changed.
+    case notAString
 
     init(_ failure: OperationFailure) {
         switch failure {
@@ -66,6 +68,7 @@ public enum GridCacheError: Error, Hashable, Sendable {
         case .stalenessUnproven(let holders):
             self = .stalenessUnproven(holdingBack: holders.map(\.name))
         case .outdated: self = .outdated
+        case .notAString: self = .notAString
         case .clockTooFarAhead: self = .clockTooFarAhead
         case .overloaded(let pending, let maximum): self = .overloaded(pending: pending, maximum: maximum)
         case .notReady: self = .notReady

@@ -39,6 +39,7 @@ struct EvictionCommand {
                 key.set(to: Int(number))
                 let fingerprint = store.fingerprint(of: key.bytes.span)
                 if store.visitValue(forKey: key.bytes.span, fingerprint, hasPassed: { _ in false }, { _ in })
+                    == .found
                 {
                     hitCount += 1
                 } else {

@@ -48,14 +48,14 @@ struct TearingCommand {
         let fingerprints = keys.map { store.fingerprint(of: $0.bytes.span) }
         for number in 0..<readCount {
             key = keys[number % keys.count]
-            let isFound = store.visitValue(
+            let visit = store.visitValue(
                 forKey: key.bytes.span, fingerprints[number % keys.count], hasPassed: { _ in false }
             ) {
                 if $0[0] != $0.count || $0[$0.count / 2] != $0.count || $0[$0.count - 1] != $0.count {
                     tornCount += 1
                 }
             }
-            if !isFound { missCount += 1 }
+            if visit != .found { missCount += 1 }
         }
         return (tornCount, missCount)
     }

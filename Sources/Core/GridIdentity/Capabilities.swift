@@ -30,6 +30,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let ownsNothing = Capabilities(rawValue: 256)
     /// Questions about snapshots.
     package static let snapshots = Capabilities(rawValue: 512)
+    /// Hashes, sets, sorted sets and lists, and locks for transactions over several primaries.
+    package static let collections = Capabilities(rawValue: 1_024)
     /// Labels with the marks of memcached items.
     package static let itemMarks = Capabilities(rawValue: 4_096)
     /// The selection of keyspace notifications as a setting that members share.
@@ -38,6 +40,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .bundles, .deltas, .labels,
-        .snapshots, .itemMarks, .sharedKeyEvents,
+        .snapshots, .collections, .itemMarks, .sharedKeyEvents,
     ]
 }

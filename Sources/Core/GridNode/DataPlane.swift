@@ -134,6 +134,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         invalidations.reachedDeadline(over: &rpc, at: now)
         fenceExchange.reachedDeadline(over: &rpc, at: now)
         changes.reachedDeadline(over: &rpc, at: now)
+        replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
         rpc.flush()
     }
 
@@ -228,7 +229,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
             case .orderedRead(let key, let watches):
                 (decision, concern) = (.read(key: key, isThorough: true), .one)
                 terms.watches = watches
-            case .update(let update, let asked): (decision, concern) = (.update(update), asked)
+            case .update(let update, let asked):
+                (decision, concern) = (.update(update), update.isRead ? .one : asked)
             case .transaction(let transaction, let asked):
                 (decision, concern) = (.transaction(transaction), asked)
             }
@@ -381,7 +383,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         switch decision {
         case .read: errand = Errand(id: id, task: .readThoroughly, slot: slot, key: key)
         case .update(let update):
-            guard update.labelling == .none else { return false }
+            guard update.labelling == .none,
+                !update.rule.operates || replica.collections.isOpen && !replica.waits.isAwaited(key.span)
+            else { return false }
             errand = Errand(
                 id: id, task: ownership.owns(slot) ? .updateAndCopy : .update, slot: slot, key: key,
                 rule: update.rule,
@@ -451,6 +455,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case _ where DataKind.isAnswer(kind): try receiveAnswer(message, &reader, at: now)
         default: rpc.decline(kind: kind, header, on: link, at: now)
         }
+        replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
         resumeDegradedReads(at: now)
     }
 

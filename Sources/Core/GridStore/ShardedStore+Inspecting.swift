@@ -1,5 +1,6 @@
 package import GridDeterminism
 package import GridIdentity
+package import GridVersioning
 
 /// Looking at entries as they are stored, within the lock of their shard.
 extension ShardedStore {
@@ -24,6 +25,7 @@ extension ShardedStore {
     @discardableResult
     package func visitStoredEntry(
         forKey key: Span<UInt8>, in slot: KeySlot, readAt now: WallTime? = nil,
+        extent: CollectionExtent = .whole,
         _ body: (EntryMetadata, Span<UInt8>) -> Void
     ) -> Bool {
         let fingerprint = settings.fingerprint(of: key, in: slot)
@@ -34,7 +36,7 @@ extension ShardedStore {
                 let hitCount = shard.count(outcome)
                 if outcome == .hit, HotKeys.isNoted(hitCount) { reader.noteHotKey(key, fingerprint) }
             }
-            entry?.visitPortableForm(settings.dictionary, shared.tags, body)
+            entry?.visitPortableForm(settings.dictionary, shared.tags, extent: extent, body)
             return entry != nil
         }
     }
@@ -63,6 +65,7 @@ extension ShardedStore {
     /// - Precondition: `limit` is positive.
     package func scan(
         slot: KeySlot, from cursor: ScanCursor = .start, limit: Int,
+        extent: (_ key: Span<UInt8>, Version) -> CollectionExtent = { _, _ in .whole },
         _ body: (_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>) -> Void
     ) -> ScanCursor? {
         precondition(limit > 0, "a scan of \(limit) entries")
@@ -71,7 +74,8 @@ extension ShardedStore {
             shard.directory.scan(slotIndex: slot.index, from: cursor, limit: limit, hiding: shared.fences) {
                 entry, _ in
                 // The key stays in place while the shard is locked.
-                entry.visitPortableForm(settings.dictionary, shared.tags) {
+                let extent = entry.isCollection ? extent(unsafe entry.keyBytes.span, entry.version) : .whole
+                entry.visitPortableForm(settings.dictionary, shared.tags, extent: extent) {
                     body(unsafe entry.keyBytes.span, $0, $1)
                 }
             }

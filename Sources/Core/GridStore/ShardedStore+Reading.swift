@@ -1,23 +1,36 @@
 package import GridDeterminism
 import GridIdentity
 
+/// What a read of a value has met.
+package enum ValueVisit: Hashable, Sendable {
+    case found
+    case missing
+    /// The key holds a collection, which has no value.
+    case collection
+}
+
 extension ShardedStore {
-    /// Calls `body` with the value of a live entry, not compressed, and marks the entry as used; returns whether there is one.
+    /// Calls `body` with the value of a live entry, not compressed, and marks the entry as used.
     ///
     /// `hasPassed` says whether an expiry has been reached, so no clock is read for an entry without one. `body` must be brief and must not
     /// call the store: until it returns, no memory of the shard is used again.
     package func visitValue(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, hasPassed: (WallTime) -> Bool,
         _ body: (Span<UInt8>) -> Void
-    ) -> Bool {
+    ) -> ValueVisit {
         // The entry stays in place during the visit.
-        reader.visitLikelyEntry(of: key, fingerprint, hasPassed) { body(unsafe $0.storedBytes.span) }
-            || reader.visitEntry(of: key, fingerprint, hasPassed) {
-                $0.withStoredEntry($1) { $0.withValue(body) }
-            }
+        if reader.visitLikelyEntry(of: key, fingerprint, hasPassed, { body(unsafe $0.storedBytes.span) }) {
+            return .found
+        }
+        var visit = ValueVisit.missing
+        _ = reader.visitEntry(of: key, fingerprint, hasPassed) { entry, dictionary in
+            visit = entry.isCollection ? .collection : .found
+            if !entry.isCollection { entry.withStoredEntry(dictionary) { $0.withValue(body) } }
+        }
+        return visit
     }
 
-    /// The same for a part of the value, with what else is known of the entry.
+    /// The same for a part of the value, with what else is known of the entry; returns whether there is one.
     ///
     /// A compressed value is expanded up to the end of the part. If that is far in and the part short, it is stored expanded.
     package func visitEntry(

@@ -19,6 +19,8 @@ extension ShardedStore {
             case reads
             /// The new value begins with a label.
             case stores
+            /// The new value is a ``CollectionOperation``.
+            case operates
         }
 
         package let key: [UInt8]
@@ -52,17 +54,21 @@ extension ShardedStore {
     /// Changes entries one after the other, with no other write in between.
     ///
     /// `decide` is asked for each update in turn, by its index, and sees what those before have changed. Who reads meanwhile
-    /// may see some of the changes made. An entry that is evicted for one update is put back for a later one.
+    /// may see some of the changes made. An entry that is evicted for one update is put back for a later one. `report` hears
+    /// what came of an operation on a collection before the next decision.
     ///
     /// - Returns: why updates could not be made; `nil` for those that could.
     /// - Precondition: ``canLock(slotCount:)`` says so for the slots of the keys.
     package func updateTogether(
-        _ updates: [PlannedUpdate], at now: WallTime,
+        _ updates: [PlannedUpdate], at now: WallTime, hearing report: (CollectionReport) -> Void = { _ in },
         decide: (_ index: Int, _ held: EntryMetadata?, _ liveValue: Span<UInt8>?) -> EntryChange
     ) -> [StoreError?] {
         // Others do not wait for the compression.
         let prepared = updates.map { update in
             let fingerprint = settings.fingerprint(of: update.key.span, in: update.slot)
+            guard update.labelUse != .operates else {
+                return (fingerprint, update.newValue, EntryMetadata.Encoding.raw)
+            }
             let (bytes, start) = (update.newValue.span, update.labelByteCount ?? 0)
             return compressor.withStoredForm(
                 of: bytes.extracting(droppingFirst: start), behind: bytes.extracting(first: start)
@@ -89,7 +95,12 @@ extension ShardedStore {
                         let bytes = entry.stored
                         try lockedShards.withShard(shard(of: update.slot).number) {
                             (shard) throws(StoreError) in
-                            _ = try shard.merge(bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
+                            guard entry.metadata.isCollection else {
+                                _ = try shard.merge(
+                                    bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
+                                return
+                            }
+                            _ = shard.put(bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
                         }
                     }
                     let held = heldEntry(key, fingerprint)
@@ -101,6 +112,10 @@ extension ShardedStore {
                         saved = save(updates, after: index, at: now) { prepared[$0].0 }
                     }
                     try lockedShards.withShard(shard(of: update.slot).number) { (shard) throws(StoreError) in
+                        if case .operate(let terms) = change {
+                            return report(
+                                try shard.operate(stored.span, terms, forKey: key, fingerprint, at: now))
+                        }
                         _ = try shard.make(
                             change, overLabel: held?.isLabelled == true && update.labelUse != .stores,
                             ofKey: key, fingerprint,
@@ -136,7 +151,7 @@ extension ShardedStore {
             guard seen.updateValue(true, forKey: update.key) == nil, !update.isBlind,
                 let entry = heldEntry(update.key.span, fingerprint(index)), entry.isLive(at: now),
                 // While there is room, an edit of a large value does not pay for a copy.
-                entry.byteCount < Entry.largeByteCount || hasEvicted(near: update.slot)
+                entry.byteCount < Entry.largeByteCount || hasEvicted(near: update.slot) && !entry.isCollection
             else { continue }
             saved[index] = (entry.metadata, [UInt8](copying: unsafe entry.storedBytes.span))
         }

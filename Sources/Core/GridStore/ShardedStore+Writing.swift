@@ -26,6 +26,11 @@ extension ShardedStore {
             try check(block: stored, claimedByteCount: claimedByteCount)
         }
         do throws(StoreError) {
+            if metadata.isCollection {
+                return try CollectionEntries(of: self).merge(
+                    stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now
+                )
+            }
             if metadata.isLabelled {
                 return try LabelledEntries(of: self).merge(
                     stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now

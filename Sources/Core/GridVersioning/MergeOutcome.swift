@@ -9,4 +9,8 @@ package enum MergeOutcome: Hashable, Sendable {
     case alreadyHeld
     /// The replica holds a newer version and kept it.
     case superseded
+    /// Two collections had diverged; the replica now holds their join, under a version that no other replica may have.
+    case joined
+    /// The changes that came do not follow the version that the replica holds; it needs the whole collection.
+    case lacksBase
 }

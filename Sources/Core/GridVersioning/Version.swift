@@ -27,6 +27,20 @@ package struct Version: Hashable, Sendable {
             timestamp: HybridTimestamp(packed: max(timestamp.packed, 1) - 1),
             origin: OriginTag(rawValue: .max))
     }
+
+    /// The greatest version with the same stamp.
+    ///
+    /// A tombstone of it, as one of a ``predecessor``, ``standsForLoss``.
+    package var lost: Version { Version(timestamp: timestamp, origin: OriginTag(rawValue: .max)) }
+
+    /// Whether a tombstone of this version tells only that a copy has expired or was lost: nobody has deleted the key.
+    package var standsForLoss: Bool { origin.rawValue == .max }
+
+    /// This version, or the next of its origin that is above `other`.
+    package func following(_ other: Version?) -> Version {
+        guard let other, other >= self else { return self }
+        return Version(timestamp: HybridTimestamp(packed: other.timestamp.packed &+ 1), origin: origin)
+    }
 }
 
 extension Version: Comparable {

@@ -35,7 +35,8 @@ extension GridCache {
         switch try await decide(update, concern).edit {
         case .number(let sum): return sum
         case .overflow: throw .integerOverflow
-        case .notAnInteger, .tooLong, .decimal, .notADecimal, .decimalOverflow, nil: throw .notAnInteger
+        case .notAnInteger, .tooLong, .decimal, .notADecimal, .decimalOverflow, .collection, nil:
+            throw .notAnInteger
         }
     }
 
@@ -138,6 +139,7 @@ extension GridCache {
         _ update: EntryUpdate, _ concern: WriteConcern?
     ) async throws(GridCacheError) -> UpdateResult {
         switch await perform(.update(update, concern: (concern ?? options.writeConcern).core)) {
+        case .updated(let result) where result.collection != nil: throw .notAString
         case .updated(let result): return result
         case .failed(let failure): throw GridCacheError(failure)
         case .found, .missing, .decided: preconditionFailure("an update was answered like something else")

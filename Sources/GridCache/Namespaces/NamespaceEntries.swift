@@ -128,6 +128,7 @@ final class NamespaceEntries: Sendable {
                 ?? replica.nearCopy(ofKey: name.span, at: wall).map { .found($0) }
         var entry: FoundEntry?
         if case .found(let found) = known { entry = found }
+        guard entry?.kind == nil else { throw .notAString }
         if known == nil { entry = try await cache.fetch(.read(key: name, level: level.core)) }
         guard options.slidesExpiry, case .after(let time) = expiry, let end = entry?.expiry,
             time - end.elapsed(since: wall) >= time / 8

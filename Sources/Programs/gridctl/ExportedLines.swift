@@ -26,13 +26,41 @@ struct ExportedLines {
             let value = metadata.encoding.expanded(
                 stored, maximumByteCount: StoreConfiguration.maximumValueByteCountLimit)
         else { return nil }
-        let fields: [DocumentValue.Field] = [
-            Self.field("key", KeySpace.key(named: [UInt8](copying: name))), Self.field("value", value),
-            .init("database", .number(space.number)), .init("version", .text("\(metadata.version)")),
-            .init("expires_at_ms", metadata.expiry.map { .number($0.milliseconds) } ?? .literal("null")),
-            .init("tag_hashes", .list((label?.tags ?? []).map { .text(String($0.rawValue, radix: 16)) })),
-        ]
+        let content =
+            metadata.collectionKind.map { Self.fields(ofCollection: value, $0) } ?? [
+                Self.field("value", value)
+            ]
+        let fields: [DocumentValue.Field] =
+            [Self.field("key", KeySpace.key(named: [UInt8](copying: name)))] + content + [
+                .init("database", .number(space.number)), .init("version", .text("\(metadata.version)")),
+                .init("expires_at_ms", metadata.expiry.map { .number($0.milliseconds) } ?? .literal("null")),
+                .init("tag_hashes", .list((label?.tags ?? []).map { .text(String($0.rawValue, radix: 16)) })),
+            ]
         return DocumentValue.map(fields).jsonLine + "\n"
+    }
+
+    /// The type, and the elements as objects with a member or field and its value or score.
+    private static func fields(ofCollection flat: [UInt8], _ kind: CollectionKind) -> [DocumentValue.Field] {
+        let hasValues = kind == .hash || kind == .sortedSet
+        let listing = CollectionOperation(
+            kind == .hash || kind == .set ? .list : .range, of: kind, hasValues ? .withValues : [], second: -1
+        )
+        var copy = CollectionCopy(kind, flat: flat)
+        let items = copy?.carryOut(listing.bytes, limit: Int(UInt32.max)).result.copiedItems ?? []
+        let elements = stride(from: 0, to: items.count, by: hasValues ? 2 : 1).map { index -> DocumentValue in
+            switch kind {
+            case .hash: return .map([field("field", items[index]), field("value", items[index + 1])])
+            case .set: return .map([field("member", items[index])])
+            case .list: return .map([field("value", items[index])])
+            case .sortedSet:
+                let bytes = items[index + 1]
+                return .map([
+                    field("member", items[index]),
+                    .init("score", .text("\(Score(bytes: bytes.span)?.number ?? 0)")),
+                ])
+            }
+        }
+        return [.init("type", .text(kind.typeName)), .init("elements", .list(elements))]
     }
 
     private static func field(_ name: String, _ bytes: [UInt8]) -> DocumentValue.Field {

@@ -115,10 +115,11 @@ package final class ChangeLog: Sendable {
         guard mask != 0 else { return }
         let name = [UInt8](copying: key)
         // Within the lock of the shard, so that no record follows that of a later version.
-        let isHeld = store.visitStoredEntry(forKey: key, in: slot) { held, stored in
+        let isHeld = store.visitStoredEntry(forKey: key, in: slot, extent: .outline) { held, stored in
             if held.version > version, kind == .stored || held.isLive(at: version.timestamp.wall) { return }
             let isWanted =
                 wantsValue && kind == .stored && held.version == version && !held.isTombstone
+                && !held.isCollection
                 && held.valueByteCount(storedByteCount: stored.count) <= Self.maximumValueByteCount
             let form = isWanted ? StoredForm(metadata: held, copying: stored) : nil
             append(mask: mask) { ChangeRecord(at: $0, kind, key: name, version: version, form: form) }

@@ -91,7 +91,7 @@ struct BundleAnswers {
         }
         let key = errand.key
         // Before ownership is looked at: a slot that is gained meanwhile is then read at its primary.
-        replica.recentWrites.note(errand.slot, at: wall)
+        if !errand.rule.isRead { replica.recentWrites.note(errand.slot, at: wall) }
         if errand.rule.mayRemove { replica.recentWrites.noteRemoval() }
         let merges = replica.owns(errand.slot) && !PlantedDefect.unappliedOwnWrite.isPlanted
         var hasCopy = errand.task == .updateAndCopy
@@ -103,9 +103,10 @@ struct BundleAnswers {
             let (metadata, operand) = (try reader.readMetadata(), errand.operand)
             let stored = try reader.readStoredBytes()
             guard merges else { break }
-            _ = replica.merge(
+            let receipt = replica.merge(
                 key: key.span, in: errand.slot, metadata: metadata,
                 stored: copy == .asSent ? operand.span : stored, at: wall)
+            if receipt == .lacksBase { hasCopy = false }
         case .delta:
             try reader.readDelta { delta, metadata, bytes in
                 if merges {
@@ -114,7 +115,7 @@ struct BundleAnswers {
                 }
             }
         }
-        guard isWanted, hasCopy || !merges else { return .unfinished(.decided(answer)) }
+        guard isWanted, hasCopy || !merges || errand.rule.isRead else { return .unfinished(.decided(answer)) }
         switch answer {
         case .failed:
             return .told(answer)

@@ -119,11 +119,16 @@ struct BundleServer: ~Copyable {
                 guard isAnswered == true else { return }
                 answers.writeCount(outline.byteCount)
                 answers.writeStoredForm(
-                    metadata: EntryMetadata(version: outline.version, expiry: outline.expiry), stored: bytes)
+                    metadata: EntryMetadata(
+                        version: outline.version, expiry: outline.expiry,
+                        encoding: outline.kind.map { .collection($0) } ?? .raw),
+                    stored: bytes)
             }
         }
         if isAnswered == nil {
-            replica.store.visitStoredEntry(forKey: key, in: slot, readAt: part == .whole ? wall : nil) {
+            replica.store.visitStoredEntry(
+                forKey: key, in: slot, readAt: part == .whole ? wall : nil, extent: .outline
+            ) {
                 metadata, stored in
                 isAnswered = begin(.held, of: metadata.version, byteCount: stored.count, at: wall)
                 if isAnswered == true { answers.writeStoredForm(metadata: metadata, stored: stored) }
@@ -164,7 +169,8 @@ struct BundleServer: ~Copyable {
     private mutating func writeCopy(
         of key: Span<UInt8>, in slot: KeySlot, _ version: Version, _ delta: ValueDelta?, isAsSent: Bool
     ) {
-        let isHeld = replica.store.visitStoredEntry(forKey: key, in: slot) { metadata, stored in
+        let isHeld = replica.store.visitStoredEntry(forKey: key, in: slot, extent: delta.extent) {
+            metadata, stored in
             let isCurrent = metadata.version == version
             if isCurrent, let delta,
                 delta.canBeTaken(from: metadata, storedByteCount: stored.count)

@@ -77,6 +77,7 @@ package struct LeaseClaim: Sendable {
             if case .failed(let failure) = answer { return .failed(failure) }
             preconditionFailure("a claim was answered with \(answer)")
         }
+        guard result.collection == nil else { return .failed(.notAString) }
         if let version = result.version {
             return .granted(Lease(key: key, version: version, label: label, replaced: replaced))
         }

@@ -41,6 +41,8 @@ struct Placer: Sendable {
         // A node that others gave up and that stays away for a while owns nothing, and goes on asking the owners.
         let live = members.filter { $0.state.isLive || ($0.id == own && membership.isHeldDown) }
         leavers.removeAll { leaver in !live.contains { $0.id == leaver } }
+        replica.collections.note(
+            olderMembers: live.filter { !$0.capabilities.contains(.collections) }.map(\.id))
         var ring = live.ringMembers(without: isLeaving || membership.isStandingBack ? [own] : [])
         if isLeaving {
             // When everybody leaves, the last one to go serves the longest.

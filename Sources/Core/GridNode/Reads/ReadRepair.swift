@@ -23,6 +23,8 @@ struct ReadRepair: Sendable {
             replica.kinship.isCurrent(read.kinshipRevision)
                 || !replica.kinship.isOld(form.metadata.version, at: now.wall)
         else { return 0 }
+        // The elements of a large collection are left to anti-entropy.
+        guard !form.isOutline else { return 0 }
         let form = PlantedDefect.restampedRepair.isPlanted ? restamped(form, at: now.wall) : form
         let (key, owners) = (read.query.key, read.ownership.table.owners(of: read.slot))
         let isLocal = read.ownership.isLocal(owners)

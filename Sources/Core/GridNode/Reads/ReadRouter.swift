@@ -75,7 +75,7 @@ struct ReadRouter {
         let marks = replica.kinship.marks
         // The answer is stamped after that: whoever writes because of what it holds must not do so with an earlier stamp.
         var answer = replica.answer(forKey: key, in: slot, readAt: now.wall)
-        if answer.form?.metadata.isLabelled == true,
+        if answer.form?.metadata.isExtended == true,
             !rpc.links.capabilities(of: message.link).contains(.labels)
         {
             answer = answer.withoutLabel

@@ -100,8 +100,9 @@ struct RepairResponder {
             var cursor: ScanCursor? = .start
             while let position = cursor {
                 var doomed: [(key: [UInt8], version: Version)] = []
-                cursor = replica.store.scan(slot: request.slot, from: position, limit: 256) {
-                    key, metadata, _ in
+                cursor = replica.store.scan(slot: request.slot, from: position, limit: 256) { _, _ in
+                    .outline
+                } _: { key, metadata, _ in
                     guard !metadata.isTombstone,
                         request.selection.contains(KeyVersion(metadata.version, ofKey: key))
                     else { return }

@@ -72,7 +72,7 @@ extension Replica {
         let slot = fingerprint.slot
         // The data plane says what is wrong.
         guard mayStamp(in: slot, concern), servesUsers, Self.isValid(keyByteCount: key.count),
-            !backPressure.isPossible(at: wall)
+            !backPressure.isPossible(at: wall), slots.isAlone || concern == .local || !locks.mayHold(key)
         else { return nil }
         let version = try stampAndStore(
             value, isDeletion: isDeletion, forKey: key, fingerprint, expiry: expiry, at: wall)
@@ -105,8 +105,8 @@ extension Replica {
         let hasOthers = write.owners.contains { $0 != write.ownership.localIndex }
         woken +=
             hasOthers ? try replicate(write, key: [UInt8](copying: key), to: write.owners) : write.wokenByNews
-        // A new primary may have polled this node a moment before the entry was stored.
-        return concern == .local || mayStamp(in: slot, concern)
+        // A new primary may have polled this node, or a transaction locked the key, a moment before the entry was stored.
+        return concern == .local || mayStamp(in: slot, concern) && !locks.mayHold(key)
     }
 
     // MARK: For a data plane

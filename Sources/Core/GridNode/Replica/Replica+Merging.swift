@@ -1,5 +1,7 @@
+import GridCollections
 package import GridDeterminism
 package import GridIdentity
+import GridPlacement
 package import GridReplication
 package import GridStore
 package import GridVersioning
@@ -49,13 +51,42 @@ extension Replica {
             let outcome = try store.merge(
                 stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,
                 at: wall)
-            counters.count(outcome == .applied ? .applied : .superseded)
-            if outcome == .applied { noteChange(ofKey: key, in: slot, to: metadata.version) }
+            guard outcome != .lacksBase else { return .lacksBase }
+            if outcome == .joined { spreadJoin(ofKey: key, in: slot, at: wall) }
+            let isNews = outcome == .applied || outcome == .joined
+            counters.count(isNews ? .applied : .superseded)
+            if isNews { noteChange(ofKey: key, in: slot, to: metadata.version) }
             return .merged
         } catch {
             counters.count(.entryRefused)
             return .refusedEntries
         }
+    }
+
+    /// Two copies of a collection have become one that no other owner has.
+    @inline(never)
+    private func spreadJoin(ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) {
+        guard let version = store.metadata(forKey: key, in: slot)?.version else { return }
+        _ = observe(version.timestamp, at: wall)
+        let (ownership, name) = (ownership, [UInt8](copying: key))
+        collections.wakeLater(
+            tellCopyHolders(ofKey: key, version: version)
+                + ownership.table.owners(of: slot).compactMap { ownership.outboxes[Int($0)] }.filter {
+                    $0.enqueue(name, in: slot, version: version, isRepetition: true) == .wakesFlusher
+                })
+    }
+
+    /// Merges the copies that are patches of collections; returns `false` when one does not follow what is held here.
+    func mergePatches(among copies: [OrderedCopy], of order: borrowing Order, at wall: WallTime) -> Bool {
+        for copy in copies where copy.metadata.isCollection && owns(order.slot) {
+            guard let bytes = copy.bytes, CollectionExtent.isPatch(bytes.span),
+                let key = order.decision.update(atStep: copy.step)?.key
+            else { continue }
+            if merge(key: key.span, metadata: copy.metadata, stored: bytes.span, at: wall) == .lacksBase {
+                return false
+            }
+        }
+        return true
     }
 
     /// Lets every reader at this node see what its user is about to be told of an order; returns that.

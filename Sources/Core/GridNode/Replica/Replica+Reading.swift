@@ -58,7 +58,7 @@ extension Replica {
         _ body: (Span<UInt8>, EntryOutline) -> Void
     ) -> LocalVisit {
         visit(key, in: fingerprint.slot, { $0 <= wall }) {
-            store.visitEntry(forKey: key, fingerprint, part: part, at: wall, body)
+            store.visitEntry(forKey: key, fingerprint, part: part, at: wall, body) ? .found : .missing
         }
     }
 
@@ -79,14 +79,16 @@ extension Replica {
 
     @inline(__always)
     private func visit(
-        _ key: Span<UInt8>, in slot: KeySlot, _ hasPassed: (WallTime) -> Bool, isFound: () -> Bool
+        _ key: Span<UInt8>, in slot: KeySlot, _ hasPassed: (WallTime) -> Bool, lookUp: () -> ValueVisit
     ) -> LocalVisit {
         guard readable.contains(slot) else { return .elsewhere }
         // Looked up before the store: what a hand-over brings in between must not be reported as missing.
         let isSettled = isSettled(slot)
         // The handoff may bring an older value before the one that this node has written meanwhile.
         guard _fastPath(isSettled) || hasPassed(recentWrites.end(of: slot)) else { return .elsewhere }
-        if isFound() { return .visited }
+        let found = lookUp()
+        // Whoever is asked next says that a collection has no value.
+        guard found == .missing else { return found == .found ? .visited : .elsewhere }
         // An invalid key is no miss; whoever is asked next says what is wrong with it.
         guard Self.isValid(keyByteCount: key.count) else { return .elsewhere }
         if isSettled, snapshots.hold != .restoring { return .missing }
@@ -111,6 +113,7 @@ extension Replica {
         }
         var entry = FoundEntry(value: value, version: form.metadata.version, expiry: form.metadata.expiry)
         if label != nil { entry.label = label }
+        entry.kind = form.metadata.collectionKind
         return .found(entry)
     }
 
@@ -123,7 +126,8 @@ extension Replica {
 
     /// Keeps a near copy of what a read found, unless the slot was written here since it had `revision`.
     func keepCopy(of answer: CacheAnswer, forKey key: [UInt8], readAsOf revision: UInt64, at wall: WallTime) {
-        guard case .found(let entry) = answer, recentWrites.revision(of: KeySlot(of: key.span)) == revision
+        guard case .found(let entry) = answer, entry.kind == nil,
+            recentWrites.revision(of: KeySlot(of: key.span)) == revision
         else { return }
         hotCache.keep(entry, forKey: key, at: wall, within: store.memoryLimitInBytes / 8)
     }
@@ -132,12 +136,13 @@ extension Replica {
     ///
     /// With the time `readAt` it counts as a read at that time, so that eviction and statistics know of it.
     package func answer(
-        forKey key: Span<UInt8>, in slot: KeySlot, readAt wall: WallTime? = nil
+        forKey key: Span<UInt8>, in slot: KeySlot, readAt wall: WallTime? = nil,
+        extent: CollectionExtent = .outline
     ) -> ReplicaAnswer {
         // Looked up before the store, for the same reason as above.
         let isSettled = isSettled(slot)
         var answer = ReplicaAnswer.nothing(isSettled: isSettled)
-        store.visitStoredEntry(forKey: key, in: slot, readAt: wall) { metadata, stored in
+        store.visitStoredEntry(forKey: key, in: slot, readAt: wall, extent: extent) { metadata, stored in
             answer = .held(StoredForm(metadata: metadata, copying: stored))
         }
         return answer

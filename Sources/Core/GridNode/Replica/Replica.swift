@@ -30,6 +30,8 @@ package final class Replica: Sendable {
     package let changeLog: ChangeLog
     package let snapshots: SnapshotDesk
     package let clients = ClientService()
+    package let collections = CollectionGate()
+    package let locks: KeyLocks
     let audience = Audience()
 
     package let slots = SlotTable()
@@ -65,6 +67,7 @@ package final class Replica: Sendable {
         self.readsFromPrimary = readsFromPrimary
         readable = readsFromPrimary ? primacy.confirmed : slots.owned
         origin = OriginTag(of: node)
+        locks = KeyLocks(origin: origin)
         (changeWatch, waits) = (ChangeWatch(for: audience), KeyWaits(for: audience))
         tags = TagKeeper(store: store, clock: clock, waits: waits, changeWatch: changeWatch)
         changeLog = ChangeLog(
@@ -78,7 +81,7 @@ package final class Replica: Sendable {
     package var sharedObjects: [AnyObject] {
         [self, clock, clusterTime, stalls, hotCache, copyHolders, changeWatch, primacy, primacy.confirmed]
             + [slots.owned, recentWrites, watchedAbsences, counters, backPressure, kinship, waits, changeLog]
-            + [audience, snapshots] + store.sharedObjects
+            + [audience, snapshots, collections, locks] + store.sharedObjects
     }
 
     /// The ownership that was published last.
@@ -115,6 +118,7 @@ package final class Replica: Sendable {
         primacy.endHolds(at: now.instant)
         // Before it takes part, a node does not know what time it is for others.
         let wall = ownership.localIndex == nil ? now.wall : followClock(at: now)
+        locks.expire(at: now.instant)
         store.awaitOffers(!slots.isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed))
         let result = store.sweep(budget: budget, at: wall)
         if result.didCompleteRound {
@@ -168,6 +172,7 @@ package final class Replica: Sendable {
         }
         primacy.replace(old, by: ownership)
         watchedAbsences.keep(where: ownership.isPrimary)
+        CollectionEntries(of: store).keepJournals(ownership.table.members.count > 1)
         slots.publish(ownership)
         completeness.keep(ownership.localSlots)
         changeWatch.note(.everything)

@@ -59,7 +59,10 @@ struct ReplicationReceiver: ~Copyable {
                 replica.primacy.doubt(slot, at: replica.clock.latest)
             }
             let isRelayed = relay.isNeeded(for: slot)
-
+            if isRelayed, metadata.isCollection, CollectionExtent.isPatch(stored) {
+                receipt = .lacksBase
+                return
+            }
             let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
             let outcome = replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)
             if outcome.rawValue > receipt.rawValue { receipt = outcome }

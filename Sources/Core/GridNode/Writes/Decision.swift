@@ -28,8 +28,10 @@ enum Decision: Hashable, Sendable {
     /// The keys whose entries the outcome depends on, at whichever owner they are; some may be there twice.
     var consultedKeys: [[UInt8]] {
         switch self {
-        case .update(let update): update.isBlind ? [] : [update.key]
+        case .update(let update): update.isBlind || update.isRead ? [] : [update.key]
         case .read(let key, let isThorough): isThorough ? [key] : []
+        case .transaction(let transaction) where transaction.locking?.takesSteps == false:
+            transaction.requirements.map(\.key)
         case .transaction(let transaction):
             transaction.requirements.map(\.key)
                 + transaction.steps.compactMap { step in
@@ -41,7 +43,7 @@ enum Decision: Hashable, Sendable {
     /// Whether it may change something.
     var isUpdate: Bool {
         switch self {
-        case .update: true
+        case .update(let update): !update.isRead
         case .transaction(let transaction): transaction.isUpdate
         case .read: false
         }
@@ -50,7 +52,7 @@ enum Decision: Hashable, Sendable {
     /// Whether it may leave a key without a value.
     var mayRemove: Bool {
         guard case .update(let update) = self else { return isUpdate }
-        return update.value == .delete || update.value == .keep
+        return update.rule.mayRemove
     }
 
     /// Whether it is a single change that depends on nothing.
@@ -70,6 +72,25 @@ enum Decision: Hashable, Sendable {
         }
     }
 
+    var isTransaction: Bool { if case .transaction = self { true } else { false } }
+
+    var locking: SlotTransaction.Locking? {
+        if case .transaction(let transaction) = self { transaction.locking } else { nil }
+    }
+
+    /// Whether only members that know collections and locks can decide it.
+    var needsCollections: Bool {
+        switch self {
+        case .update(let update): update.rule.operates
+        case .transaction(let transaction):
+            transaction.locking != nil
+                || transaction.steps.contains {
+                    if case .update(let update) = $0 { update.rule.operates } else { false }
+                }
+        case .read: false
+        }
+    }
+
     /// Whether it is a read that any owner may answer when the primary does not.
     var isPlainRead: Bool {
         if case .read(_, isThorough: false) = self { true } else { false }
@@ -78,7 +99,7 @@ enum Decision: Hashable, Sendable {
     /// Whether deciding it twice in a row leaves the same as deciding it once.
     var isRepeatable: Bool {
         guard case .update(let update) = self else { return !isUpdate }
-        return update.isBlind
+        return update.isBlind || update.isRead
             || update.value == .delete && update.condition == .ifPresent && !update.reportsPrevious
     }
 

@@ -18,6 +18,8 @@ struct Inquiry: Hashable, Sendable {
     var wantsWatermark = false
     /// Whether the asker decides in place of a silent primary.
     var isOfStandIn = false
+    /// Whether the asker commits a transaction that may have locked the key at the witness.
+    var isOfCommit = false
 }
 
 /// What a witness answers to an ``Inquiry``.
@@ -88,7 +90,12 @@ extension Testimony {
                 ? .inThisSlot : replica.slots.isDrainingAny ? .elsewhere : .nowhere
         }
         let marks = replica.kinship.marks
-        replica.store.visitStoredEntry(forKey: inquiry.key.span, in: slot) { metadata, stored in
+        let held = replica.store.metadata(forKey: inquiry.key.span, in: slot)
+        let isNews =
+            inquiry.wantsEntry && held.flatMap { held in inquiry.known.map { $0 < held.version } } ?? true
+        let extent = isNews ? inquiry.known.map { CollectionExtent.changes(since: $0) } ?? .whole : .outline
+        replica.store.visitStoredEntry(forKey: inquiry.key.span, in: slot, extent: extent) {
+            metadata, stored in
             testimony.holdsKey = true
             guard inquiry.wantsEntry, inquiry.known.map({ $0 < metadata.version }) ?? true else { return }
             testimony.entry = StoredForm(metadata: metadata, copying: stored)
@@ -109,6 +116,7 @@ private enum InquiryFlags {
     static let hasKnown: UInt8 = 2
     static let wantsWatermark: UInt8 = 4
     static let isOfStandIn: UInt8 = 8
+    static let isOfCommit: UInt8 = 16
 
     static let holdsKey: UInt8 = 1
     static let hasEntry: UInt8 = 2
@@ -129,7 +137,8 @@ extension WireWriter {
             InquiryFlags.byte(
                 (InquiryFlags.wantsEntry, inquiry.wantsEntry), (InquiryFlags.hasKnown, inquiry.known != nil),
                 (InquiryFlags.wantsWatermark, inquiry.wantsWatermark),
-                (InquiryFlags.isOfStandIn, inquiry.isOfStandIn)))
+                (InquiryFlags.isOfStandIn, inquiry.isOfStandIn), (InquiryFlags.isOfCommit, inquiry.isOfCommit)
+            ))
         if let known = inquiry.known { write(known) }
     }
 
@@ -170,7 +179,8 @@ extension WireReader {
             key: key, wantsEntry: flags & InquiryFlags.wantsEntry != 0,
             known: flags & InquiryFlags.hasKnown != 0 ? try readVersion() : nil,
             wantsWatermark: flags & InquiryFlags.wantsWatermark != 0,
-            isOfStandIn: flags & InquiryFlags.isOfStandIn != 0)
+            isOfStandIn: flags & InquiryFlags.isOfStandIn != 0,
+            isOfCommit: flags & InquiryFlags.isOfCommit != 0)
     }
 
     @_lifetime(self: copy self)

@@ -49,6 +49,11 @@ package struct LocalJudge: Sendable {
     ) -> CacheAnswer? {
         guard concern == .one || concern == .local, replica.servesUsers else { return nil }
         do throws(OperationFailure) {
+            if _slowPath(rule.isRead), concern == .local,
+                let result = try readOwnCopy(rule, operand: operand, forKey: key, fingerprint, at: wall)
+            {
+                return .updated(result)
+            }
             if rule.isBlind, concern == .local || PlantedDefect.unorderedWrite.isPlanted {
                 let update = EntryUpdate(key: [UInt8](copying: key), rule, operand: [UInt8](copying: operand))
                 guard let write = try replica.writeLocally(update, concern, at: wall) else { return nil }
@@ -59,6 +64,7 @@ package struct LocalJudge: Sendable {
             guard try decide(&decision, operand: operand, forKey: key, fingerprint, waking: &woken) else {
                 return nil
             }
+            guard !rule.isRead else { return .updated(decision.result) }
             if rule.mayRemove { replica.recentWrites.noteRemoval() }
             // The slot may have gone to somebody else just now, who then has to be read.
             if !replica.owns(fingerprint.slot) { replica.recentWrites.note(fingerprint.slot, at: wall) }
@@ -66,6 +72,21 @@ package struct LocalJudge: Sendable {
         } catch {
             return .failed(error)
         }
+    }
+
+    /// Reads a collection as any owner may; `nil` when others have to be asked.
+    @inline(never)
+    private func readOwnCopy(
+        _ rule: UpdateRule, operand: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        at wall: WallTime
+    ) throws(OperationFailure) -> UpdateResult? {
+        let slot = fingerprint.slot
+        guard replica.readable.contains(slot), replica.isSettled(slot), replica.collections.isOpen,
+            Replica.isValid(keyByteCount: key.count)
+        else { return nil }
+        var decision = decision(rule, operandByteCount: operand.count, at: wall)
+        _ = try make(&decision, operand: operand, forKey: key, fingerprint) { _ in true }
+        return decision.result
     }
 
     // MARK: For users and peers
@@ -98,11 +119,13 @@ package struct LocalJudge: Sendable {
         let (slot, primacy, rule) = (fingerprint.slot, replica.primacy, decision.rule)
         guard primacy.confirmed.contains(slot), Replica.isValid(keyByteCount: key.count),
             !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key),
-            replica.backPressure.percentage(in: slot, replica.ownership, at: decision.wall) == 0
+            !rule.operates || replica.collections.isOpen,
+            rule.isRead
+                || replica.backPressure.percentage(in: slot, replica.ownership, at: decision.wall) == 0
         else { return false }
         let isMade = try make(&decision, operand: operand, forKey: key, fingerprint) { lacksEntry in
             primacy.confirmed.contains(slot) && (!primacy.mayBeHeld || rule.isBlind)
-                && (!lacksEntry || replica.slots.isAlone)
+                && (!lacksEntry || replica.slots.isAlone) && (!replica.locks.mayHold(key) || rule.isRead)
         }
         guard let version = decision.written else { return isMade }
         replica.commit(version, ofKey: key, in: slot, as: decision.effect)
@@ -123,6 +146,9 @@ package struct LocalJudge: Sendable {
         if isPermitted: OrderJudge.Permission
     ) throws(OperationFailure) -> Bool {
         let (store, rule, wall) = (replica.store, decision.rule, decision.wall)
+        guard _fastPath(!rule.operates) else {
+            return try operate(&decision, operand: operand, forKey: key, fingerprint, if: isPermitted)
+        }
         guard case .none = rule.labelling else {
             return try makeLabelled(&decision, operand: operand, forKey: key, fingerprint, if: isPermitted)
         }
@@ -156,6 +182,34 @@ package struct LocalJudge: Sendable {
         guard isPermitted(held == nil && !decision.rule.isBlind && replica.store.hasEvicted(near: slot))
         else { return nil }
         return decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
+    }
+
+    @inline(never)
+    private func operate(
+        _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint,
+        if isPermitted: OrderJudge.Permission
+    ) throws(OperationFailure) -> Bool {
+        let (store, wall, isRead, head) = (
+            replica.store, decision.wall, decision.rule.isRead, OperationHead(operand)
+        )
+        var isMade = false
+        do throws(StoreError) {
+            let report = try CollectionEntries(of: store).update(
+                forKey: key, fingerprint, at: wall, operand: operand, countsAsRead: isRead
+            ) { held, value in
+                // Like any plain read, one of a collection may miss what was evicted here.
+                isMade = isPermitted(held == nil && !isRead && store.hasEvicted(near: fingerprint.slot))
+                guard isMade else { return .none }
+                return decision.decide(head, held: held, isLive: value != nil) {
+                    replica.nextVersion(at: wall)
+                }
+            }
+            if let report { decision.conclude(report) }
+        } catch {
+            throw OperationFailure(error)
+        }
+        return isMade
     }
 
     @inline(never)

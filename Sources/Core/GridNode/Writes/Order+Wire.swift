@@ -32,6 +32,7 @@ private enum OrderTag {
     static let transaction: UInt8 = 1
     static let read: UInt8 = 2
     static let thoroughRead: UInt8 = 3
+    static let lockingTransaction: UInt8 = 40
 
     static let decided: UInt8 = 0
     static let found: UInt8 = 1
@@ -68,7 +69,8 @@ extension WireWriter {
             write(OrderTag.update)
             write(update)
         case .transaction(let transaction):
-            write(OrderTag.transaction)
+            write(transaction.locking == nil ? OrderTag.transaction : OrderTag.lockingTransaction)
+            if let locking = transaction.locking { write(locking) }
             write(transaction)
         case .read(let key, let isThorough):
             write(isThorough ? OrderTag.thoroughRead : OrderTag.read)
@@ -203,6 +205,9 @@ extension WireReader {
         switch tag {
         case OrderTag.update: return .update(try readEntryUpdate())
         case OrderTag.transaction: return .transaction(try readSlotTransaction())
+        case OrderTag.lockingTransaction:
+            let locking = try readLocking()
+            return .transaction(try readSlotTransaction(locking: locking))
         case OrderTag.read, OrderTag.thoroughRead:
             return .read(key: try readKey(), isThorough: tag == OrderTag.thoroughRead)
         default: throw .invalidValue(field: "decision", value: UInt64(tag))

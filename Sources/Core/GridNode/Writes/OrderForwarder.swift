@@ -160,6 +160,12 @@ struct OrderForwarder: ~Copyable {
         return isDoubtUnknown ? timeOut(order) : .answer(order, answer)
     }
 
+    /// Looks again soon whether the keys of an order are still locked here.
+    mutating func waitForLock(_ order: consuming Order, at now: Moment) {
+        let dueAt = min(now.instant + .milliseconds(1), order.endsAt)
+        timetable.add(attempts.insert(.pausing(order)), at: dueAt)
+    }
+
     /// Takes the answer to an attempt; `clock` is that of its sender.
     mutating func receive(
         _ answer: OrderAnswer, clock: HybridTimestamp, for key: Key, over rpc: inout PeerRPC, at now: Moment
@@ -168,10 +174,14 @@ struct OrderForwarder: ~Copyable {
         var order = sent.order
         order.history.peerClock = clock
         switch answer {
-        case .decided(let decided, _):
+        case .decided(let decided, let copies):
             guard order.decision.isAnswered(by: decided) else { return timeOut(order) }
             // A node that became an owner meanwhile did not ask for copies.
-            let lacksCopies = order.terms.wantsCopies ? sent.isLegacy : replica.owns(order.slot)
+            let lacksCopies =
+                order.terms.wantsCopies
+                ? sent.isLegacy
+                    || order.isForUser && !replica.mergePatches(among: copies, of: order, at: now.wall)
+                : replica.owns(order.slot)
             guard lacksCopies, order.decision.isUpdate, order.isForUser else {
                 return .answer(order, answer)
             }
@@ -235,7 +245,10 @@ struct OrderForwarder: ~Copyable {
         let (ownership, address) = (route.ownership, route.ownership.addresses[Int(choice.node)])
         order.history.target = ownership.table.members[Int(choice.node)].id
         let isLegacy = !rpc.member(choice.node, of: ownership, supports: .ordering)
-        if order.decision.labelling != .none, !rpc.member(choice.node, of: ownership, supports: .labels) {
+        if order.decision.labelling != .none && !rpc.member(choice.node, of: ownership, supports: .labels)
+            || order.decision.needsCollections
+                && !rpc.member(choice.node, of: ownership, supports: .collections)
+        {
             return .answer(order, .decided(.failed(.needsUpgrade(members: ownership.nodes([choice.node])))))
         }
         if isLegacy, case .read = order.decision { return .answer(order, .notPrimary) }

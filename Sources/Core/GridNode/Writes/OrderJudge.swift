@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridPlacement
@@ -33,16 +34,52 @@ struct OrderJudge: Sendable {
         case needs(WitnessPoll.Reason)
         /// Nothing was done.
         case refused(OrderAnswer)
+        /// Nothing was done, because a transaction over several primaries has locked a key.
+        case locked
     }
 
     private let replica: Replica
     private var store: ShardedStore { replica.store }
     private var primacy: Primacy { replica.primacy }
 
-    init(replica: Replica) { self.replica = replica }
+    /// How long a lock lasts: so much shorter than the write timeout that a change which waits for it still succeeds.
+    private let lockTime: Duration
+
+    init(replica: Replica, writeTimeout: Duration = DataPlaneConfiguration().writeTimeout) {
+        self.replica = replica
+        lockTime = writeTimeout * 2 / 3
+    }
 
     /// Decides an order if this node is sure of its copy, or has just polled the witnesses.
     func judge(_ order: borrowing Order, after findings: WitnessPoll.Findings?, at now: Moment)
+        throws(OperationFailure) -> Verdict
+    {
+        guard case .transaction(let transaction) = order.decision, let locking = transaction.locking else {
+            return try judgeUnlessLocked(order, after: findings, at: now)
+        }
+        let (locks, keys) = (replica.locks, transaction.keys + locking.keys)
+        var verdict = Verdict.made(
+            Ruling(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
+        let takesLocks = locking.act == .attempt || locking.act == .wait
+        if takesLocks,
+            !locks.take(
+                keys, for: locking.holder, waitingSince: order.beganAt, until: now.instant + lockTime,
+                at: now.instant)
+        {
+            return locking.act == .wait
+                ? .locked : .made(Ruling(answer: SlotTransaction.busyAnswer, writes: []))
+        }
+        if locking.act != .release { verdict = try judgeUnlessLocked(order, after: findings, at: now) }
+        guard case .made(let ruling) = verdict else { return verdict }
+        if locking.act == .commit || locking.act == .release || takesLocks && ruling.answer == .decided(nil) {
+            locks.release(keys, of: locking.holder, at: now.instant)
+        }
+        return verdict
+    }
+
+    private func judgeUnlessLocked(
+        _ order: borrowing Order, after findings: WitnessPoll.Findings?, at now: Moment
+    )
         throws(OperationFailure) -> Verdict
     {
         guard !primacy.hasResigned else { return .refused(.notPrimary) }
@@ -65,7 +102,13 @@ struct OrderJudge: Sendable {
         switch order.decision {
         case .update(let update):
             ruling = try decide(update, at: now.wall, if: isPermitted)
-        case .transaction(let transaction):
+        case .transaction(var transaction):
+            // What was validated under the locks may have expired since, and the other primaries commit all the same.
+            if let locking = transaction.locking, locking.act == .commit,
+                replica.locks.holdsAll(of: locking.keys, for: locking.holder, at: now.instant)
+            {
+                transaction = SlotTransaction(steps: transaction.steps, locking: locking)
+            }
             let limit =
                 order.isForUser
                 ? SlotTransaction.maximumAnswerByteCount : store.configuration.maximumValueByteCount
@@ -97,6 +140,12 @@ struct OrderJudge: Sendable {
         if primacy.isHeld(at: now.instant), order.decision.isUpdate, !order.decision.isBlind {
             return .refused(.again)
         }
+        if !replica.locks.isEmpty, order.decision.isUpdate || order.decision.isTransaction,
+            replica.locks.holdsAny(
+                of: order.decision.keys, against: order.decision.locking?.holder ?? 0, at: now.instant)
+        {
+            return .locked
+        }
         if let findings { return primacy.goes(by: findings.ownership) ? nil : .refused(.again) }
         let isConfirmed =
             if case .transaction(let transaction) = order.decision {
@@ -125,21 +174,27 @@ struct OrderJudge: Sendable {
     /// The entries that a ruling made, as far as they fit into one answer; of the others the entry node drops what is older.
     func copies(of ruling: Ruling, _ decision: Decision) -> [OrderedCopy] {
         var room = 2 * store.configuration.maximumValueByteCount - ruling.answer.valueByteCount
-        return ruling.writes.map { made in
-            let copy = store.withStoredEntry(forKey: made.key.span, in: made.write.slot) {
-                metadata, stored -> OrderedCopy? in
+        var copiedKeys = OrderedKeyMap<Bool>()
+        // The first change of a key brings all that follow.
+        return ruling.writes.filter { copiedKeys.insert(true, forKey: $0.key) }.map { made in
+            var copy: OrderedCopy?
+            store.visitStoredEntry(
+                forKey: made.key.span, in: made.write.slot, extent: made.write.delta.extent
+            ) {
+                metadata, stored in
                 if metadata.version == made.write.version, metadata.encoding == .raw, !metadata.isTombstone,
                     case .store = decision.update(atStep: made.step)?.value
                 {
-                    return OrderedCopy(step: made.step, metadata: metadata, bytes: nil)
+                    copy = OrderedCopy(step: made.step, metadata: metadata, bytes: nil)
+                    return
                 }
-                guard stored.count <= room else { return nil }
+                guard stored.count <= room else { return }
                 room -= stored.count
-                return OrderedCopy(
+                copy = OrderedCopy(
                     step: made.step, metadata: metadata,
                     bytes: StoredForm(metadata: metadata, copying: stored).bytes)
             }
-            return copy.flatMap { $0 }
+            return copy
                 ?? OrderedCopy(
                     step: made.step, metadata: .tombstone(version: made.write.version.predecessor), bytes: [])
         }
@@ -185,7 +240,9 @@ struct OrderJudge: Sendable {
             ShardedStore.PlannedUpdate(key: $0, readsValue: false)
         }
         var isAllowed: Bool?
-        let failures = store.updateTogether(looks + course.plannedUpdates, at: wall) { index, held, value in
+        let failures = store.updateTogether(looks + course.plannedUpdates, at: wall) {
+            course.conclude($0)
+        } decide: { index, held, value in
             if isAllowed == nil || isAllowed == true && index < looks.count {
                 isAllowed = isPermitted(index < looks.count && held == nil)
             }
@@ -194,13 +251,14 @@ struct OrderJudge: Sendable {
                 replica.nextVersion(at: wall)
             }
         }
-        guard isAllowed != false else { return nil }
+        // Locks without requirements look at no entry.
+        guard isAllowed ?? isPermitted(false) else { return nil }
         let answers = course.answers(
             failures: failures.dropFirst(looks.count).map { $0.map(OperationFailure.init) })
         guard let answers else { return Ruling(answer: .decided(nil), writes: []) }
-        let writes = course.written.compactMap { step, version, effect -> DecidedWrite? in
+        let writes = course.written.compactMap { step, version, effect, delta -> DecidedWrite? in
             if case .failed = answers[step] { return nil }
-            return write(of: transaction.steps[step].key, version, step: step, effect)
+            return write(of: transaction.steps[step].key, version, delta: delta, step: step, effect)
         }
         return Ruling(answer: .decided(answers), writes: writes)
     }

@@ -16,8 +16,10 @@ struct TransactionCourse {
     /// One for each step; what the store refuses without asking stays missing, and is told as a failure.
     private var answers: [CacheAnswer]
     private var toldByteCount = 0
+    /// The operation on a collection that the store is carrying out.
+    private var operation: (step: Int, decision: UpdateDecision)?
     /// The steps that stored a version.
-    private(set) var written: [(step: Int, version: Version, effect: ChangeEffect)] = []
+    private(set) var written: [(step: Int, version: Version, effect: ChangeEffect, delta: ValueDelta?)] = []
 
     init(
         _ transaction: SlotTransaction, watching absences: WatchedAbsences, at wall: WallTime,
@@ -35,7 +37,7 @@ struct TransactionCourse {
     /// What the store is asked about: first the requirements, then the steps.
     var plannedUpdates: [ShardedStore.PlannedUpdate] {
         transaction.requirements.map { ShardedStore.PlannedUpdate(key: $0.key, readsValue: false) }
-            + transaction.steps.map(\.plannedUpdate)
+            + (transaction.locking?.takesSteps == false ? [] : transaction.steps.map(\.plannedUpdate))
     }
 
     /// Decides the update with this index; each is asked for once, in their order.
@@ -50,16 +52,49 @@ struct TransactionCourse {
         }
         guard !isDeclined else { return .none }
         let number = index - transaction.requirements.count
-        var stamped: Version?
-        let (answer, change, effect) = carryOut(transaction.steps[number], held, value) {
-            let version = stamp()
-            stamped = version
-            return version
+        // The answers have hardly more bytes of values than they may, at most one value more: what would be told beyond that is
+        // not done.
+        guard toldByteCount < maximumAnswerByteCount || !transaction.steps[number].tellsValue else {
+            answers[number] = .failed(
+                .valueTooLarge(byteCount: toldByteCount, maximum: maximumAnswerByteCount))
+            return .none
         }
-        if let stamped { written.append((number, stamped, effect)) }
-        answers[number] = answer
-        toldByteCount += answer.valueByteCount
+        guard case .update(let update) = transaction.steps[number] else {
+            if let held, let value { answers[number] = .found(FoundEntry(held, value, showsLabel: true)) }
+            toldByteCount += answers[number].valueByteCount
+            return .none
+        }
+        var rule = update.rule
+        // Leases are not taken in transactions.
+        if rule.labelling == .leasing { rule.labelling = .given }
+        let operand = update.operand
+        var decision = UpdateDecision(
+            rule, operandByteCount: operand.count, at: wall, maximumValueByteCount: maximumValueByteCount)
+        let change =
+            rule.operates
+            ? decision.decide(OperationHead(operand.span), held: held, isLive: value != nil, stamp: stamp)
+            : decision.decide(held: held, value: value, stamp: stamp)
+        if case .operate = change { operation = (number, decision) } else { note(decision, ofStep: number) }
         return change
+    }
+
+    /// Hears what came of the operation that was decided last.
+    mutating func conclude(_ report: CollectionReport) {
+        guard case (let step, var decision)? = operation.take() else { return }
+        decision.conclude(report)
+        note(decision, ofStep: step)
+    }
+
+    private mutating func note(_ decision: UpdateDecision, ofStep step: Int) {
+        if let version = decision.written {
+            written.append(
+                (
+                    step, version, decision.effect,
+                    decision.delta?.isOfCollection == true ? decision.delta : nil
+                ))
+        }
+        answers[step] = .updated(decision.result)
+        toldByteCount += answers[step].valueByteCount
     }
 
     private func holds(_ requirement: SlotTransaction.Requirement, held: Version?, isLive: Bool) -> Bool {
@@ -69,38 +104,12 @@ struct TransactionCourse {
         } ?? true
     }
 
-    /// The answers have hardly more bytes of values than they may, at most one value more: what would be told beyond that is
-    /// not done.
-    private func carryOut(
-        _ step: SlotTransaction.Step, _ held: EntryMetadata?, _ value: Span<UInt8>?, _ stamp: () -> Version
-    ) -> (CacheAnswer, EntryChange, ChangeEffect) {
-        guard toldByteCount < maximumAnswerByteCount || !step.tellsValue else {
-            return (
-                .failed(.valueTooLarge(byteCount: toldByteCount, maximum: maximumAnswerByteCount)), .none,
-                .unseen
-            )
-        }
-        switch step {
-        case .read:
-            guard let held, let value else { return (.missing, .none, .unseen) }
-            return (.found(FoundEntry(held, value, showsLabel: true)), .none, .unseen)
-        case .update(let update):
-            var rule = update.rule
-            // Leases are not taken in transactions.
-            if rule.labelling == .leasing { rule.labelling = .given }
-            var decision = UpdateDecision(
-                rule, operandByteCount: update.operand.count, at: wall,
-                maximumValueByteCount: maximumValueByteCount)
-            let change = decision.decide(held: held, value: value, stamp: stamp)
-            return (.updated(decision.result), change, decision.effect)
-        }
-    }
-
     /// What came of each step; `nil` when a requirement did not hold.
     ///
     /// `failures` tells why the store could not do what was decided.
     func answers(failures: [OperationFailure?]) -> [CacheAnswer]? {
         guard !isDeclined else { return nil }
+        guard transaction.locking?.takesSteps != false else { return answers }
         return zip(answers, failures.dropFirst(transaction.requirements.count)).map { answer, failure in
             failure.map { .failed($0) } ?? answer
         }
@@ -115,7 +124,7 @@ extension SlotTransaction.Step {
         case .update(let update):
             ShardedStore.PlannedUpdate(
                 key: update.key, newValue: update.operand, readsValue: readsValue, isBlind: update.isBlind,
-                labelUse: update.labelling == .none ? .none : .stores)
+                labelUse: update.rule.operates ? .operates : update.labelling == .none ? .none : .stores)
         }
     }
 
@@ -123,7 +132,7 @@ extension SlotTransaction.Step {
     fileprivate var tellsValue: Bool {
         switch self {
         case .read: true
-        case .update(let update): update.reportsPrevious
+        case .update(let update): update.reportsPrevious || update.isRead
         }
     }
 }

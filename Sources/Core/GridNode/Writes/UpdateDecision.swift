@@ -31,6 +31,7 @@ package struct UpdateDecision {
     package mutating func decide(held: EntryMetadata?, value: Span<UInt8>?, stamp: () -> Version)
         -> EntryChange
     {
+        if _slowPath(held?.isCollection == true), value != nil, rule.needsString { return leave(.wrongKind) }
         if rule.reportsPrevious, let held, let value {
             result.previous = FoundEntry(held, value, showsLabel: rule.labelling == .leasing)
         }
@@ -62,6 +63,32 @@ package struct UpdateDecision {
         return .delete(version: written)
     }
 
+    /// The same for an operation on a collection, which begins with `head`; if it is carried out, ``conclude(_:)`` follows.
+    package mutating func decide(
+        _ head: OperationHead?, held: EntryMetadata?, isLive: Bool, stamp: () -> Version
+    ) -> EntryChange {
+        let live = isLive ? held : nil
+        let expiry = newExpiry(replacing: live)
+        guard isConditionMet(by: live, newExpiry: expiry) else { return .none }
+        guard let head else { return leave(.collection(CollectionResult(.unknownOperation))) }
+        if let live, head.code != .replace {
+            guard live.collectionKind == head.kind else {
+                return leave(
+                    .collection(
+                        CollectionResult(.wrongKind, number: Int64(live.collectionKind?.rawValue ?? 0))))
+            }
+            delta = .ofCollection(since: live.version)
+        }
+        return .operate(CollectionChange(version: rule.isRead ? nil : stamp(), expiry: expiry))
+    }
+
+    /// Hears what came of the operation.
+    package mutating func conclude(_ report: CollectionReport) {
+        result.edit = .collection(report.result)
+        (result.version, written) = (report.version, report.version)
+        effect = report.result.hasElements ? .stored : report.result.hadElements ? .deleted : .deletedNothing
+    }
+
     private mutating func change(
         of live: EntryMetadata?, _ value: Span<UInt8>?, to expiry: WallTime?, _ stamp: () -> Version
     ) -> EntryChange {
@@ -74,7 +101,10 @@ package struct UpdateDecision {
             return .swap(version: apply(stamp), expiry: expiry)
         case .keep:
             guard let live else { return .none }
-            delta = ValueDelta(base: live.version, range: 0..<0, byteCount: byteCount)
+            delta =
+                live.isCollection
+                ? .ofCollection(since: live.version)
+                : ValueDelta(base: live.version, range: 0..<0, byteCount: byteCount)
             return .changeExpiry(version: apply(stamp), expiry: expiry)
         case .delete:
             return .delete(version: apply(stamp))
@@ -95,6 +125,8 @@ package struct UpdateDecision {
             guard let sum else { return leave(.decimalOverflow) }
             result.edit = .decimal(sum)
             return .rewrite(Array(sum.description.utf8), version: apply(stamp), expiry: expiry)
+        case .operate:
+            preconditionFailure("an operation on a collection is decided like a change of a string")
         case .append:
             return splice(at: byteCount, of: live, byteCount: byteCount, expiry, stamp)
         case .overwrite(let offset):

@@ -152,7 +152,7 @@ struct WitnessPoll: ~Copyable {
             return Inquiry(
                 key: key, wantsEntry: wantsEntries,
                 known: replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version,
-                wantsWatermark: reason == .takeover)
+                wantsWatermark: reason == .takeover, isOfCommit: order.decision.locking?.act == .commit)
         }
     }
 
@@ -281,9 +281,11 @@ struct WitnessPoll: ~Copyable {
                 replica.kinship.isCurrent(poll.kinshipRevision)
                     || !replica.kinship.isOld(entry.metadata.version, at: wall)
             else { continue }
-            _ = replica.merge(
+            let receipt = replica.merge(
                 key: inquiry.key.span, metadata: entry.metadata, stored: entry.bytes.span,
                 refillsEvicted: true, at: wall)
+            // A collection has changed here or there during the poll.
+            if receipt == .lacksBase || entry.isOutline { return false }
         }
         return true
     }

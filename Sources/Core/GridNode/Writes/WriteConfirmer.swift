@@ -90,6 +90,11 @@ struct WriteConfirmer: ~Copyable {
     ) -> OrderStep? {
         guard let (name, write) = confirmations.read(key, { ($0.parts[index].key, $0.parts[index].write) })
         else { return nil }
+        if receipt == .lacksBase {
+            // Without the delta it gets the whole collection, which needs no base.
+            _ = confirmations.update(key) { $0.parts[index].write.delta = nil }
+            return send(index, of: key, to: [node], over: &rpc, at: now)
+        }
         if receipt?.isForNow ?? true {
             leaveToOutbox(write, key: name, nodes: [node], into: &rpc.effects)
         } else {
@@ -132,7 +137,7 @@ struct WriteConfirmer: ~Copyable {
             // When memory is so short that the entry was evicted as soon as it was written, the outbox says so.
             let request = form.flatMap { held in
                 let form =
-                    held.metadata.isLabelled && !rpc.member(node, of: ownership, supports: .labels)
+                    held.metadata.isExtended && !rpc.member(node, of: ownership, supports: .labels)
                     ? held.withoutLabel : held
                 return rpc.ask(
                     ownership.addresses[Int(node)], kind: DataKind.replicate,
@@ -156,7 +161,9 @@ struct WriteConfirmer: ~Copyable {
 
     /// The entry as it is stored now: a later version is as good as the one that was written.
     private func form(of part: Part) -> StoredForm? {
-        part.write.carried ?? replica.answer(forKey: part.key.span, in: part.write.slot).form
+        part.write.carried
+            ?? replica.answer(forKey: part.key.span, in: part.write.slot, extent: part.write.delta.extent)
+            .form
     }
 
     /// Feeds one event to the count of a part and does what follows.
@@ -195,6 +202,7 @@ struct WriteConfirmer: ~Copyable {
         var nodes = part.copies.takeStrangers()
         if part.write.ownership !== replica.ownership {
             // Without the entry nothing can be asked; whether others have it is unknown when the time is over.
+            part.write.delta = nil
             guard replica.ownership.table.ownerCount > 0, let form = form(of: part) else { return nil }
             for request in exchange(&part.requests, with: []) { rpc.take(request) }
             part.write = replica.renewed(part.write, form, key: part.key)

@@ -42,7 +42,7 @@ struct WriteCoordinator: ~Copyable {
         self.replica = replica
         self.configuration = configuration
         forwarder = OrderForwarder(replica: replica, configuration: configuration)
-        judge = OrderJudge(replica: replica)
+        judge = OrderJudge(replica: replica, writeTimeout: configuration.writeTimeout)
         poll = WitnessPoll(replica: replica, configuration: configuration)
         confirmer = WriteConfirmer(replica: replica, configuration: configuration)
     }
@@ -71,12 +71,14 @@ struct WriteCoordinator: ~Copyable {
             order.terms.wantsNews =
                 replica.changeWatch.isWatching && !order.decision.isBlind && !replica.owns(order.slot)
         }
-        if order.decision.labelling == .leasing, !replica.owns(order.slot) {
+        if order.decision.labelling == .leasing || order.decision.needsCollections, !replica.owns(order.slot)
+        {
             order.terms.awaitsChange = replica.waits.isAwaited(order.decision.key.span)
         }
         let ownership = replica.ownership
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
         try check(order.decision, under: ownership)
+        if let refusal = replica.collections.refusal, order.decision.needsCollections { throw refusal }
         guard case .update(let update) = order.decision, update.isBlind, update.labelling == .none,
             isImmediate(order, ownership, over: rpc, at: now)
         else {
@@ -139,8 +141,15 @@ struct WriteCoordinator: ~Copyable {
     func serveInquiry(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
-        let testimony = Testimony.answering(
-            try reader.readInquiry(), of: rpc.links.peer(of: message.link), by: replica, at: now.wall)
+        let inquiry = try reader.readInquiry()
+        var testimony = Testimony.answering(
+            inquiry, of: rpc.links.peer(of: message.link), by: replica, at: now.wall)
+        // A lock from the time when this node was the primary holds up everybody but those who commit.
+        if !inquiry.isOfCommit, testimony.primary != .witness(isConfirmed: true),
+            replica.locks.holdsAny(of: [inquiry.key], at: now.instant)
+        {
+            testimony.primary = .witness(isConfirmed: false)
+        }
         guard message.header.request != 0 else { return }
         rpc.reply(kind: DataKind.testimony, to: message.header.request, on: message.link, at: now) {
             $0.write(testimony)
@@ -269,6 +278,10 @@ struct WriteCoordinator: ~Copyable {
                 return poll.begin(order, because: isPrimary ? reason : .standIn, over: &rpc, at: now)
             case .refused(let answer):
                 return .retry(order, after: answer)
+            case .locked:
+                replica.locks.noteWaiter(for: order.decision.keys, since: order.beganAt, at: now.instant)
+                forwarder.waitForLock(order, at: now)
+                return nil
             }
         } catch {
             return .answer(order, .decided(.failed(error)))
@@ -350,6 +363,9 @@ struct WriteCoordinator: ~Copyable {
             try replica.check(key: update.key)
             if case .store(let value) = update.value {
                 try replica.check(valueByteCount: value.count, forKey: update.key)
+            }
+            if case .edit(.operate(let operand, _)) = update.value {
+                try replica.check(valueByteCount: operand.count, forKey: update.key)
             }
         case .transaction(let transaction):
             for key in transaction.keys { try replica.check(key: key) }

@@ -13,7 +13,7 @@ package import GridWire
 ///
 /// The fields in brackets are there when the flags say so. With the flag `extended` a counted extension area precedes the value: a
 /// list of fields, each a number and counted bytes. A reader ignores an even field that it does not know; with an odd one it
-/// cannot serve the entry, and skips it. Field 1 is reserved for a type other than string, and field 3, which is empty, says that the bytes begin with
+/// cannot serve the entry, and skips it. Field 1 has the ``CollectionKind`` of a collection as one byte, and field 3, which is empty, says that the bytes begin with
 /// an ``EntryLabel``; the full count is then that of the value behind it.
 private enum EntryFlags {
     static let tombstone: UInt8 = 1
@@ -21,6 +21,7 @@ private enum EntryFlags {
     static let compressed: UInt8 = 4
     static let extended: UInt8 = 8
     static let known: UInt8 = 15
+    static let kindField: UInt8 = 1
     static let labelField: UInt8 = 3
 }
 
@@ -46,6 +47,7 @@ extension WireWriter {
         case .raw: break
         case .lz4: flags |= EntryFlags.compressed
         case .labelled: flags |= EntryFlags.compressed | EntryFlags.extended
+        case .collection: flags |= EntryFlags.extended
         }
         write(flags)
         if let expiry = metadata.expiry { write(expiry.milliseconds) }
@@ -53,7 +55,10 @@ extension WireWriter {
             writeCount(metadata.valueByteCount(storedByteCount: stored.count))
         }
         if flags & EntryFlags.extended != 0 {
-            let area = [EntryFlags.labelField, 0]
+            let area: [UInt8] =
+                metadata.collectionKind.map { [EntryFlags.kindField, 1, $0.rawValue] } ?? [
+                    EntryFlags.labelField, 0,
+                ]
             writeCountedBytes(area.span)
         }
         writeCountedBytes(stored)
@@ -94,8 +99,9 @@ extension WireReader {
             // What is held under the key is outdated all the same.
             return .tombstone(version: version.predecessor)
         }
-        guard flags & EntryFlags.tombstone == 0 else { return .tombstone(version: version) }
-        return EntryMetadata(version: version, expiry: expiry, encoding: encoding)
+        let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
+        return flags & EntryFlags.tombstone == 0
+            ? metadata : .tombstone(version: version, emptying: metadata.collectionKind)
     }
 
     /// Returns whether the entry can be served without the fields of its extension area that are not known.
@@ -106,6 +112,12 @@ extension WireReader {
         var area = WireReader(try readCountedBytes("entry extension", maximum: maximumStoredByteCount))
         while area.remainingByteCount > 0 {
             let field = try area.readVariableInteger()
+            if field == EntryFlags.kindField, encoding == .raw {
+                let bytes = try area.readCountedBytes("entry field", maximum: maximumStoredByteCount)
+                guard bytes.count == 1, let kind = CollectionKind(rawValue: bytes[0]) else { return false }
+                encoding = .collection(kind)
+                continue
+            }
             if field == EntryFlags.labelField, case .lz4(let byteCount) = encoding {
                 encoding = .labelled(valueByteCount: byteCount)
             } else if !field.isMultiple(of: 2) {

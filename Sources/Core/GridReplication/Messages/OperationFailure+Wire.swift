@@ -14,6 +14,7 @@ private enum FailureTag {
     static let stalenessUnproven: UInt8 = 9
     static let outdated: UInt8 = 10
     static let needsUpgrade: UInt8 = 11
+    static let notAString: UInt8 = 40
 }
 
 extension WireWriter {
@@ -37,6 +38,8 @@ extension WireWriter {
             write(FailureTag.shuttingDown)
         case .notReady:
             write(FailureTag.notReady)
+        case .notAString:
+            write(FailureTag.notAString)
         case .outdated:
             write(FailureTag.outdated)
         case .needsUpgrade(let members):
@@ -61,6 +64,7 @@ extension WireReader {
         case FailureTag.shuttingDown: return .shuttingDown
         case FailureTag.notReady: return .notReady
         case FailureTag.outdated: return .outdated
+        case FailureTag.notAString: return .notAString
         default: break
         }
         let first = try readCount(of: "failure count", maximum: Int(UInt32.max))

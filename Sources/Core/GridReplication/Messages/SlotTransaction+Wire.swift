@@ -31,12 +31,35 @@ extension WireWriter {
             }
         }
     }
+
+    /// Writes what precedes a transaction that has a part in locking.
+    package mutating func write(_ locking: SlotTransaction.Locking) {
+        write(locking.act.rawValue)
+        write(locking.holder)
+        writeCount(locking.keys.count)
+        for key in locking.keys { writeCountedBytes(key.span) }
+    }
 }
 
 extension WireReader {
+    @_lifetime(self: copy self)
+    package mutating func readLocking() throws(WireError) -> SlotTransaction.Locking {
+        let (number, holder) = (try readUInt8(), try readUInt64())
+        guard let act = SlotTransaction.Locking.Act(rawValue: number) else {
+            throw .invalidValue(field: "act of locking", value: UInt64(number))
+        }
+        var keys: [[UInt8]] = []
+        for _ in 0..<(try readCount(of: "locked keys", maximum: 3 * SlotTransaction.maximumStepCount)) {
+            keys.append(try readKey())
+        }
+        return SlotTransaction.Locking(act, holder: holder, keys: keys)
+    }
+
     /// Reads a transaction, whose keys are in one slot.
     @_lifetime(self: copy self)
-    package mutating func readSlotTransaction() throws(WireError) -> SlotTransaction {
+    package mutating func readSlotTransaction(locking: SlotTransaction.Locking? = nil) throws(WireError)
+        -> SlotTransaction
+    {
         let maximum = SlotTransaction.maximumStepCount
         var requirements: [SlotTransaction.Requirement] = []
         for _ in 0..<(try readCount(of: "requirement", maximum: maximum)) {
@@ -61,7 +84,7 @@ extension WireReader {
             default: throw .invalidValue(field: "step", value: UInt64(tag))
             }
         }
-        let transaction = SlotTransaction(requiring: requirements, steps: steps)
+        let transaction = SlotTransaction(requiring: requirements, steps: steps, locking: locking)
         guard transaction.slots.count == 1 else {
             throw .invalidValue(field: "slots of a transaction", value: UInt64(transaction.slots.count))
         }

@@ -1,5 +1,6 @@
 private import GridCollections
 private import GridDeterminism
+private import GridStore
 package import GridVersioning
 package import GridWire
 
@@ -16,6 +17,7 @@ private enum AnswerTag {
     static let missing: UInt8 = 6
     static let found: UInt8 = 7
     static let foundWithLabel: UInt8 = 8
+    static let foundCollection: UInt8 = 40
 }
 
 extension WireWriter {
@@ -41,7 +43,12 @@ extension WireWriter {
         case .missing:
             write(AnswerTag.missing)
         case .found(let entry):
-            write(entry.label == nil ? AnswerTag.found : AnswerTag.foundWithLabel)
+            if let kind = entry.kind {
+                write(AnswerTag.foundCollection)
+                write(kind.rawValue)
+            } else {
+                write(entry.label == nil ? AnswerTag.found : AnswerTag.foundWithLabel)
+            }
             write(entry)
             if let label = entry.label { writeCountedBytes(label.span) }
         case .decided(nil):
@@ -74,6 +81,11 @@ extension WireWriter {
             write(number)
         case .notADecimal: write(UInt8(6))
         case .decimalOverflow: write(UInt8(7))
+        case .collection(let result):
+            write(UInt8(40))
+            write(result.status.rawValue << 2 | (result.hadElements ? 2 : 0) | (result.hasElements ? 1 : 0))
+            writeVariableInteger(UInt64(bitPattern: result.number))
+            writeCountedBytes(result.items.span)
         }
     }
 
@@ -119,6 +131,14 @@ extension WireReader {
             return .missing
         case AnswerTag.found, AnswerTag.foundWithLabel:
             return .found(try readFoundEntry(hasLabel: tag == AnswerTag.foundWithLabel))
+        case AnswerTag.foundCollection:
+            let number = try readUInt8()
+            var entry = try readFoundEntry(hasLabel: false)
+            entry.kind = CollectionKind(rawValue: number)
+            guard entry.kind != nil else {
+                throw .invalidValue(field: "kind of collection", value: UInt64(number))
+            }
+            return .found(entry)
         default:
             throw .invalidValue(field: "update answer", value: UInt64(tag))
         }
@@ -142,6 +162,14 @@ extension WireReader {
         case 5: return .decimal(try readDecimalNumber())
         case 6: return .notADecimal
         case 7: return .decimalOverflow
+        case 40:
+            let flags = try readUInt8()
+            var result = CollectionResult(
+                CollectionResult.Status(rawValue: flags >> 2) ?? .unknownOperation,
+                number: Int64(bitPattern: try readVariableInteger()))
+            (result.hadElements, result.hasElements) = (flags & 2 != 0, flags & 1 != 0)
+            result.items = [UInt8](copying: try readCountedBytes("elements", maximum: Int(UInt32.max)))
+            return .collection(result)
         default: throw .invalidValue(field: "outcome of an edit", value: UInt64(tag))
         }
     }

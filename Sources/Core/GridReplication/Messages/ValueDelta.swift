@@ -17,6 +17,14 @@ package struct ValueDelta: Hashable, Sendable {
     package let base: Version
     /// The bytes that differ; none if only the expiry does.
     package let range: Range<Int>
+    /// Whether the changes are taken from the journal of a collection, which has them in their order.
+    package private(set) var isOfCollection = false
+
+    package static func ofCollection(since base: Version) -> ValueDelta {
+        var delta = ValueDelta(base: base, range: 0..<0)
+        delta.isOfCollection = true
+        return delta
+    }
 
     /// `nil` unless it saves at least half of a value that has `byteCount` bytes now.
     package init?(base: Version, range: Range<Int>, byteCount: Int) {
@@ -42,13 +50,21 @@ package struct ValueDelta: Hashable, Sendable {
 
     /// Whether the bytes of the delta can be taken from an entry that is stored so.
     package func canBeTaken(from metadata: EntryMetadata, storedByteCount: Int) -> Bool {
-        !metadata.isTombstone
+        !metadata.isTombstone && !isOfCollection && !metadata.isCollection
             && (range.isEmpty || metadata.encoding == .raw && range.upperBound <= storedByteCount)
     }
 
     /// Whether it makes `version` of a value that has the version `held`.
     package func leads(from held: Version, to version: Version) -> Bool {
         held == base || held.origin == version.origin && base < held && held < version
+    }
+}
+
+extension ValueDelta? {
+    /// How much of a collection is sent for this change.
+    package var extent: CollectionExtent {
+        guard let self, self.isOfCollection else { return .whole }
+        return .changes(since: self.base)
     }
 }
 

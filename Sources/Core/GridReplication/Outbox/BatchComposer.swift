@@ -65,7 +65,9 @@ struct BatchComposer {
         stepCount += 1
         switch item {
         case .held(let key, let slot, let version, let delta, let isRepetition):
-            let isHeld = store.visitStoredEntry(forKey: key.span, in: slot) { metadata, stored in
+            let isHeld = store.visitStoredEntry(
+                forKey: key.span, in: slot, extent: allowsDeltas ? delta.extent : .whole
+            ) { metadata, stored in
                 if allowsDeltas, let delta, metadata.version == version,
                     delta.canBeTaken(from: metadata, storedByteCount: stored.count)
                 {
@@ -104,7 +106,7 @@ struct BatchComposer {
 
     @inline(__always)
     private mutating func write(_ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>) {
-        guard !allowsLabels, metadata.isLabelled else {
+        guard !allowsLabels, metadata.isExtended else {
             return entries.writeEntry(key: key, metadata: metadata, stored: stored)
         }
         entries.writeEntry(
@@ -121,7 +123,8 @@ struct BatchComposer {
         while let position = cursor, !isFull {
             stepCount += 1
             cursor = store.scan(slot: delivery.slot, from: position, limit: Self.entriesPerScanStep) {
-                key, metadata, stored in
+                selection.contains(KeyVersion($1, ofKey: $0)) ? .whole : .outline
+            } _: { key, metadata, stored in
                 guard selection.contains(KeyVersion(metadata.version, ofKey: key)) else { return }
                 write(key, metadata, stored)
                 entryCount += 1

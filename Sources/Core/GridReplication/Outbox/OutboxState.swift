@@ -26,7 +26,11 @@ struct OutboxState: Sendable {
         var number: UInt64 = 0
 
         mutating func formJoin(_ other: Waiting) {
-            if let first = delta, let next = other.delta, next.base == version {
+            if let own = delta, let added = other.delta, own.isOfCollection, added.isOfCollection {
+                delta = own.base < added.base ? own : added
+            } else if delta?.isOfCollection == true || other.delta?.isOfCollection == true {
+                delta = nil
+            } else if let first = delta, let next = other.delta, next.base == version {
                 delta = first.followed(by: next)
             } else if let next = delta, let first = other.delta, next.base == other.version {
                 delta = first.followed(by: next)
@@ -453,7 +457,7 @@ struct OutboxState: Sendable {
             }
             var rest = waiting
             if expiry <= wall {
-                rest.carried = StoredForm(metadata: .tombstone(version: metadata.version), bytes: [])
+                rest.carried = StoredForm(metadata: metadata.tombstoneAfterExpiry, bytes: [])
             }
             replace(waiting, by: rest, forKey: key)
         }

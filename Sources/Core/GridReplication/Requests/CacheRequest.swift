@@ -41,7 +41,7 @@ package enum CacheRequest: Hashable, Sendable {
     package var isUpdate: Bool {
         switch self {
         case .read, .boundedRead, .orderedRead: false
-        case .update: true
+        case .update(let update, _): !update.isRead
         case .transaction(let transaction, _): transaction.isUpdate
         }
     }
@@ -133,9 +133,29 @@ package struct EntryUpdate: Hashable, Sendable {
     /// Whether the change can be made without looking at the current entry.
     package var isBlind: Bool { rule.isBlind }
 
+    /// Whether it only reads a collection.
+    package var isRead: Bool { if case .edit(.operate(_, isRead: true)) = value { true } else { false } }
+
+    package init(
+        key: [UInt8], condition: Condition = .always, _ operation: CollectionOperation,
+        expiry: ExpiryChange = .keep
+    ) {
+        let bytes = operation.bytes
+        self.init(
+            key: key, condition: condition,
+            value: .edit(.operate(bytes, isRead: OperationHead(bytes.span)?.isRead == true)),
+            expiry: expiry)
+    }
+
     /// Stores the value and the expiry of `entry`, with its tags.
     package init(key: [UInt8], condition: Condition, storing entry: FoundEntry) {
         let expiry = entry.expiry.map { ExpiryChange.at($0) } ?? .never
+        if let kind = entry.kind {
+            self.init(
+                key: key, condition: condition,
+                CollectionOperation(.replace, of: kind).appending(entry.value), expiry: expiry)
+            return
+        }
         guard var label = entry.parsedLabel else {
             self.init(key: key, condition: condition, value: .store(entry.value), expiry: expiry)
             return
@@ -169,6 +189,8 @@ package struct FoundEntry: Hashable, Sendable {
     package var expiry: WallTime?
     /// Whether it was deleted or has expired, and only its version is remembered; a plain read is never told of such an entry.
     package var isRemoved: Bool
+    /// Of a collection; the value is then its flat form, or empty if it is large or was not asked for.
+    package var kind: CollectionKind?
     /// The length of the whole value, if ``value`` is only the part that was asked for.
     package var wholeByteCount: Int?
     /// The bytes of its ``EntryLabel``, for a loader, a near copy, and a change that builds on the entry.
@@ -184,6 +206,7 @@ package struct FoundEntry: Hashable, Sendable {
     /// Copies a part of a value, or all of it.
     package init(_ part: Span<UInt8>, of outline: EntryOutline) {
         self.init(value: [UInt8](copying: part), version: outline.version, expiry: outline.expiry)
+        kind = outline.kind
         if part.count < outline.byteCount { wholeByteCount = outline.byteCount }
     }
 
@@ -193,6 +216,7 @@ package struct FoundEntry: Hashable, Sendable {
         self.init(
             value: [UInt8](copying: bytes.extracting(droppingFirst: start)), version: held.version,
             expiry: held.expiry)
+        kind = held.collectionKind
         if start > 0 { label = [UInt8](copying: bytes.extracting(first: start)) }
     }
 
@@ -209,6 +233,11 @@ package struct UpdateResult: Hashable, Sendable {
     package var previous: FoundEntry?
     /// What came of an edit, when the update is one and its condition held.
     package var edit: ValueEdit.Outcome?
+
+    /// What came of an operation on a collection, or that the key holds one where a string was expected.
+    package var collection: CollectionResult? {
+        if case .collection(let result) = edit { result } else { nil }
+    }
 
     /// Nothing was done.
     package init() {}
@@ -227,20 +256,23 @@ extension CacheAnswer {
     package var valueByteCount: Int {
         switch self {
         case .found(let entry): entry.value.count
-        case .updated(let result): result.previous?.value.count ?? 0
+        case .updated(let result): result.previous?.value.count ?? result.collection?.items.count ?? 0
         case .decided(let answers): answers?.reduce(0) { $0 + $1.valueByteCount } ?? 0
         case .missing, .failed: 0
         }
     }
 
-    /// The same for a member that knows no labels; only the reads of a transaction tell them unasked.
+    /// The same for a member that knows neither labels nor collections.
     package var withoutLabels: CacheAnswer {
         switch self {
         case .found(var entry):
             entry.label = nil
-            return .found(entry)
+            return entry.kind == nil ? .found(entry) : .missing
         case .decided(let answers): return .decided(answers?.map(\.withoutLabels))
-        case .updated, .missing, .failed: return self
+        case .updated(var result):
+            if result.collection != nil { result.edit = .notAnInteger }
+            return .updated(result)
+        case .missing, .failed: return self
         }
     }
 }

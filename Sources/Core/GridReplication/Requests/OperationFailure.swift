@@ -24,6 +24,8 @@ package enum OperationFailure: Error, Hashable, Sendable {
     case shuttingDown
     /// The node has not found its cluster yet. Nothing changed; try again later.
     case notReady
-    /// These members run a release without tags, leases and change feeds. Nothing changed.
+    /// These members run a release without tags, leases, change feeds and collections. Nothing changed.
     case needsUpgrade(members: [NodeID])
+    /// A loader has met a collection under its key. Nothing changed.
+    case notAString
 }

@@ -41,6 +41,8 @@ package struct SlotTransaction: Hashable, Sendable {
             }
         }
 
+        package var isUpdate: Bool { if case .update(let update) = self { !update.isRead } else { false } }
+
         /// Whether the answer, or what is to be done, depends on the value itself.
         package var readsValue: Bool {
             switch self {
@@ -54,12 +56,50 @@ package struct SlotTransaction: Hashable, Sendable {
             guard case .update(let update) = self else { return key.count }
             return switch update.value {
             case .store(let value): key.count + value.count
-            case .edit(.append(let bytes)), .edit(.overwrite(let bytes, _)): key.count + bytes.count
+            case .edit(.append(let bytes)), .edit(.overwrite(let bytes, _)), .edit(.operate(let bytes, _)):
+                key.count + bytes.count
             case .keep, .delete, .edit(.add), .edit(.addDecimal): key.count
             }
         }
     }
 
+    /// Its part in a ``CrossSlotTransaction``.
+    package struct Locking: Hashable, Sendable {
+        /// The numbers are part of the protocol.
+        package enum Act: UInt8, Hashable, Sendable {
+            /// Lock the keys if the requirements hold; the steps only name keys.
+            case attempt = 0
+            /// The same, waiting for keys that are locked.
+            case wait = 1
+            /// Carry out the steps, and keep the locks.
+            case use = 2
+            /// Carry out the steps and release the keys; the requirements count only if the locks were lost.
+            case commit = 3
+            /// The steps only name keys.
+            case release = 4
+            /// Tell whether the requirements hold once no key is locked; the steps only name keys.
+            case check = 5
+        }
+
+        package let act: Act
+        package let holder: UInt64
+        /// What a commit releases.
+        package let keys: [[UInt8]]
+
+        package init(_ act: Act, holder: UInt64, keys: [[UInt8]] = []) {
+            self.act = act
+            self.holder = holder
+            self.keys = keys
+        }
+
+        /// Whether the steps are carried out.
+        package var takesSteps: Bool { act == .use || act == .commit }
+    }
+
+    /// The answer to an attempt to lock keys that another transaction has.
+    package static var busyAnswer: CacheAnswer { .failed(.overloaded(pending: 1, maximum: 0)) }
+
+    package let locking: Locking?
     package let requirements: [Requirement]
     package let steps: [Step]
     /// The slots of the keys in ascending order, each once.
@@ -68,7 +108,8 @@ package struct SlotTransaction: Hashable, Sendable {
     /// Makes a transaction.
     ///
     /// - Precondition: there is a step.
-    package init(requiring requirements: [Requirement] = [], steps: [Step]) {
+    package init(requiring requirements: [Requirement] = [], steps: [Step], locking: Locking? = nil) {
+        self.locking = locking
         precondition(!steps.isEmpty, "a transaction without steps")
         self.requirements = requirements
         self.steps = steps
@@ -80,9 +121,7 @@ package struct SlotTransaction: Hashable, Sendable {
     package var keys: [[UInt8]] { requirements.map(\.key) + steps.map(\.key) }
 
     /// Whether a step may change something.
-    package var isUpdate: Bool {
-        steps.contains { if case .update = $0 { true } else { false } }
-    }
+    package var isUpdate: Bool { steps.contains(where: \.isUpdate) }
 
     /// How many bytes of keys and values there are.
     package var byteCount: Int {

@@ -26,6 +26,9 @@ package struct StoredForm: Hashable, Sendable {
         return metadata.encoding.expanded(bytes.span, maximumByteCount: maximumByteCount)
     }
 
+    /// Whether it stands for a large collection, and has none of its elements.
+    package var isOutline: Bool { metadata.isCollection && bytes.isEmpty }
+
     package var label: EntryLabel? { metadata.isLabelled ? EntryLabel(beginning: bytes.span) : nil }
 
     /// When the entry is of no more use: at its expiry, unless its label keeps it.
@@ -34,9 +37,9 @@ package struct StoredForm: Hashable, Sendable {
         return metadata.expiry.map { EntryLabel.end(beginning: bytes.span, expiringAt: $0) }
     }
 
-    /// What a member is told that knows no labels: that its own copy is outdated.
+    /// What a member is told that knows neither labels nor collections: that its own copy is outdated.
     package var withoutLabel: StoredForm {
-        metadata.isLabelled
+        metadata.isExtended
             ? StoredForm(metadata: .tombstone(version: metadata.version.predecessor), bytes: []) : self
     }
 }

@@ -11,6 +11,7 @@ package struct UpdateRule: Hashable, Sendable {
         case addDecimal(DecimalNumber)
         case append
         case overwrite(offset: Int)
+        case operate(isRead: Bool)
     }
 
     /// What the update has to do with an ``EntryLabel``; the numbers are part of the protocol.
@@ -42,9 +43,23 @@ package struct UpdateRule: Hashable, Sendable {
     /// Whether the operand becomes the value.
     package var stores: Bool { if case .store = action { true } else { false } }
 
+    package var operates: Bool { if case .operate = action { true } else { false } }
+
+    /// Whether it only reads a collection.
+    package var isRead: Bool { if case .operate(true) = action { true } else { false } }
+
+    /// Whether it makes no sense unless the key holds a string, or nothing.
+    package var needsString: Bool {
+        switch action {
+        case .add, .addDecimal, .append, .overwrite: true
+        case .store, .keep, .delete: reportsPrevious
+        case .operate: false
+        }
+    }
+
     package var hasOperand: Bool {
         switch action {
-        case .store, .append, .overwrite: true
+        case .store, .append, .overwrite, .operate: true
         case .keep, .delete, .add, .addDecimal: false
         }
     }
@@ -54,6 +69,7 @@ package struct UpdateRule: Hashable, Sendable {
         switch action {
         case .add, .addDecimal: true
         case .store, .keep, .delete, .append, .overwrite: reportsPrevious
+        case .operate: false
         }
     }
 
@@ -61,6 +77,7 @@ package struct UpdateRule: Hashable, Sendable {
     package var mayRemove: Bool {
         switch action {
         case .keep, .delete: true
+        case .operate(let isRead): !isRead
         case .store, .add, .addDecimal, .append, .overwrite: false
         }
     }
@@ -74,7 +91,7 @@ package struct UpdateRule: Hashable, Sendable {
         }
         return switch action {
         case .store, .delete: true
-        case .keep, .add, .addDecimal, .append, .overwrite: false
+        case .keep, .add, .addDecimal, .append, .overwrite, .operate: false
         }
     }
 }
@@ -90,6 +107,7 @@ extension EntryUpdate {
             case .addDecimal(let difference): .edit(.addDecimal(difference))
             case .append: .edit(.append(operand))
             case .overwrite(let offset): .edit(.overwrite(operand, offset: offset))
+            case .operate(let isRead): .edit(.operate(operand, isRead: isRead))
             }
         self.init(
             key: key, condition: rule.condition, value: value, expiry: rule.expiry,
@@ -107,6 +125,7 @@ extension EntryUpdate {
             case .edit(.addDecimal(let difference)): .addDecimal(difference)
             case .edit(.append): .append
             case .edit(.overwrite(_, let offset)): .overwrite(offset: offset)
+            case .edit(.operate(_, let isRead)): .operate(isRead: isRead)
             }
         var rule = UpdateRule(action, condition: condition, expiry: expiry, reportsPrevious: reportsPrevious)
         rule.labelling = labelling
@@ -116,7 +135,9 @@ extension EntryUpdate {
     /// The bytes that the update brings along; empty for one that brings none.
     package var operand: [UInt8] {
         switch value {
-        case .store(let bytes), .edit(.append(let bytes)), .edit(.overwrite(let bytes, _)): bytes
+        case .store(let bytes), .edit(.append(let bytes)), .edit(.overwrite(let bytes, _)),
+            .edit(.operate(let bytes, _)):
+            bytes
         case .keep, .delete, .edit(.add), .edit(.addDecimal): []
         }
     }

@@ -1,4 +1,5 @@
 package import GridCollections
+package import GridStore
 
 /// A change that makes the new value from the current one, where the update is decided.
 ///
@@ -12,6 +13,8 @@ package enum ValueEdit: Hashable, Sendable {
     case append([UInt8])
     /// Put bytes over the value from an offset on; a gap before them is filled with zeros.
     case overwrite([UInt8], offset: Int)
+    /// Carry out the ``GridStore/CollectionOperation`` with these bytes; one that `isRead` changes nothing.
+    case operate([UInt8], isRead: Bool)
 
     /// What the caller is told of an edit.
     package enum Outcome: Hashable, Sendable {
@@ -29,6 +32,10 @@ package enum ValueEdit: Hashable, Sendable {
         case decimalOverflow
         /// Nothing changed: the value would have this many bytes, more than is allowed.
         case tooLong(byteCount: Int)
+        /// What came of an operation on a collection, or that a string was expected and the key holds a collection.
+        case collection(CollectionResult)
+
+        package static var wrongKind: Outcome { .collection(CollectionResult(.wrongKind)) }
     }
 
 }

@@ -6,7 +6,7 @@ extension EntryMetadata.Encoding {
     /// For entries that other replicas sent and that are not kept here. At most `maximumByteCount` bytes are made.
     package func expanded(_ stored: Span<UInt8>, maximumByteCount: Int) -> [UInt8]? {
         switch self {
-        case .raw:
+        case .raw, .collection:
             return stored.count <= maximumByteCount ? [UInt8](copying: stored) : nil
         case .lz4(let byteCount):
             guard byteCount <= maximumByteCount else { return nil }

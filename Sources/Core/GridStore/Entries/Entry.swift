@@ -11,15 +11,16 @@ import Synchronization
 ///          8      8   expiry in milliseconds (upper 48 bits, all ones: never), key length (lower 16)
 ///         16      4   origin
 ///         20      4   stored value length
-///         24      1   flags: tombstone, compressed, labelled, void
+///         24      1   flags: tombstone, compressed, labelled, void; in the upper three bits the kind of a collection
 ///         25      1   marks, which change while others read
 ///         26      2   slot
 ///         28      k   key
 ///       28+k      4   uncompressed length, only when compressed or labelled
 ///                 v   value as stored, behind its label if it has one
 ///
-/// Nothing but the marks changes while the index refers to the entry. A free place keeps the number of the next free one in
-/// its first two bytes. Integers are in machine order.
+/// Nothing but the marks changes while the index refers to the entry, unless it is a collection: of that, only the key and the flags
+/// may be read without the lock. A free place keeps the number of the next free one in
+/// its first two bytes. Integers are in machine order, which is little-endian.
 @safe struct Entry {
     static let headerByteCount = 28
     /// From this size on it costs less to wait for readers and change an entry in place than to copy it.
@@ -42,6 +43,7 @@ import Synchronization
     /// Comes with the flag above, whether or not the value behind the label is compressed.
     private static let labelledFlag: UInt8 = 8
     private static let voidFlag: UInt8 = 16
+    private static let kindShift: UInt8 = 5
     private static let markOffset = 25
     private static let never: UInt64 = (1 << 48) - 1
 
@@ -60,7 +62,7 @@ import Synchronization
 
     /// The bytes that an entry takes before rounding.
     static func byteCount(keyByteCount: Int, storedByteCount: Int, encoding: EntryMetadata.Encoding) -> Int {
-        let lengthByteCount = encoding == .raw ? 0 : 4
+        let lengthByteCount = encoding.hasLength ? 4 : 0
         return headerByteCount + keyByteCount + lengthByteCount + storedByteCount
     }
 
@@ -70,10 +72,17 @@ import Synchronization
         @inline(__always) get { Int(unsafe base.load(fromByteOffset: 20, as: UInt32.self)) }
     }
     var slotIndex: UInt16 { @inline(__always) get { unsafe base.load(fromByteOffset: 26, as: UInt16.self) } }
-    var keyByteCount: Int { @inline(__always) get { Int(expiryAndKeyLength & 0xFFFF) } }
+    var keyByteCount: Int {
+        @inline(__always) get { Int(unsafe base.load(fromByteOffset: 8, as: UInt16.self)) }
+    }
     var isTombstone: Bool { @inline(__always) get { flags & Self.tombstoneFlag != 0 } }
     var isCompressed: Bool { @inline(__always) get { flags & Self.compressedFlag != 0 } }
     var isLabelled: Bool { @inline(__always) get { flags & Self.labelledFlag != 0 } }
+    var isCollection: Bool { @inline(__always) get { flags >> Self.kindShift != 0 } }
+    var collectionKind: CollectionKind? { CollectionKind(rawValue: flags >> Self.kindShift) }
+    var isLastingSet: Bool {
+        @inline(__always) get { flags == CollectionKind.set.rawValue << Self.kindShift && !expires }
+    }
     /// Whether it is a tombstone, or has only a label.
     var isValueless: Bool { @inline(__always) get { flags & (Self.tombstoneFlag | Self.voidFlag) != 0 } }
 
@@ -157,6 +166,7 @@ import Synchronization
     }
 
     var metadata: EntryMetadata {
+        guard _fastPath(!isCollection) else { return collectionMetadata }
         guard !isTombstone else { return .tombstone(version: version) }
         return EntryMetadata(
             version: version, expiry: WallTime(milliseconds: expiryMilliseconds),
@@ -165,6 +175,17 @@ import Synchronization
                 : isLabelled
                     ? .labelled(valueByteCount: uncompressedByteCount)
                     : .lz4(uncompressedByteCount: uncompressedByteCount))
+    }
+
+    private var collectionMetadata: EntryMetadata {
+        @inline(never) get {
+            guard !isTombstone, let kind = collectionKind else {
+                return .tombstone(version: version, emptying: collectionKind)
+            }
+            return EntryMetadata(
+                version: version, expiry: WallTime(milliseconds: expiryMilliseconds),
+                encoding: .collection(kind))
+        }
     }
 
     /// Whether the entry is a value that ends by itself.
@@ -242,7 +263,8 @@ import Synchronization
     ) {
         var flags: UInt8 = 0
         if metadata.isTombstone { flags |= Self.tombstoneFlag }
-        if metadata.encoding != .raw { flags |= Self.compressedFlag }
+        if metadata.encoding.hasLength { flags |= Self.compressedFlag }
+        if let kind = metadata.collectionKind { flags |= kind.rawValue << Self.kindShift }
         // The caller allocated `byteCount(keyByteCount:storedByteCount:encoding:)` bytes.
         unsafe base.storeBytes(of: UInt32(stored.count), toByteOffset: 20, as: UInt32.self)
         unsafe base.storeBytes(of: flags, toByteOffset: 24, as: UInt8.self)
@@ -252,7 +274,7 @@ import Synchronization
         unsafe key.withUnsafeBytes {
             unsafe grid_copy_key(base + Self.headerByteCount, $0.baseAddress, $0.count)
         }
-        if metadata.encoding != .raw {
+        if metadata.encoding.hasLength {
             unsafe base.storeBytes(
                 of: UInt32(metadata.encoding.claimedByteCount),
                 toByteOffset: Self.headerByteCount + key.count,
@@ -281,6 +303,16 @@ import Synchronization
     /// Gives the entry a new version and expiry, and leaves its bytes.
     func writeVersion(_ version: Version, expiry: WallTime?) {
         writeVersion(version, expiry: expiry, keyByteCount: keyByteCount)
+    }
+
+    /// The same for a collection, whose key length others may read meanwhile.
+    func restamp(_ version: Version, expiry: WallTime?) {
+        let milliseconds = expiry?.milliseconds ?? Self.never
+        unsafe base.storeBytes(of: version.timestamp.packed, as: UInt64.self)
+        unsafe base.storeBytes(
+            of: UInt16(truncatingIfNeeded: milliseconds), toByteOffset: 10, as: UInt16.self)
+        unsafe base.storeBytes(of: UInt32(milliseconds >> 16), toByteOffset: 12, as: UInt32.self)
+        unsafe base.storeBytes(of: version.origin.rawValue, toByteOffset: 16, as: UInt32.self)
     }
 
     /// Puts bytes over a raw value from `offset` on, with zeros in a gap; the place must be large enough.

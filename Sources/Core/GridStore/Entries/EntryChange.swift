@@ -19,6 +19,8 @@ package enum EntryChange: Hashable, Sendable {
     case changeExpiry(version: Version, expiry: WallTime?)
     /// Write a tombstone.
     case delete(version: Version)
+    /// Carry out the ``CollectionOperation`` that is the new value.
+    case operate(CollectionChange)
 
     /// Asks `decide` about what is held, within the lock of its shard.
     init(
@@ -32,6 +34,10 @@ package enum EntryChange: Hashable, Sendable {
         }
         guard let held, held.isLive(at: now), readsValue || held.isRawValue else {
             self = decide(held?.metadata, held?.isLive(at: now) == true ? Span() : nil)
+            return
+        }
+        guard !held.isCollection else {
+            self = held.visitCollection(.outline) { decide(held.metadata, $0) }
             return
         }
         self = held.withStoredEntry(dictionary) { $0.withValue { decide(held.metadata, $0) } }

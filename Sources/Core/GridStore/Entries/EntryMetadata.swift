@@ -10,11 +10,22 @@ package struct EntryMetadata: Hashable, Sendable {
         case lz4(uncompressedByteCount: Int)
         /// An ``EntryLabel``, then a value of so many bytes: as it is, or as one LZ4 block if that is shorter.
         case labelled(valueByteCount: Int)
+        /// The elements of a collection, in a ``CollectionForm``.
+        case collection(CollectionKind)
+
+        /// Whether the length of the value is kept beside its bytes.
+        @inline(__always)
+        var hasLength: Bool {
+            switch self {
+            case .raw, .collection: false
+            case .lz4, .labelled: true
+            }
+        }
 
         /// What the bytes say they expand to; zero for raw bytes, which say nothing.
         var claimedByteCount: Int {
             switch self {
-            case .raw: 0
+            case .raw, .collection: 0
             case .lz4(let byteCount), .labelled(let byteCount): byteCount
             }
         }
@@ -40,15 +51,35 @@ package struct EntryMetadata: Hashable, Sendable {
     }
 
     /// The metadata of a deletion.
-    package static func tombstone(version: Version) -> EntryMetadata {
-        var metadata = EntryMetadata(version: version)
+    ///
+    /// A collection of `kind` that has lost its last element keeps the records of its removals as bytes.
+    @inline(__always)
+    package static func tombstone(version: Version, emptying kind: CollectionKind? = nil) -> EntryMetadata {
+        var metadata = EntryMetadata(version: version, encoding: kind.map { .collection($0) } ?? .raw)
         metadata.isTombstone = true
         return metadata
     }
 
+    /// What is remembered of the entry once it has expired.
+    package var tombstoneAfterExpiry: EntryMetadata {
+        .tombstone(version: isCollection ? version.lost : version)
+    }
+
+    @inline(__always)
+    package var collectionKind: CollectionKind? {
+        if case .collection(let kind) = encoding { kind } else { nil }
+    }
+
+    @inline(__always)
+    package var isCollection: Bool { if case .collection = encoding { true } else { false } }
+
+    /// Whether a member of wire 1.0 cannot hold the entry.
+    @inline(__always)
+    package var isExtended: Bool { isLabelled || isCollection }
+
     /// The length of the value, of which `storedByteCount` bytes are stored if it is not compressed.
     package func valueByteCount(storedByteCount: Int) -> Int {
-        encoding == .raw ? storedByteCount : encoding.claimedByteCount
+        encoding.hasLength ? encoding.claimedByteCount : storedByteCount
     }
 
     /// Whether the stored bytes begin with an ``EntryLabel``.

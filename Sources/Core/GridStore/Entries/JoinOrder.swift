@@ -37,6 +37,8 @@ enum JoinOrder {
         case (false, true): return .lower
         case (false, false): break
         }
+        // Its bytes differ from copy to copy.
+        guard !held.isCollection else { return .equal }
         let offered = StoredEntry(key: Span(), metadata: incoming, stored: stored, dictionary: dictionary)
         return held.withStoredEntry(dictionary) { order(of: offered, against: $0) }
     }

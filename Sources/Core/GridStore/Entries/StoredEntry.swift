@@ -82,8 +82,8 @@ extension Entry {
     {
         let outline = EntryOutline(
             version: version, expiry: metadata.expiry, byteCount: uncompressedByteCount,
-            hasItemMark: isLabelled && label.hasItemMark)
-        let range = part.range(inByteCount: outline.byteCount)
+            hasItemMark: isLabelled && label.hasItemMark, kind: collectionKind)
+        let range = isCollection ? 0..<0 : part.range(inByteCount: outline.byteCount)
         guard isCompressed, !isLabelledRawValue, !range.isEmpty else {
             // As above.
             body(unsafe storedBytes.span.extracting(droppingFirst: labelByteCount).extracting(range), outline)

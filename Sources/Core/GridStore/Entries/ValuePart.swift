@@ -40,9 +40,15 @@ package struct EntryOutline: Hashable, Sendable {
     package let byteCount: Int
     /// Whether its label has an ``ItemMark``.
     package let hasItemMark: Bool
+    /// Of a collection, whose length is then the memory that it takes.
+    package let kind: CollectionKind?
 
-    package init(version: Version, expiry: WallTime?, byteCount: Int, hasItemMark: Bool = false) {
+    package init(
+        version: Version, expiry: WallTime?, byteCount: Int, hasItemMark: Bool = false,
+        kind: CollectionKind? = nil
+    ) {
         self.hasItemMark = hasItemMark
+        self.kind = kind
         self.version = version
         self.expiry = expiry
         self.byteCount = byteCount

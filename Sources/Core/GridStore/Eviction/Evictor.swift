@@ -33,7 +33,7 @@ struct Evictor {
         case slight
         /// Those not used lately; newcomers are judged elsewhere.
         case gentle
-        /// The coldest on a page of the wanted size class; on others, all but tombstones and leases.
+        /// The coldest on a page of the wanted size class; on others, all but tombstones and what the table spares.
         case strong
         /// All.
         case extreme
@@ -270,7 +270,7 @@ struct Evictor {
         var coldest: EntryReference?
         var placeIndex = 0
         while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
-            guard !entry.isTombstone, !entry.isLeased(at: now) else { continue }
+            guard !entry.isTombstone, !table.spares(entry, at: now) else { continue }
             coldest = reference
             if !entry.marks.contains(.used) { break }
         }
@@ -294,7 +294,7 @@ struct Evictor {
             counts.expirationCount += 1
             return true
         }
-        guard pressure != .slight, pressure == .extreme || !entry.isLeased(at: now) else { return false }
+        guard pressure != .slight, pressure == .extreme || !table.spares(entry, at: now) else { return false }
         let marks = entry.marks
         if pressure == .gentle, !marks.isDisjoint(with: [.used, .newcomer]) {
             if !marks.contains(.newcomer) { entry.remove(.used) }
@@ -346,7 +346,7 @@ struct Evictor {
         for judgedCount in 0..<Self.judgedCount {
             guard let newcomer = probation.popFirst() else { return judgedCount }
             guard let (entry, fingerprint) = entry(of: newcomer, &table) else { continue }
-            if entry.marks.contains(.used), !entry.isExpired(at: now) {
+            if entry.marks.contains(.used) || entry.isLastingSet, !entry.isExpired(at: now) {
                 entry.remove(.used)
                 table.establish(entry, at: newcomer.reference)
                 continue

@@ -59,7 +59,7 @@ final class StoreReader: Sendable {
         }
     }
 
-    /// What `body` makes of a live entry, or `nil` when there is none.
+    /// What `body` makes of a live value, or `nil` when there is none.
     @inline(__always)
     func read<Result>(
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime,
@@ -70,7 +70,7 @@ final class StoreReader: Sendable {
             return likely
         }
         var result: Result?
-        _ = visitEntry(of: key, fingerprint, { $0 <= now }) { result = body($0, $1) }
+        _ = visitEntry(of: key, fingerprint, { $0 <= now }) { if !$0.isCollection { result = body($0, $1) } }
         return result
     }
 
@@ -92,9 +92,9 @@ final class StoreReader: Sendable {
         entry.prefetchRest()
         guard
             _fastPath(
-                entry.timestamp > unsweptFence && entry.hasKey(key) && !entry.hasExpired(hasPassed)
-                    && (expectsLabel
-                        ? entry.isLabelledRawValue && !entry.isInvalidated(by: tags) : entry.isRawValue)
+                (expectsLabel ? entry.isLabelledRawValue : entry.isRawValue)
+                    && entry.timestamp > unsweptFence && entry.hasKey(key) && !entry.hasExpired(hasPassed)
+                    && !(expectsLabel && entry.isInvalidated(by: tags))
             )
         else { return false }
         body(entry)
@@ -121,7 +121,9 @@ final class StoreReader: Sendable {
             // A writer that holds the lock may wait for readers, so nobody asks for the lock before leaving.
             defer { registration.leave() }
             let unsweptFence = directory.unsweptFence
-            if case .settled(let entry) = directory.lookAgain(for: key, fingerprint) {
+            if case .settled(let entry) = directory.lookAgain(for: key, fingerprint),
+                entry?.isCollection != true
+            {
                 let outcome = visit(entry, behind: unsweptFence)
                 count(outcome, of: key, fingerprint, registration)
                 return outcome == .hit

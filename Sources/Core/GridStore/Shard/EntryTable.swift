@@ -15,6 +15,8 @@ struct EntryTable: ~Copyable {
         var probationByteCount = 0
         var compressionSavedByteCount = 0
         var labelledCount = 0
+        /// The places of sets without a TTL.
+        var lastingSetByteCount = 0
         /// Plain values included.
         var expiring = ExpiringCounts()
 
@@ -29,6 +31,8 @@ struct EntryTable: ~Copyable {
                 compressionSavedByteCount +=
                     sign * (entry.uncompressedByteCount + entry.labelByteCount - entry.storedByteCount)
                 if entry.isLabelled { labelledCount += sign }
+            } else if entry.isLastingSet {
+                lastingSetByteCount += sign * arena.placeByteCount(of: place)
             }
             if entry.expires { expiring.add(sign, to: entry.keySpace) }
             if entry.marks.contains(.newcomer) {
@@ -137,6 +141,14 @@ struct EntryTable: ~Copyable {
         index.insert(location.reference, fingerprint)
     }
 
+    /// Gives a collection that was changed where it lies its new version and expiry.
+    mutating func restamp(_ location: HashIndex.Location, version: Version, expiry: WallTime?) {
+        uncount(location.entry, at: location.reference)
+        location.entry.restamp(version, expiry: expiry)
+        location.entry.noteUse()
+        count(location.entry, at: location.reference)
+    }
+
     /// Drops the value of an expired entry, and keeps its version until no older one can come; returns `false` when
     /// there is no memory for that without eviction, or tombstones have their part already.
     mutating func turnIntoTombstone(_ entry: Entry, at reference: EntryReference) -> Bool {
@@ -148,7 +160,7 @@ struct EntryTable: ~Copyable {
         // The key stays in place while it is copied.
         arena.entry(at: place).write(
             key: unsafe entry.keyBytes.span, slotIndex: entry.slotIndex,
-            metadata: .tombstone(version: entry.version), stored: Span(), marks: .held)
+            metadata: entry.metadata.tombstoneAfterExpiry, stored: Span(), marks: .held)
         replace(location(of: reference, fingerprint(of: entry)), with: arena.entry(at: place), at: place)
         return true
     }
@@ -455,6 +467,15 @@ struct EntryTable: ~Copyable {
 
     /// Beyond this, tombstones make room before live entries do, and expired values leave none.
     var tombstoneLimitInBytes: Int { budget.reachableLimitInBytes / 4 }
+
+    /// Whether an entry is evicted only as a last resort: a lease, or a set without a TTL while those take less than a quarter.
+    ///
+    /// Cache frameworks list the keys of a tag in such a set. If it went before them, invalidating the tag would miss them.
+    @inline(__always)
+    func spares(_ entry: Entry, at now: WallTime) -> Bool {
+        entry.isLeased(at: now)
+            || entry.isLastingSet && sums.lastingSetByteCount <= budget.reachableLimitInBytes / 4
+    }
 
     /// A larger entry is not kept twice while it is replaced.
     var hugeEntryByteCount: Int { budget.hugeEntryByteCount }

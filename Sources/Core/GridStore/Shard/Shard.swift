@@ -34,7 +34,9 @@ struct Shard: ~Copyable {
         let location = table.directory.find(key, fingerprint)
         if let location {
             switch JoinOrder(of: metadata, value, against: location.entry, table.settings.dictionary) {
-            case .lower: return .superseded
+            case .lower:
+                guard _slowPath(location.entry.isCollection) else { return .superseded }
+                return try absorb(metadata, intoCollectionOf: key, fingerprint, at: now)
             case .equal: return .alreadyHeld
             case .greater: break
             }
@@ -66,6 +68,32 @@ struct Shard: ~Copyable {
         return .applied
     }
 
+    @inline(never)
+    private mutating func absorb(
+        _ older: EntryMetadata, intoCollectionOf key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        try withCollection(key, fingerprint, at: now) { (held, _, shard) throws(StoreError) in
+            try held.absorb(older, nil, in: &shard)
+        }
+    }
+
+    /// Makes `stored` the entry of `key`, whatever is there; returns why that failed, if it did.
+    mutating func put(
+        _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint,
+        at now: WallTime
+    ) -> StoreError? {
+        do throws(StoreError) {
+            try makeRoomAndWrite(
+                stored, metadata, over: table.directory.find(key, fingerprint), forKey: key, fingerprint,
+                at: now)
+            return nil
+        } catch {
+            return error
+        }
+    }
+
     /// Merges an entry, unless its key space could not hold it even if it held nothing else.
     mutating func admit(
         _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
@@ -87,7 +115,7 @@ struct Shard: ~Copyable {
         _ encoding: EntryMetadata.Encoding, at now: WallTime
     ) throws(StoreError) -> MergeOutcome? {
         switch change {
-        case .none:
+        case .none, .operate:
             return nil
         case .store(let version, let expiry), .swap(let version, let expiry):
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
@@ -104,7 +132,7 @@ struct Shard: ~Copyable {
             let metadata = EntryMetadata(version: version, expiry: expiry)
             return try splice(newValue, at: offset, metadata, forKey: key, fingerprint, at: now)
         case .changeExpiry(let version, let expiry):
-            return changeExpiry(to: expiry, version: version, forKey: key, fingerprint, at: now)
+            return try changeExpiry(to: expiry, version: version, forKey: key, fingerprint, at: now)
         case .delete(let version):
             return try merge(Span(), .tombstone(version: version), forKey: key, fingerprint, at: now)
         }
@@ -188,9 +216,16 @@ struct Shard: ~Copyable {
     private mutating func changeExpiry(
         to expiry: WallTime?, version: Version, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
         at now: WallTime
-    ) -> MergeOutcome? {
+    ) throws(StoreError) -> MergeOutcome? {
         guard let location = liveLocation(of: key, fingerprint, at: now) else { return nil }
         let held = location.entry
+        guard !held.isCollection else {
+            return try withCollection(key, fingerprint, at: now) {
+                (collection, _, shard) throws(StoreError) in
+                try collection.changeExpiry(to: expiry, version: version.following(held.version), in: &shard)
+                return .applied
+            }
+        }
         let incoming = EntryMetadata(version: version, expiry: expiry, encoding: held.metadata.encoding)
         // The value compared is the one held, which stays in place.
         switch JoinOrder(of: incoming, unsafe held.storedBytes.span, against: held, table.settings.dictionary)
@@ -311,7 +346,7 @@ struct Shard: ~Copyable {
             guard entry.keySpace == space, !entry.isTombstone else { continue }
             mayKeepSome = true
             guard !entry.hasKey(key) else { continue }
-            if isGentle, entry.marks.contains(.used), !entry.isExpired(at: now) {
+            if isGentle, entry.marks.contains(.used) || entry.isLastingSet, !entry.isExpired(at: now) {
                 entry.remove(.used)
                 continue
             }

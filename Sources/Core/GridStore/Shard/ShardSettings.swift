@@ -56,5 +56,6 @@ struct SharedLedgers: Sendable {
     let keySpaces = KeySpaceLedger()
     let fences = FenceLedger()
     let tags = TagFences()
+    let collections = CollectionPolicy()
     let horizon: DeletionHorizon
 }

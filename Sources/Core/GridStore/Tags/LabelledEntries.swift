@@ -25,12 +25,13 @@ package struct LabelledEntries {
     package func visitValue(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, hasPassed: (WallTime) -> Bool,
         _ body: (Span<UInt8>) -> Void
-    ) -> Bool {
-        store.reader.visitLikelyEntry(of: key, fingerprint, expectsLabel: true, hasPassed) {
+    ) -> ValueVisit {
+        let isFound = store.reader.visitLikelyEntry(of: key, fingerprint, expectsLabel: true, hasPassed) {
             // The entry stays in place during the visit.
             let value = unsafe $0.label.rawValue
             body(unsafe value.span)
-        } || store.visitValue(forKey: key, fingerprint, hasPassed: hasPassed, body)
+        }
+        return isFound ? .found : store.visitValue(forKey: key, fingerprint, hasPassed: hasPassed, body)
     }
 
     /// Changes an entry as ``ShardedStore/update(forKey:_:at:newValue:readsValue:compresses:decide:)`` does.
@@ -108,9 +109,11 @@ extension Entry {
     @inline(__always)
     func visitPortableForm(
         _ dictionary: LZ4Dictionary, _ fences: @autoclosure () -> TagFences,
+        extent: CollectionExtent = .whole,
         _ body: (EntryMetadata, Span<UInt8>) -> Void
     ) {
         guard !isInvalidated(by: fences()) else { return body(.tombstone(version: version), Span()) }
+        guard _fastPath(!isCollection) else { return visitCollection(extent) { body(metadata, $0) } }
         // The caller keeps the entry in place.
         guard isCompressed else { return body(metadata, unsafe storedBytes.span) }
         withStoredEntry(dictionary) { $0.withPortableForm(body) }

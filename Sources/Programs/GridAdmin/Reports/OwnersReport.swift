@@ -57,7 +57,7 @@ struct OwnersReport {
         case .found(let entry):
             let timeToLive = entry.expiry?.elapsed(since: now).secondsText
             return [
-                .init("holds", .text("value")),
+                .init("holds", .text(entry.kind == nil ? "value" : "collection")),
                 .init("version", .text("\(EntryVersion(entry.version))")),
                 .init("value_bytes", .number(entry.value.count)),
                 .init("ttl_seconds", .literal(timeToLive ?? "null")),

@@ -129,7 +129,8 @@ extension GridCacheError {
     /// Whether the client, or the state of the cluster, is the reason.
     var status: HTTPResponse.Status {
         switch self {
-        case .invalidKey, .notText, .notAnInteger, .integerOverflow, .undecodable, .invalidTags: .badRequest
+        case .invalidKey, .notText, .notAnInteger, .integerOverflow, .undecodable, .invalidTags, .notAString:
+            .badRequest
         case .valueTooLarge: .contentTooLarge
         case .timedOut, .loadTimedOut: .gatewayTimeout
         case .ownersUnreachable, .stalenessUnproven, .outdated, .clockTooFarAhead, .overloaded, .notReady,

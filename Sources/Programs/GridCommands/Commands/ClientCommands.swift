@@ -101,7 +101,7 @@ extension CommandTable {
         return .administer(.endClients(selection))
     }
 
-    /// `CLIENT UNBLOCK id [TIMEOUT | ERROR]`: no command blocks, so there is nobody to wake.
+    /// `CLIENT UNBLOCK id [TIMEOUT | ERROR]`.
     static func clientUnblock(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
@@ -110,9 +110,8 @@ extension CommandTable {
         else {
             throw CommandError("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR")
         }
-        guard request.integer(at: 2) != nil else { throw .notAnInteger }
-        client.reply.writeInteger(0)
-        return .replied
+        let isError = request.count == 4 && request.isKeyword("ERROR", at: 3)
+        return .administer(.unblockClient(id: try request.number(at: 2), isError ? .error : .timeout))
     }
 
     /// `CLIENT NO-EVICT` and `CLIENT NO-TOUCH`: connections are not evicted, so there is nothing to switch.

@@ -99,7 +99,7 @@ extension CommandTable {
             throw CommandError("ERR Invalid number of arguments specified for command")
         }
         let described = RESPRequest(arguments: request.bytes(from: 2))
-        let indices = Array(command.keys.indices(in: described))
+        let indices = command.keys.indices(in: described)
         client.reply.beginArray(count: indices.count)
         for index in indices { client.reply.writeBulk(described.span(at: index)) }
         return .replied

@@ -77,7 +77,7 @@ struct CommandManual {
         scan cursor [MATCH pattern] [COUNT count] [TYPE type]: Iterates over the keys of the whole cluster.
         touch key …: Marks keys as used and counts those that exist.
         ttl key: Returns a key's remaining TTL in seconds.
-        type key: Returns the type of a key, string or none.
+        type key: Returns the type of a key, or none.
         unlink key …: Alias of DEL.
         # connection
         auth [user] password: Authenticates the connection.
@@ -97,7 +97,7 @@ struct CommandManual {
         client|setname name: Sets the connection's name.
         client|tracking (ON | OFF) [REDIRECT id] [BCAST] [PREFIX prefix] [OPTIN] [OPTOUT] [NOLOOP]: Turns invalidation messages for client-side caching on or off.
         client|trackinginfo: Returns the connection's tracking settings.
-        client|unblock id [TIMEOUT | ERROR]: Returns 0, because no command blocks.
+        client|unblock id [TIMEOUT | ERROR]: Ends the blocking command of a connection to this node.
         client|unpause: Resumes paused clients.
         echo message: Returns the message.
         hello [number [AUTH user password] [SETNAME name]]: Selects the protocol version and describes the node.
@@ -143,12 +143,106 @@ struct CommandManual {
         time: Returns this node's time.
         # transactions
         discard: Discards the commands queued since MULTI.
-        exec: Executes the queued commands, atomically if their keys are in one slot.
+        exec: Executes the queued commands as a transaction.
         multi: Starts a transaction.
         unwatch: Stops watching all keys.
         watch key …: Makes EXEC abort if one of the keys changes.
+        # hash
+        hdel key field …: Removes fields.
+        hexists key field: Checks whether a field exists.
+        hget key field: Returns the value of a field.
+        hgetall key: Returns all fields and values.
+        hincrby key field number: Increments the integer in a field.
+        hincrbyfloat key field decimal: Increments the number in a field, in exact arithmetic.
+        hkeys key: Returns all fields.
+        hlen key: Returns the number of fields.
+        hmget key field …: Returns the values of several fields.
+        hmset key (field value) …: Alias of HSET that replies OK.
+        hrandfield key [count [WITHVALUES]]: Returns random fields.
+        hscan key cursor [MATCH pattern] [COUNT count] [NOVALUES]: Iterates over the fields.
+        hset key (field value) …: Sets fields.
+        hsetnx key field value: Sets a field only if it does not exist.
+        hstrlen key field: Returns the length of a field's value in bytes.
+        hvals key: Returns all values.
+        # set
+        sadd key member …: Adds members.
+        scard key: Returns the number of members.
+        sdiff key …: Returns the members of the first set that no other has.
+        sdiffstore newkey key …: Stores the difference of sets.
+        sinter key …: Returns the intersection of sets.
+        sintercard count key … [LIMIT number]: Counts the intersection of sets.
+        sinterstore newkey key …: Stores the intersection of sets.
+        sismember key member: Checks whether a member exists.
+        smembers key: Returns all members.
+        smismember key member …: Checks several members.
+        smove key newkey member: Moves a member to another set.
+        spop key [count]: Removes and returns random members.
+        srandmember key [count]: Returns random members.
+        srem key member …: Removes members.
+        sscan key cursor [MATCH pattern] [COUNT count]: Iterates over the members.
+        sunion key …: Returns the union of sets.
+        sunionstore newkey key …: Stores the union of sets.
+        # sorted-set
+        bzmpop timeout count key … (MIN | MAX) [COUNT number]: ZMPOP that waits for a member.
+        bzpopmax key … timeout: ZPOPMAX that waits for a member.
+        bzpopmin key … timeout: ZPOPMIN that waits for a member.
+        zadd key [NX | XX] [GT | LT] [CH] [INCR] (score member) …: Adds members or changes their scores.
+        zcard key: Returns the number of members.
+        zcount key min max: Counts the members in a score range.
+        zdiff count key … [WITHSCORES]: Returns the difference of sorted sets.
+        zdiffstore newkey count key …: Stores the difference of sorted sets.
+        zincrby key decimal member: Increments a score.
+        zinter count key … [WEIGHTS weight …] [AGGREGATE (SUM | MIN | MAX)] [WITHSCORES]: Returns the intersection of sorted sets.
+        zintercard count key … [LIMIT number]: Counts the intersection of sorted sets.
+        zinterstore newkey count key … [WEIGHTS weight …] [AGGREGATE (SUM | MIN | MAX)]: Stores the intersection of sorted sets.
+        zlexcount key min max: Counts the members in a lexicographic range.
+        zmpop count key … (MIN | MAX) [COUNT number]: Pops from the first sorted set that has members.
+        zmscore key member …: Returns several scores.
+        zpopmax key [count]: Removes and returns the members with the highest scores.
+        zpopmin key [count]: Removes and returns the members with the lowest scores.
+        zrandmember key [count [WITHSCORES]]: Returns random members.
+        zrange key min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]: Returns a range of members.
+        zrangebylex key min max [LIMIT offset count]: Returns a lexicographic range.
+        zrangebyscore key min max [WITHSCORES] [LIMIT offset count]: Returns a score range.
+        zrangestore newkey key min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]: Stores a range of members.
+        zrank key member [WITHSCORE]: Returns a member's rank from the lowest score.
+        zrem key member …: Removes members.
+        zremrangebylex key min max: Removes a lexicographic range.
+        zremrangebyrank key start end: Removes a range of ranks.
+        zremrangebyscore key min max: Removes a score range.
+        zrevrange key start end [WITHSCORES]: Returns a range of ranks from the highest score.
+        zrevrangebylex key max min [LIMIT offset count]: Returns a lexicographic range in descending order.
+        zrevrangebyscore key max min [WITHSCORES] [LIMIT offset count]: Returns a score range in descending order.
+        zrevrank key member [WITHSCORE]: Returns a member's rank from the highest score.
+        zscan key cursor [MATCH pattern] [COUNT count]: Iterates over the members.
+        zscore key member: Returns a score.
+        zunion count key … [WEIGHTS weight …] [AGGREGATE (SUM | MIN | MAX)] [WITHSCORES]: Returns the union of sorted sets.
+        zunionstore newkey count key … [WEIGHTS weight …] [AGGREGATE (SUM | MIN | MAX)]: Stores the union of sorted sets.
+        # list
+        blmove key newkey (LEFT | RIGHT) (LEFT | RIGHT) timeout: LMOVE that waits for an element.
+        blmpop timeout count key … (LEFT | RIGHT) [COUNT number]: LMPOP that waits for an element.
+        blpop key … timeout: LPOP that waits for an element.
+        brpop key … timeout: RPOP that waits for an element.
+        brpoplpush key newkey timeout: RPOPLPUSH that waits for an element.
+        lindex key index: Returns the element at an index.
+        linsert key (BEFORE | AFTER) pivot element: Inserts an element beside another.
+        llen key: Returns the length of a list.
+        lmove key newkey (LEFT | RIGHT) (LEFT | RIGHT): Moves an element to another list.
+        lmpop count key … (LEFT | RIGHT) [COUNT number]: Pops from the first list that has elements.
+        lpop key [count]: Removes and returns the first elements.
+        lpos key element [RANK number] [COUNT count] [MAXLEN length]: Returns the indices of an element.
+        lpush key element …: Prepends elements.
+        lpushx key element …: Prepends elements only if the list exists.
+        lrange key start end: Returns a range of elements.
+        lrem key count element: Removes occurrences of an element.
+        lset key index element: Replaces the element at an index.
+        ltrim key start end: Keeps only a range of elements.
+        rpop key [count]: Removes and returns the last elements.
+        rpoplpush key newkey: Moves the last element to the front of another list.
+        rpush key element …: Appends elements.
+        rpushx key element …: Appends elements only if the list exists.
         # scripting
-        eval script count [key …] [argument …]: Runs a Lua script on keys of one slot.
+        eval script count [key …] [argument …]: Runs a Lua script.
         eval_ro script count [key …] [argument …]: Runs a read-only Lua script.
         evalsha digest count [key …] [argument …]: Runs a script from this node's script cache.
         evalsha_ro digest count [key …] [argument …]: Runs a read-only script from this node's script cache.

@@ -22,6 +22,12 @@ enum CommandOutcome: Sendable {
     case performAll([CacheRequest], then: CombinedReply)
     /// The answers to these requests, of which there is at least one; then whatever follows from them.
     case proceed([CacheRequest], then: CommandContinuation)
+    /// The same, and the continuation hears of failures, too.
+    case attempt([CacheRequest], then: CommandContinuation)
+    /// To be carried out on copies of its keys: those of the script or transaction that it is a part of, or its own.
+    case rehearse(Rehearsal)
+    /// To wait for a change of keys.
+    case block(Blocking)
     /// What the cluster knows of all its keys; then whatever follows from it.
     case survey(ClusterSurvey, then: SurveyContinuation)
     case administer(AdministrativeRequest)
@@ -99,10 +105,15 @@ final class CommandSpecification: Sendable {
         if topics.contains(.keyspace) { names.append("@keyspace") }
         if flags.contains(.readsOnly), !topics.contains(.scripting) { names.append("@read") }
         if flags.contains(.writes) { names.append("@write") }
+        if topics.contains(.set) { names.append("@set") }
+        if topics.contains(.sortedSet) { names.append("@sortedset") }
+        if topics.contains(.list) { names.append("@list") }
+        if topics.contains(.hash) { names.append("@hash") }
         if topics.contains(.string) { names.append("@string") }
         if flags.contains(.ofChannels) { names.append("@pubsub") }
         if flags.contains(.administers) || topics.contains(.administration) { names.append("@admin") }
         names.append(flags.contains(.isFast) ? "@fast" : "@slow")
+        if flags.contains(.blocks) { names.append("@blocking") }
         if topics.contains(.dangerous) || flags.contains(.administers) { names.append("@dangerous") }
         if topics.contains(.connection) { names.append("@connection") }
         if topics.contains(.transaction) { names.append("@transaction") }
@@ -130,6 +141,7 @@ struct CommandFlags: OptionSet, Sendable {
     static let whileBusy = CommandFlags(rawValue: 1 << 11)
     /// Which arguments are keys depends on others.
     static let hasMovingKeys = CommandFlags(rawValue: 1 << 12)
+    static let blocks = CommandFlags(rawValue: 1 << 13)
     /// A client that listens to channels may use it in version 2 of the protocol, where messages and replies look alike.
     static let isForListeners = CommandFlags(rawValue: 1 << 14)
     /// Between `MULTI` and `EXEC` it is carried out at once; the protocol has no name for that.
@@ -138,12 +150,14 @@ struct CommandFlags: OptionSet, Sendable {
     /// What a command has that is about the connection alone.
     static let ofConnection: CommandFlags = [.notInScripts, .whileLoading, .whileStale]
 
+    static let addsQuickly: CommandFlags = [.writes, .needsMemory, .isFast]
+
     /// The names in the protocol, in the order of the bits.
     private static let allNames = [
         "write", "readonly", "denyoom", "admin", "pubsub", "noscript", "loading", "stale", "skip_slowlog",
         "fast",
         "no_auth",
-        "allow_busy", "movablekeys",
+        "allow_busy", "movablekeys", "blocking",
     ]
 
     /// The names in the protocol.
@@ -154,7 +168,7 @@ struct CommandFlags: OptionSet, Sendable {
 
 /// What a command is about, beyond its flags.
 struct CommandTopics: OptionSet, Sendable {
-    let rawValue: UInt8
+    let rawValue: UInt16
 
     static let keyspace = CommandTopics(rawValue: 1 << 0)
     static let string = CommandTopics(rawValue: 1 << 1)
@@ -164,18 +178,24 @@ struct CommandTopics: OptionSet, Sendable {
     static let scripting = CommandTopics(rawValue: 1 << 5)
     /// What administrators ask, and clients too.
     static let administration = CommandTopics(rawValue: 1 << 6)
+    static let hash = CommandTopics(rawValue: 1 << 7)
+    static let set = CommandTopics(rawValue: 1 << 8)
+    static let sortedSet = CommandTopics(rawValue: 1 << 9)
+    static let list = CommandTopics(rawValue: 1 << 10)
 }
 
 /// Which arguments of a command are keys.
 struct KeyPositions: Hashable, Sendable {
     /// The first key; 0 when there is none.
     let first: Int
-    /// The last key; −1 when it is the last argument.
+    /// The last key; −1 when it is the last argument, and −2 for the one before.
     let last: Int
     /// From one key to the next.
     let step: Int
-    /// Whether the second argument behind the name says how many keys follow it.
-    var isCounted = false
+    /// Which argument says how many further keys follow it; 0 when none does.
+    var countIndex = 0
+    /// Whether they are those of a script, which is given them as the client has named them.
+    var isOfScript = false
 
     static let none = KeyPositions(first: 0, last: 0, step: 0)
     static let one = KeyPositions(first: 1, last: 1, step: 1)
@@ -184,15 +204,24 @@ struct KeyPositions: Hashable, Sendable {
     static let second = KeyPositions(first: 2, last: 2, step: 1)
     static let all = KeyPositions(first: 1, last: -1, step: 1)
     static let alternate = KeyPositions(first: 1, last: -1, step: 2)
-    static let counted = KeyPositions(first: 0, last: 0, step: 0, isCounted: true)
+    static let allButLast = KeyPositions(first: 1, last: -2, step: 1)
+    static let targetAndCounted = KeyPositions(first: 1, last: 1, step: 1, countIndex: 2)
+    static let ofScript = KeyPositions(first: 0, last: 0, step: 0, countIndex: 2, isOfScript: true)
+
+    static func counted(at index: Int) -> KeyPositions {
+        KeyPositions(first: 0, last: 0, step: 0, countIndex: index)
+    }
 
     /// Which arguments of `request` are keys.
-    func indices(in request: RESPRequest) -> StrideThrough<Int> {
-        if isCounted {
-            let count = min(max(0, request.integer(at: 2) ?? 0), Int64(request.count - 3))
-            return stride(from: 3, through: 2 + Int(count), by: 1)
-        }
-        guard first > 0 else { return stride(from: 1, through: 0, by: 1) }
-        return stride(from: first, through: last < 0 ? request.count + last : last, by: step)
+    func indices(in request: RESPRequest) -> [Int] {
+        let fixed =
+            first > 0
+            ? Array(
+                stride(
+                    from: first, through: last < 0 ? request.count + last : min(last, request.count - 1),
+                    by: step)) : []
+        guard countIndex > 0, countIndex < request.count else { return fixed }
+        let count = min(max(0, request.integer(at: countIndex) ?? 0), Int64(request.count - countIndex - 1))
+        return fixed + (countIndex + 1..<countIndex + 1 + Int(count))
     }
 }

@@ -3,7 +3,12 @@ extension CommandTable {
     package static let standard = CommandTable(
         userCommands + connectionCommands + stringCommands + editingCommands + keyCommands + keyspaceCommands
             + expiryCommands
-            + serverCommands + transactionCommands + scriptCommands + channelCommands + clusterCommands)
+            + serverCommands + transactionCommands + scriptCommands + channelCommands + clusterCommands
+            + collectionCommands)
+
+    private static let collectionCommands: [CommandSpecification] =
+        HashCommands.specifications + SetCommands.specifications + SortedSetCommands.specifications
+        + ListCommands.specifications
 
     private static let userCommands: [CommandSpecification] = [
         .init("acl", arity: -2, subcommands: userSubcommands)
@@ -209,12 +214,12 @@ extension CommandTable {
     private static let ofScripts: CommandFlags = [.notInScripts, .whileStale, .hasMovingKeys]
 
     private static let scriptCommands: [CommandSpecification] = [
-        .init("eval", arity: -3, ofScripts, .scripting, keys: .counted, evaluate),
+        .init("eval", arity: -3, ofScripts, .scripting, keys: .ofScript, evaluate),
         .init(
-            "eval_ro", arity: -3, [.readsOnly, ofScripts], .scripting, keys: .counted, evaluateReadOnly),
-        .init("evalsha", arity: -3, ofScripts, .scripting, keys: .counted, evaluateKnown),
+            "eval_ro", arity: -3, [.readsOnly, ofScripts], .scripting, keys: .ofScript, evaluateReadOnly),
+        .init("evalsha", arity: -3, ofScripts, .scripting, keys: .ofScript, evaluateKnown),
         .init(
-            "evalsha_ro", arity: -3, [.readsOnly, ofScripts], .scripting, keys: .counted,
+            "evalsha_ro", arity: -3, [.readsOnly, ofScripts], .scripting, keys: .ofScript,
             evaluateKnownReadOnly),
         .init("script", arity: -2, subcommands: scriptSubcommands),
     ]

@@ -24,7 +24,7 @@ package struct CommandTable: Sendable {
         }
         let commands = pairs.map(\.command)
         let rows = commands + commands.flatMap(\.subcommands)
-        precondition(rows.count <= UInt8.max, "there are too many subcommands: \(rows.count) rows")
+        precondition(rows.count <= UInt16.max, "there are too many subcommands: \(rows.count) rows")
         self.commands = commands
         self.rows = rows
         names = pairs.map(\.name)
@@ -60,7 +60,7 @@ package struct CommandTable: Sendable {
 
     /// The same for `EVAL` and its variants.
     func script(of request: borrowing RESPRequest) -> (CommandSpecification, CommandPlace)? {
-        guard let index = index(of: request.span(at: 0)), commands[index].keys.isCounted else { return nil }
+        guard let index = index(of: request.span(at: 0)), commands[index].keys.isOfScript else { return nil }
         return (commands[index], CommandPlace(row: index))
     }
 
@@ -108,7 +108,7 @@ package struct CommandTable: Sendable {
     /// The request with the names under which the keys of `keySpace` are kept.
     func localized(_ request: RESPRequest, _ keySpace: KeySpace) -> RESPRequest {
         guard keySpace != .zero, let positions = specification(of: request)?.keys, positions != .none,
-            !positions.isCounted
+            !positions.isOfScript
         else { return request }
         var arguments = request.bytes(from: 0)
         for index in positions.indices(in: request) { arguments[index] = keySpace.name(of: arguments[index]) }
@@ -176,11 +176,11 @@ package struct CommandTable: Sendable {
 /// Where a command is in its table: small, because each connection remembers its latest one.
 struct CommandPlace: Hashable, Sendable {
     /// 1 for the first row; 0 for what is in no table.
-    private(set) var number: UInt8 = 0
+    private(set) var number: UInt16 = 0
 
     init() {}
 
-    init(row: Int) { number = UInt8(row + 1) }
+    init(row: Int) { number = UInt16(row + 1) }
 }
 
 extension CommandSpecification {
@@ -224,11 +224,11 @@ private struct PackedName: Hashable, Comparable, Sendable {
     }
 
     /// How many places a table has; a power of two, above twice the number of commands.
-    static var placeCount: Int { 256 }
+    static var placeCount: Int { 512 }
 
     /// Where the search for the name begins: the upper bits of a product mix all its letters.
     var place: Int {
-        Int(truncatingIfNeeded: ((low ^ high) &* 0x9E37_79B9_7F4A_7C15) >> 56)
+        Int(truncatingIfNeeded: ((low ^ high) &* 0x9E37_79B9_7F4A_7C15) >> 55)
     }
 
     static func < (left: PackedName, right: PackedName) -> Bool {

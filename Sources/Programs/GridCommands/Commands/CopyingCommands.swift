@@ -1,8 +1,8 @@
 import GridIdentity
 private import GridReplication
 
-// Commands that change several keys depending on what is there. When one owner decides about all of them, it makes the changes
-// at once. Otherwise an owner decides each of them, in several steps, between which other clients may see some of them done.
+// Commands that change several keys depending on what is there. They make their changes at once. While older members prevent that
+// for keys of several primaries, they take several steps, between which other clients may see some of them done.
 extension CommandTable {
     /// `COPY source destination [DB number] [REPLACE]`.
     static func copy(
@@ -52,12 +52,14 @@ extension CommandTable {
         }
         let source = request.bytes(at: 1)
         let target = keySpace.name(of: client.keySpace.key(named: source) ?? source)
-        return .proceed([.orderedRead(key: source)]) { answers, client in
-            guard answers[0].entry != nil else {
-                client.reply.writeInteger(0)
-                return .replied
+        return try Rehearsal.ofOneCommand([source, target], &client) { _ in
+            .proceed([.orderedRead(key: source)]) { answers, client in
+                guard answers[0].entry != nil else {
+                    client.reply.writeInteger(0)
+                    return .replied
+                }
+                return rename(source, to: target, client, .ifAbsent) { $0.writeInteger(1) }
             }
-            return rename(source, to: target, client, .ifAbsent) { $0.writeInteger(1) }
         }
     }
 
@@ -85,7 +87,7 @@ extension CommandTable {
         _ writeSuccess: @escaping @Sendable (inout RESPWriter) -> Void
     ) -> CommandOutcome {
         .proceed([.orderedRead(key: source)]) { answers, client throws(CommandError) in
-            guard let entry = answers[0].entry else { throw CommandError("ERR no such key") }
+            guard let entry = answers[0].entry else { throw .noSuchKey }
             guard source != target else {
                 if condition == .always { writeSuccess(&client.reply) } else { client.reply.writeInteger(0) }
                 return .replied
@@ -107,7 +109,7 @@ extension CommandTable {
 
     /// `MSETNX key value …`: stores all or none.
     ///
-    /// When no owner decides about all keys, and one of them comes into being between the look at them and the writes, those are
+    /// When older members prevent a transaction, and one of them comes into being between the look at them and the writes, those are
     /// taken back that were made.
     static func setManyIfAbsent(
         _ request: RESPRequest, _ client: inout ClientState
@@ -118,15 +120,13 @@ extension CommandTable {
             EntryUpdate(key: pair.key, condition: .ifAbsent, value: .store(pair.value), expiry: expiry)
         }
         let requirements = pairs.map { SlotTransaction.Requirement(key: $0.key, version: nil) }
-        if client.canDecideTogether(pairs.map(\.key)) {
-            let transaction = SlotTransaction(
-                requiring: requirements, steps: updates.map { .update($0) })
-            return .proceed([client.decide(transaction)]) { answers, client throws(CommandError) in
-                let results = answers[0].steps
-                if let error = CommandError(failuresOf: results ?? [], isUpdate: true) { throw error }
-                client.reply.writeInteger(results == nil ? 0 : 1)
-                return .replied
-            }
+        if client.canTransact(pairs.map(\.key)) {
+            let request = client.decide(
+                SlotTransaction(requiring: requirements, steps: updates.map { .update($0) }))
+            return .rehearse(
+                Rehearsal(of: pairs.map(\.key)) { workspace, client throws(CommandError) in
+                    client.reply.writeInteger(try workspace.require(request).steps == nil ? 0 : 1)
+                })
         }
         let writes = updates.map(client.change)
         return .proceed(pairs.map { .orderedRead(key: $0.key) }) { answers, client in

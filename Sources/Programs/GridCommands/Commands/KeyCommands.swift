@@ -12,7 +12,6 @@ extension CommandTable {
         .each(nil, then: .foundCount)
     }
 
-    /// Every value is a string.
     static func typeOfValue(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {
         .read(then: .type)
     }

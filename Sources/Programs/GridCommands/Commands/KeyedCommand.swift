@@ -22,6 +22,18 @@ struct KeyedCommand: Sendable {
     /// How far behind its key the operand lies; 0 without one.
     let operandDistance: Int
     let reply: Reply
+    /// The operand, if it is not an argument.
+    private(set) var operation: [UInt8]?
+
+    static func operate(
+        _ operation: CollectionOperation, _ client: borrowing ClientState, then reply: CollectionReply
+    ) -> KeyedCommand {
+        let bytes = operation.bytes
+        let isRead = OperationHead(bytes.span)?.isRead == true
+        return KeyedCommand(
+            rule: UpdateRule(.operate(isRead: isRead), expiry: client.keptExpiry), operandDistance: 0,
+            reply: .single(isRead ? .collectionRead(reply) : .collectionChange(reply)), operation: bytes)
+    }
 
     static func read(then reply: PendingReply) -> KeyedCommand {
         KeyedCommand(rule: nil, operandDistance: 0, reply: .single(reply))
@@ -70,8 +82,10 @@ struct KeyedCommand: Sendable {
         forKeyAt index: Int, in request: borrowing RESPRequest, of client: borrowing ClientState
     ) -> CacheRequest {
         guard let rule else { return client.read(request.bytes(at: index)) }
-        let operand = operandDistance == 0 ? [] : request.bytes(at: index + operandDistance)
-        return client.change(EntryUpdate(key: request.bytes(at: index), rule, operand: operand))
+        let operand = operandDistance == 0 ? operation ?? [] : request.bytes(at: index + operandDistance)
+        return .update(
+            EntryUpdate(key: request.bytes(at: index), rule, operand: operand),
+            concern: client.concern(isRead: rule.isRead))
     }
 
     /// The same command as one that waits for its answers before anything else is done.

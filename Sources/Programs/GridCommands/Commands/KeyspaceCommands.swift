@@ -1,11 +1,15 @@
 private import GridCollections
 import GridIdentity
+private import GridNode
 private import GridReplication
+private import GridStore
 
 // Commands about all keys of the cluster.
 extension CommandTable {
     /// How many keys `SCAN` looks at when the client does not say.
     private static let standardScanCount = 10
+    /// A script runs again for each page, so it gets large ones; Lua can still unpack them.
+    private static let scriptedScanCount = 1_000
     /// How many keys one `SCAN` looks at, whatever the client says.
     private static let maximumScanCount = 100_000
     /// How many keys are looked at together when all are counted or deleted.
@@ -79,7 +83,7 @@ extension CommandTable {
         guard cursor != nil || number == 0 else { throw CommandError("ERR invalid cursor") }
         var count = standardScanCount
         var pattern = client.keySpace.everyKey
-        var isOfStrings = true
+        var type: String?
         var index = 2
         while index < request.count {
             guard index + 1 < request.count else { throw .syntax }
@@ -90,20 +94,44 @@ extension CommandTable {
             } else if request.isKeyword("MATCH", at: index) {
                 pattern = client.keySpace.pattern(request.bytes(at: index + 1))
             } else if request.isKeyword("TYPE", at: index) {
-                isOfStrings = request.isKeyword("STRING", at: index + 1)
+                type = request.text(at: index + 1).lowercased()
             } else {
                 throw .syntax
             }
             index += 2
         }
-        guard isOfStrings else {
-            // Every value is a string, so the list of any others is at its end.
-            client.writePage(SurveyFindings())
+        if client.isScripted { count = max(count, scriptedScanCount) }
+        return .survey(client.scoped(.list(from: cursor, limit: count, matching: pattern))) {
+            [type] findings, client in
+            // While older members take part, every value counts as a string.
+            if let type, !findings.keys.isEmpty,
+                type != "string" || client.facilities.replica?.collections.isOpen == true
+            {
+                guard client.facilities.replica?.collections.isOpen == true else {
+                    client.writePage(SurveyFindings())
+                    return .replied
+                }
+                return writePage(findings, ofType: type, client)
+            }
+            client.writePage(findings)
             return .replied
         }
-        return .survey(client.scoped(.list(from: cursor, limit: count, matching: pattern))) {
-            findings, client in
-            client.writePage(findings)
+    }
+
+    /// A key tells its type by how it takes a question to a list.
+    private static func writePage(_ findings: SurveyFindings, ofType type: String, _ client: ClientState)
+        -> CommandOutcome
+    {
+        .proceed(findings.keys.map { client.operate(CollectionOperation(.count, of: .list), on: $0) }) {
+            answers, client in
+            var page = findings
+            page.keys = zip(findings.keys, answers).filter { _, answer in
+                guard let result = answer.update.collection, result.status == .wrongKind || result.hadElements
+                else { return false }
+                return (result.hadElements ? .list : CollectionKind(rawValue: UInt8(clamping: result.number)))
+                    .typeName == type
+            }.map(\.0)
+            client.writePage(page)
             return .replied
         }
     }

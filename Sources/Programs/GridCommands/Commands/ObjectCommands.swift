@@ -1,6 +1,7 @@
 private import GridCollections
 private import GridDeterminism
 private import GridReplication
+private import GridStore
 private import GridVersioning
 
 // Commands that tell how a value is kept.
@@ -10,9 +11,19 @@ extension CommandTable {
     /// Up to how many bytes Redis keeps a value together with its header.
     private static let embeddedByteCount = 44
 
+    /// Up to how many bytes a collection is kept in one piece, about.
+    private static let listByteCount = 1_100
+
     /// `OBJECT ENCODING key`: what Redis would say of such a value.
     static func tellEncoding(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         describe(request, client) { entry, reply in
+            if let kind = entry.kind {
+                let isSmall = !entry.value.isEmpty || entry.wholeByteCount.map { $0 <= listByteCount } == true
+                return reply.writeBulk(
+                    isSmall
+                        ? "listpack"
+                        : kind == .list ? "quicklist" : kind == .sortedSet ? "skiplist" : "hashtable")
+            }
             let isInteger = Int64(decimal: entry.value.span) != nil
             reply.writeBulk(isInteger ? "int" : entry.value.count <= embeddedByteCount ? "embstr" : "raw")
         }
@@ -37,7 +48,7 @@ extension CommandTable {
         }
     }
 
-    /// `MEMORY USAGE key [SAMPLES count]`: there is nothing to sample in a string.
+    /// `MEMORY USAGE key [SAMPLES count]`: nothing is sampled.
     static func measureEntry(
         _ request: RESPRequest, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
@@ -48,7 +59,8 @@ extension CommandTable {
         }
         let keyByteCount = request.span(at: 2).count
         return describe(request, client) { entry, reply in
-            reply.writeInteger(Int64(entryOverheadByteCount + keyByteCount + entry.value.count))
+            reply.writeInteger(
+                Int64(entryOverheadByteCount + keyByteCount + (entry.wholeByteCount ?? entry.value.count)))
         }
     }
 

@@ -22,7 +22,7 @@ extension CommandTable {
         let known = client.facilities.scripts.script(withText: request.span(at: 1))
         let call = try ScriptCall(known ?? Script(request.bytes(at: 1)), request, isReadOnly: isReadOnly)
         if known == nil { client.facilities.scripts.insert(call.script) }
-        return try call.begin(&client)
+        return call.begin(client)
     }
 
     /// `EVALSHA digest count [key …] [argument …]`.
@@ -44,7 +44,7 @@ extension CommandTable {
         guard let script = client.facilities.scripts.script(withDigest: request.text(at: 1)) else {
             throw CommandError("NOSCRIPT No matching script. Please use EVAL.")
         }
-        return try ScriptCall(script, request, isReadOnly: isReadOnly).begin(&client)
+        return try ScriptCall(script, request, isReadOnly: isReadOnly).begin(client)
     }
 
     static func loadScript(
@@ -103,12 +103,11 @@ extension ScriptCall {
             arguments: request.bytes(from: 3 + Int(count)), isReadOnly: isReadOnly)
     }
 
-    fileprivate func begin(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
-        var named = client.keySpace == .zero ? keys : keys.map(client.keySpace.name)
-        if named.count > 1 { named = Array(Set(named)) }
-        return try Rehearsal(of: named) { workspace, client throws(CommandError) in
+    fileprivate func begin(_ client: borrowing ClientState) -> CommandOutcome {
+        let named = client.keySpace == .zero ? keys : keys.map(client.keySpace.name)
+        let rehearsal = Rehearsal(of: named) { workspace, client throws(CommandError) in
             var trial = client
-            trial.reply.version = .two
+            (trial.reply.version, trial.isScripted) = (.two, true)
             let monitor = client.facilities.monitor
             var (monitored, byteCount) = ([RESPRequest](), 0)
             let outcome = run(for: &client) { request, reply in
@@ -117,12 +116,16 @@ extension ScriptCall {
                     monitored.append(request)
                 }
                 trial.tracking.noteScripted(request)
-                guard carryOut(request, on: &workspace, &trial) else { return false }
+                guard workspace.admitsCommand(), carryOut(request, on: &workspace, &trial) else {
+                    return false
+                }
                 defer { trial.reply.forgetOutput() }
                 return reply(trial.reply.output)
             }
             client.tracking.scriptedReadCount = trial.tracking.scriptedReadCount
+            client.random = trial.random
             switch outcome {
+            case .replied where workspace.isInterrupted: break
             case .replied:
                 for request in monitored where CommandTable.standard.isToldToMonitors(request) {
                     monitor.tell(request, of: client, isScripted: true)
@@ -130,7 +133,8 @@ extension ScriptCall {
             case .interrupted: break
             case .refused(let reason): throw CommandError(message: Array("ERR ".utf8) + reason)
             }
-        }.begin(&client)
+        }
+        return .rehearse(rehearsal)
     }
 
     /// Carries out a command of the script and writes its reply; returns `false` when the script has to begin again.

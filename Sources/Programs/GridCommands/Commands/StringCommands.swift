@@ -32,7 +32,8 @@ extension CommandTable {
             key: request.bytes(at: 1), options.rule(for: client), operand: request.bytes(at: 2))
         let (expected, reply) = (options.expectedValue, options.reply)
         return try Rehearsal.ofOneCommand([update.key], &client) { client in
-            .proceed([.orderedRead(key: update.key)]) { answers, client in
+            .proceed([.orderedRead(key: update.key)]) { answers, client throws(CommandError) in
+                guard answers[0].entry?.kind == nil else { throw .wrongType }
                 if answers[0].entry?.value == expected { return .perform(client.change(update), then: reply) }
                 if options.returnsPrevious {
                     client.write(.value, answers[0])

@@ -1,3 +1,4 @@
+private import GridDeterminism
 private import GridReplication
 private import GridVersioning
 
@@ -31,6 +32,7 @@ extension CommandTable {
         guard !transaction.isSpoilt else {
             throw CommandError("EXECABORT Transaction discarded because of previous errors.")
         }
+        client.random = client.random.split()
         switch TransactionForm(transaction, client) {
         case .steps(let plan): return plan.begin(transaction, client)
         case .rehearsal(let keys):

@@ -261,10 +261,12 @@ package struct RESPWriter: Sendable {
         }
     }
 
-    private static func spelling(of number: Double) -> String {
+    static func spelling(of number: Double) -> String {
         if number.isNaN { return "nan" }
         if number.isInfinite { return number < 0 ? "-inf" : "inf" }
-        if let integer = Int64(exactly: number), integer.magnitude < 1 << 53 { return "\(integer)" }
+        if let integer = Int64(exactly: number), integer.magnitude < 100_000_000_000_000_000 {
+            return "\(integer)"
+        }
         return "\(number)"
     }
 

@@ -40,6 +40,8 @@ struct ClientState: Sendable {
     var now: WallTime
     /// How much processor time scripts have taken for the command in progress, however often it began again.
     var scriptNanoseconds = 0
+    /// Whether the commands are those of a script.
+    var isScripted = false
     var transaction = Transaction()
     var subscriptions = Subscriptions()
     var tracking = Tracking()
@@ -124,10 +126,14 @@ struct ClientState: Sendable {
     /// Whether one owner can carry out a ``SlotTransaction`` with these keys.
     func canDecideTogether(_ keys: [[UInt8]]) -> Bool {
         guard keys.count <= SlotTransaction.maximumStepCount else { return false }
-        let slots = Set(keys.map { KeySlot(of: $0.span) })
+        return canDecideTogether(slots: Array(Set(keys.map { KeySlot(of: $0.span) })))
+    }
+
+    /// The same for distinct slots.
+    func canDecideTogether(slots: [KeySlot]) -> Bool {
         guard slots.count > 1 else { return true }
         guard let replica = facilities.replica else { return false }
-        return replica.decidesTogether(Array(slots), under: replica.ownership)
+        return replica.decidesTogether(slots, under: replica.ownership)
     }
 
     /// Has an owner decide `transaction`, with the configured concern.

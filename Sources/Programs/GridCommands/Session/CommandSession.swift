@@ -18,6 +18,7 @@ package import GridStore
 ///         case .resubscribe(let changes): …
 ///         case .track(let keys): …
 ///         case .monitor: …
+///         case .block(let keys, let end): send(session.takeOutput()), wait, session.resume(at: now)
 ///         case .postpone(let end): send(session.takeOutput()), wait, go on
 ///         case .survey(let survey): …; session.resume(with: result)
 ///         case .administer(let request): …; session.resume(with: answer)
@@ -35,7 +36,9 @@ package struct CommandSession: ~Copyable {
         case ready
         case awaitingAnswer(PendingReply)
         case awaitingAnswers(CombinedReply, count: Int)
-        case awaitingFollowUp(CommandContinuation, isUpdate: Bool)
+        /// Without `isUpdate` the continuation hears of failures.
+        case awaitingFollowUp(CommandContinuation, isUpdate: Bool?)
+        case blocked(Blocking)
         case awaitingScripts
         case awaitingSurvey(SurveyContinuation)
         case awaitingAdministration
@@ -52,6 +55,8 @@ package struct CommandSession: ~Copyable {
     private var scripts = ScriptGroup()
     /// How long a plain request may be that is answered as it arrives; zero while anything else has to come first.
     private(set) var directByteCount = 0
+    /// How often the command in progress has found nothing and was blocked.
+    private var blockCount = 0
     /// Whether the command in progress, or the last one, had to wait for an answer, and nobody has asked yet how long.
     var hasWaited = false
     /// Where the calls of all clients of a loop are counted.
@@ -110,7 +115,7 @@ package struct CommandSession: ~Copyable {
     package var isAwaitingAnswer: Bool {
         switch phase {
         case .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingScripts, .awaitingSurvey,
-            .awaitingAdministration:
+            .awaitingAdministration, .blocked:
             true
         case .ready, .closing, .aborted: false
         }
@@ -121,12 +126,18 @@ package struct CommandSession: ~Copyable {
         isAwaitingAnswer || followUp != nil || client.transaction.isExecuting || !scripts.isEmpty
     }
 
+    /// Whether the command in progress has been blocked, and has yet to end.
+    package var isBlocking: Bool { blockCount > 0 && isWithinCommand }
+
+    /// Whether the command in progress is blocked for the first time.
+    package var hasJustBlocked: Bool { blockCount == 1 }
+
     /// Adds bytes in the order in which they were received.
     package mutating func receive(_ bytes: Span<UInt8>) {
         switch phase {
         case .closing, .aborted: break
         case .ready, .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingScripts, .awaitingSurvey,
-            .awaitingAdministration:
+            .awaitingAdministration, .blocked:
             directByteCount = 0
             parser.receive(bytes)
         }
@@ -165,8 +176,8 @@ package struct CommandSession: ~Copyable {
                     continue
                 }
             }
-            if !scripts.isEmpty {
-                let requests = scripts.advance(&client, countingIn: tally, at: now)
+            if !scripts.isEmpty, followUp == nil {
+                let requests = scripts.advance(&client, countingIn: tally, at: now, leaving: &followUp)
                 guard !requests.isEmpty else { continue }
                 phase = .awaitingScripts
                 return .performAll(requests)
@@ -245,7 +256,7 @@ package struct CommandSession: ~Copyable {
 
     /// Begins the command that the parser holds; returns what it needs from outside, if anything.
     private mutating func beginCommand(by replica: Replica?, at now: WallTime) -> SessionStep? {
-        commandCount += 1
+        (commandCount, blockCount) = (commandCount + 1, 0)
         if client.isRestricted, isAnonymous { client.anonymousCommandCount += 1 }
         client.now = now
         client.latestCommand = CommandPlace()
@@ -325,6 +336,9 @@ package struct CommandSession: ~Copyable {
     private mutating func carryOut(_ outcome: CommandOutcome, by replica: Replica?, at now: WallTime)
         -> SessionStep?
     {
+        if case .rehearse(let rehearsal) = outcome {
+            return carryOut(rehearsal.begun(&client), by: replica, at: now)
+        }
         guard case .proceed(let requests, let continuation) = outcome, requests.count == 1, let replica,
             !client.transaction.isExecuting, client.facilities.supervision.isIdle,
             !client.tracking.excludesOwnChanges,
@@ -355,6 +369,19 @@ package struct CommandSession: ~Copyable {
             let isUpdate = requests.contains(where: \.isUpdate)
             phase = .awaitingFollowUp(continuation, isUpdate: isUpdate)
             return performAll(requests, isUpdate: isUpdate)
+        case .attempt(let requests, let continuation):
+            phase = .awaitingFollowUp(continuation, isUpdate: nil)
+            return performAll(requests, isUpdate: requests.contains(where: \.isUpdate))
+        case .rehearse(let rehearsal):
+            return begin(rehearsal.begun(&client))
+        case .block(let blocking):
+            guard !client.transaction.isExecuting else {
+                blocking.writeNothing(to: &client.reply)
+                return nil
+            }
+            phase = .blocked(blocking)
+            blockCount += 1
+            return .block(keys: blocking.keys, until: blocking.end)
         case .survey(let survey, let reply):
             phase = .awaitingSurvey(reply)
             return .survey(survey)
@@ -403,13 +430,26 @@ package struct CommandSession: ~Copyable {
         pipeline.receive(answer, for: ticket)
     }
 
+    /// Tries a blocked command again, or ends it: when its time is over, or with an `interruption` by another client.
+    ///
+    /// - Precondition: ``next(at:)`` returned ``SessionStep/block(keys:until:)``.
+    package mutating func resume(at now: WallTime, after interruption: Interruption? = nil) {
+        guard case .blocked(let blocking) = phase else { preconditionFailure("no command is blocked") }
+        (phase, client.now) = (.ready, now)
+        guard interruption != nil || blocking.end.map({ $0 <= now }) == true else {
+            return followUp = blocking.attempt(&client)
+        }
+        guard interruption == .error else { return client.reply.writeNullArray() }
+        client.write(CommandError("UNBLOCKED client unblocked via CLIENT UNBLOCK"))
+    }
+
     /// What the command in progress needs of the values that it reads.
     package var awaitedPart: ValuePart {
         switch phase {
         case .awaitingAnswer(let reply): reply.part
         case .awaitingAnswers(let reply, _): reply.part
         case .ready, .awaitingFollowUp, .awaitingScripts, .awaitingSurvey, .awaitingAdministration, .closing,
-            .aborted:
+            .aborted, .blocked:
             .whole
         }
     }
@@ -431,17 +471,18 @@ package struct CommandSession: ~Copyable {
         case .awaitingScripts:
             phase = .ready
             scripts.receive(answers, &client)
-        case .ready, .awaitingAnswer, .awaitingSurvey, .awaitingAdministration, .closing, .aborted:
+        case .ready, .awaitingAnswer, .awaitingSurvey, .awaitingAdministration, .blocked, .closing, .aborted:
             preconditionFailure("no command waits for answers")
         }
     }
 
     private mutating func goOn(
-        _ continuation: CommandContinuation, after answers: [CacheAnswer], isUpdate: Bool
+        _ continuation: CommandContinuation, after answers: [CacheAnswer], isUpdate: Bool?
     ) {
         do throws(CommandError) {
-            if let error = CommandError(failuresOf: answers, isUpdate: isUpdate) { throw error }
-            followUp = try continuation(answers, &client)
+            if let isUpdate, let error = CommandError(failuresOf: answers, isUpdate: isUpdate) { throw error }
+            followUp = try continuation(
+                client.configuration.dialect == .memcached ? answers.asItems : answers, &client)
         } catch {
             client.write(error)
         }

@@ -51,6 +51,8 @@ extension CommandError {
             self.init(
                 "TRYAGAIN no owner can prove that it has every write up to the staleness bound"
                     + "\(Self.list(holders, as: "waiting for")); \(consequence)")
+        case .notAString:
+            self = .wrongType
         case .outdated:
             self.init("TRYAGAIN the owners do not have this connection's writes; \(consequence)")
         case .invalidKey(let byteCount, let maximum):
@@ -105,7 +107,7 @@ extension OperationFailure {
         case .ownersUnreachable: true
         case .clockTooFarAhead: true
         case .stalenessUnproven, .outdated, .invalidKey, .valueTooLarge, .overloaded, .shuttingDown,
-            .notReady, .needsUpgrade:
+            .notReady, .needsUpgrade, .notAString:
             false
         }
     }

@@ -4,11 +4,15 @@
 package struct KeyEventSelection: OptionSet, Hashable, Sendable, LosslessStringConvertible {
     /// In the order of the bits, which is that in which Redis writes them.
     ///
-    /// Those of lists, sets and so on are taken, and never happen.
+    /// Those of streams and modules are taken, and never happen.
     private static let letters = Array("g$lshzxetdnKEm")
 
     static let generic = Self(rawValue: 1 << 0)
     static let string = Self(rawValue: 1 << 1)
+    static let list = Self(rawValue: 1 << 2)
+    static let set = Self(rawValue: 1 << 3)
+    static let hash = Self(rawValue: 1 << 4)
+    static let sortedSet = Self(rawValue: 1 << 5)
     static let expired = Self(rawValue: 1 << 6)
     static let evicted = Self(rawValue: 1 << 7)
     static let added = Self(rawValue: 1 << 10)

@@ -40,7 +40,9 @@ package final class KeyEvents: Sendable {
         set {
             selected.store(newValue.rawValue, ordering: .relaxed)
             // What a store does needs no look at commands.
-            supervision[.keyEvents] = !newValue.isDisjoint(with: [.generic, .string, .missed])
+            supervision[.keyEvents] = !newValue.isDisjoint(with: [
+                .generic, .string, .missed, .list, .set, .hash, .sortedSet,
+            ])
         }
     }
 
@@ -98,6 +100,11 @@ package final class KeyEvents: Sendable {
             {
                 add("persist", .generic, name.span)
             }
+        case .edit(.operate(let operand, _)):
+            guard let head = OperationHead(operand.span) else { return }
+            for word in head.eventWords(of: operand) { add(word, head.eventKind, name.span) }
+            if result.collection?.hasElements == false { add("del", .generic, name.span) }
+            return
         case .edit(let edit): add(edit.eventWord, .string, name.span)
         }
         if case .at = update.expiry { add("expire", .generic, name.span) }
@@ -132,6 +139,7 @@ extension ValueEdit {
         case .addDecimal: "incrbyfloat"
         case .append: "append"
         case .overwrite: "setrange"
+        case .operate: "set"
         }
     }
 }

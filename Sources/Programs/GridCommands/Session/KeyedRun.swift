@@ -93,13 +93,13 @@ struct KeyedRun: ~Copyable {
     private func addSteps(
         to pipeline: inout Pipeline, for client: borrowing ClientState, waking woken: inout [Outbox]
     ) {
-        let (isUpdate, part) = (command.rule != nil, command.part)
+        let (isUpdate, part) = (command.rule?.isRead == false, command.part)
         _ = forEachKey { index, fingerprint in
             let isBlocked = pipeline.blocks(fingerprint.hash, isUpdate: isUpdate)
             var answer: CacheAnswer?
             if !isBlocked {
                 answer =
-                    isUpdate
+                    command.rule != nil
                     ? change(keyAt: index, fingerprint, for: client, waking: &woken)
                     : read(keyAt: index, fingerprint, part, for: client)
             }
@@ -149,6 +149,12 @@ struct KeyedRun: ~Copyable {
         waking woken: inout [Outbox]
     ) -> CacheAnswer? {
         guard let rule = command.rule, replica.owns(fingerprint.slot) else { return nil }
+        if let operand = command.operation {
+            return judge.answer(
+                rule, operand: operand.span, forKey: request.span(at: index), fingerprint,
+                client.concern(isRead: rule.isRead),
+                at: now, waking: &woken)
+        }
         return judge.answer(
             rule, operand: request.buffer.span.extracting(command.operand(ofKeyAt: index, in: request)),
             forKey: request.span(at: index), fingerprint, client.configuration.writeConcern, at: now,

@@ -13,10 +13,11 @@ enum PendingReply: Hashable, Sendable {
     case valuePart(ValuePart)
     /// How long the value is; 0 without one.
     case valueByteCount
-    /// `string` or `none`.
+    /// The name of the type, or `none`.
     case type
     /// When or how soon the entry expires.
     case expiry(ExpiryReply)
+    case collectionRead(CollectionReply)
 
     // Of an update.
 
@@ -30,12 +31,13 @@ enum PendingReply: Hashable, Sendable {
     case isApplied
     /// The new number or length, or why there is none.
     case edited
+    case collectionChange(CollectionReply)
 
     /// Whether the request changes an entry.
     var isOfUpdate: Bool {
         switch self {
-        case .value, .valuePart, .valueByteCount, .type, .expiry: false
-        case .okay, .okayOrNull, .previousValue, .isApplied, .edited: true
+        case .value, .valuePart, .valueByteCount, .type, .expiry, .collectionRead: false
+        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .collectionChange: true
         }
     }
 
@@ -44,7 +46,9 @@ enum PendingReply: Hashable, Sendable {
         switch self {
         case .valuePart(let part): part
         case .valueByteCount, .type, .expiry: .nothing
-        case .value, .okay, .okayOrNull, .previousValue, .isApplied, .edited: .whole
+        case .value, .okay, .okayOrNull, .previousValue, .isApplied, .edited, .collectionRead,
+            .collectionChange:
+            .whole
         }
     }
 
@@ -53,6 +57,12 @@ enum PendingReply: Hashable, Sendable {
     /// - Precondition: the answer is not a failure, and of the kind of the request.
     func write(_ answer: CacheAnswer, to writer: inout RESPWriter) {
         switch self {
+        case .value where answer.entry?.kind != nil, .valuePart where answer.entry?.kind != nil,
+            .valueByteCount where answer.entry?.kind != nil,
+            .previousValue where answer.update.collection != nil:
+            writer.writeError(CommandError.wrongType.message)
+        case .collectionRead(let reply), .collectionChange(let reply):
+            reply.write(answer.update.collection, to: &writer)
         case .value:
             writer.writeValue(of: answer.entry)
         case .valuePart(let part):
@@ -62,7 +72,7 @@ enum PendingReply: Hashable, Sendable {
         case .valueByteCount:
             writer.writeInteger(Int64(answer.entry.map { $0.wholeByteCount ?? $0.value.count } ?? 0))
         case .type:
-            writer.writeSimpleString(answer.entry == nil ? "none" : "string")
+            writer.writeSimpleString(answer.entry.map(\.kind.typeName) ?? "none")
         case .expiry(let form):
             writer.writeInteger(form.number(for: answer.entry))
         case .okay:
@@ -83,11 +93,14 @@ enum PendingReply: Hashable, Sendable {
     /// - Precondition: the request is a read.
     func write(_ part: Span<UInt8>, of outline: EntryOutline, to writer: inout RESPWriter) {
         switch self {
+        case .value where outline.kind != nil, .valuePart where outline.kind != nil,
+            .valueByteCount where outline.kind != nil:
+            writer.writeError(CommandError.wrongType.message)
         case .value, .valuePart: writer.writeBulk(part)
         case .valueByteCount: writer.writeInteger(Int64(outline.byteCount))
-        case .type: writer.writeSimpleString("string")
+        case .type: writer.writeSimpleString(outline.kind.typeName)
         case .expiry(let form): writer.writeInteger(form.number(forExpiry: outline.expiry))
-        case .okay, .okayOrNull, .previousValue, .isApplied, .edited:
+        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .collectionRead, .collectionChange:
             preconditionFailure("an update is not answered by a value")
         }
     }
@@ -176,7 +189,7 @@ enum TimeUnit: Int64, Hashable, Sendable {
 
 extension RESPWriter {
     fileprivate mutating func writeValue(of entry: FoundEntry?) {
-        if let entry { writeBulk(entry.value) } else { writeNull() }
+        if let entry, entry.kind == nil { writeBulk(entry.value) } else { writeNull() }
     }
 
     fileprivate mutating func write(_ outcome: ValueEdit.Outcome?) {
@@ -190,6 +203,7 @@ extension RESPWriter {
         case .decimalOverflow:
             writeError(CommandError.infiniteSum.message)
         case .overflow: writeError(CommandError("ERR increment or decrement would overflow").message)
+        case .collection(let result): writeError(CommandError(result).message)
         case .tooLong: writeError(CommandError.valueTooLong.message)
         }
     }

@@ -15,14 +15,17 @@ struct ScriptGroup: Sendable {
         let request: RESPRequest
         let place: CommandPlace
         let start: Instant?
-        /// What it needs next; `nil` when its reply is written.
+        /// What it needs next.
         var next: (request: CacheRequest, continuation: CommandContinuation)?
         var reply: RESPWriter
         var scriptNanoseconds = 0
         /// Whether it has acted on what it read of its key.
         var hasRun = false
 
-        var needsOtherKeys: Bool { if case .transaction = next?.request { true } else { false } }
+        /// What it needs instead, if that is more than one plain request: the session then takes it over.
+        var alone: CommandOutcome?
+
+        var hasEnded: Bool { next == nil && alone == nil }
     }
 
     private static var maximumCount: Int { 16 }
@@ -63,7 +66,8 @@ struct ScriptGroup: Sendable {
         // An error of the handler comes up again, and is written then.
         guard Replica.isValid(keyByteCount: key.count), !members.contains(where: { $0.key == key }),
             !isEmpty || !replica.ownership.isPrimary(of: KeySlot(of: key.span)),
-            case .proceed(let reads, let continuation) = try? specification.handler?(request, &client)
+            case .rehearse(let rehearsal) = try? specification.handler?(request, &client),
+            case .proceed(let reads, let continuation) = try? rehearsal.begin(&client)
         else { return false }
         members.append(
             Member(
@@ -74,10 +78,13 @@ struct ScriptGroup: Sendable {
     }
 
     /// Writes the replies that are due, and returns what the other members need next; nothing when all have ended.
-    mutating func advance(_ client: inout ClientState, countingIn tally: CommandTally, at now: WallTime)
-        -> [CacheRequest]
-    {
-        let endedCount = members.firstIndex { $0.next != nil } ?? members.count
+    ///
+    /// A member that goes on alone becomes the `followUp` once it is the first.
+    mutating func advance(
+        _ client: inout ClientState, countingIn tally: CommandTally, at now: WallTime,
+        leaving followUp: inout CommandOutcome?
+    ) -> [CacheRequest] {
+        let endedCount = members.firstIndex { !$0.hasEnded } ?? members.count
         for index in 0..<endedCount {
             client.reply.append(members[index].reply)
             client.latestCommand = members[index].place
@@ -86,12 +93,20 @@ struct ScriptGroup: Sendable {
             if now > client.now { client.noteDuration(of: members[index].request, at: now) }
         }
         if endedCount == members.count { members = [] } else { members.removeFirst(endedCount) }
-        let end = members.firstIndex(where: \.needsOtherKeys).map { max($0, 1) } ?? members.count
+        if let outcome = members.first?.alone {
+            let member = members.removeFirst()
+            (followUp, client.latestCommand, client.scriptNanoseconds) = (
+                outcome, member.place, member.scriptNanoseconds
+            )
+            tally.countPlainCalls(1, of: member.place, since: member.start)
+            return []
+        }
+        let end = members.firstIndex { $0.alone != nil } ?? members.count
         asking = (0..<end).filter { members[$0].next != nil }
         return asking.compactMap { members[$0].next?.request }
     }
 
-    /// Goes on with the answers to what ``advance(_:countingIn:at:)`` has returned.
+    /// Goes on with the answers to what ``advance(_:countingIn:at:leaving:)`` has returned.
     mutating func receive(_ answers: [CacheAnswer], _ client: inout ClientState) {
         precondition(answers.count == asking.count, "\(asking.count) requests have \(answers.count) answers")
         var mayRun = true
@@ -111,17 +126,27 @@ struct ScriptGroup: Sendable {
             }
             members[index].scriptNanoseconds = client.scriptNanoseconds
             swap(&client.reply, &members[index].reply)
-            if members[index].needsOtherKeys { mayRun = false } else { members[index].hasRun = true }
+            if members[index].alone != nil { mayRun = false } else { members[index].hasRun = true }
         }
     }
 
     private mutating func follow(_ outcome: CommandOutcome, at index: Int) throws(CommandError) {
-        guard case .proceed(let requests, let continuation) = outcome else { return }
-        precondition(requests.count == 1, "a rehearsal makes \(requests.count) requests at once")
+        var keys: [[UInt8]] = []
+        switch outcome {
+        case .replied: return
+        case .proceed(let requests, let continuation):
+            keys = requests.flatMap(\.keys)
+            if keys == [members[index].key] { return members[index].next = (requests[0], continuation) }
+        case .attempt(let requests, _): keys = requests.flatMap(\.keys)
+        case .perform, .performAll, .rehearse, .block, .survey, .administer, .monitor, .resubscribe, .close:
+            break
+        }
         // Only after a conflict can a script take another course when those behind it have run.
-        if case .transaction = requests[0], members[(index + 1)...].contains(where: \.hasRun) {
+        if keys.contains(where: { $0 != members[index].key }),
+            members[(index + 1)...].contains(where: \.hasRun)
+        {
             throw CommandError("BUSY others changed the key meanwhile; nothing was done, try again later")
         }
-        members[index].next = (requests[0], continuation)
+        members[index].alone = outcome
     }
 }

@@ -23,6 +23,8 @@ package enum SessionStep: Hashable, Sendable {
     case monitor
     /// Carry out this request, which only the server can, and resume with the answer.
     case administer(AdministrativeRequest)
+    /// Send what was written; resume when one of these keys may have changed, and at this time at the latest.
+    case block(keys: [[UInt8]], until: WallTime?)
     /// Send what was written; come back at this time, or when somebody has ended the pause.
     case postpone(until: WallTime)
     /// Send what was written; come back when the client has read it. Backpressure against clients that only write.
@@ -37,13 +39,19 @@ package enum SessionStep: Hashable, Sendable {
     /// Whether only a node that takes part in the cluster can carry it out.
     package var asksCluster: Bool {
         switch self {
-        case .perform, .performAll, .survey: true
+        case .perform, .performAll, .survey, .block: true
         case .dispatch, .resubscribe, .track, .monitor, .administer, .postpone, .deliverOutput, .needsInput,
             .close,
             .abort:
             false
         }
     }
+}
+
+/// How another client ends a command that is blocked.
+package enum Interruption: Hashable, Sendable {
+    case timeout
+    case error
 }
 
 /// What only the server as a whole can do for a client.
@@ -74,6 +82,8 @@ package enum AdministrativeRequest: Hashable, Sendable {
     case listClients(ClientSelection)
     /// End the connections that are selected; answered by ``AdministrativeAnswer/count(_:)``.
     case endClients(ClientSelection)
+    /// End the blocked command of a connection; answered by ``AdministrativeAnswer/count(_:)``.
+    case unblockClient(id: Int64, Interruption)
     /// Let all connections look whether they still have to wait; answered by ``AdministrativeAnswer/done``.
     case resumeClients
     /// Begin a snapshot; answered by ``AdministrativeAnswer/begunSaving``.

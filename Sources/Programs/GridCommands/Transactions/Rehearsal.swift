@@ -1,108 +1,242 @@
 import GridNode
 import GridReplication
+import GridStore
 
 /// Commands that seem to be carried out at one moment, although what they do depends on what they find.
 ///
-/// They are carried out on copies of the entries; then the first owner of the keys makes their changes together, if the entries
-/// that they looked at are still the same. Otherwise everything begins again. A key that nobody has announced is found out when
-/// a command wants it, and then everything begins again, too.
+/// They are carried out on copies of the entries; then the primaries of the keys make their changes together, if the entries
+/// that they looked at are still the same. Otherwise everything begins again, and after a few such conflicts with the keys locked from
+/// the start. A key that nobody has announced is found out when a command wants it, and the commands then run again.
 struct Rehearsal: Sendable {
+    typealias Performance = @Sendable (inout Workspace, inout ClientState) throws(CommandError) -> Void
+    private typealias Ending = @Sendable (inout ClientState) throws(CommandError) -> CommandOutcome
+
     /// How often others may change the entries in between before the client is told to come back later.
     private static let maximumConflictCount = 100
+    /// After so many conflicts the keys are locked before they are read.
+    private static let optimisticConflictCount = 2
     /// How many entries there may be.
     private static let maximumKeyCount = SlotTransaction.maximumStepCount
 
     /// The keys of which copies are needed, as far as they are known.
-    var keys: [[UInt8]]
+    private(set) var keys: [[UInt8]]
+    /// Carries out the commands and writes their replies, and changes nothing else of the client; called again when everything begins again.
+    let perform: Performance
+    /// What the command waits for if it writes no reply.
+    var withoutReply: Blocking?
     /// What `WATCH` has found; when any of it has changed, the reply is a null array.
     private let watched: [SlotTransaction.Requirement]
-    /// Carries out the commands and writes their replies, and changes nothing else of the client; called again when everything begins again.
-    let perform: @Sendable (inout Workspace, inout ClientState) throws(CommandError) -> Void
+    /// What was read of the keys, in their order.
+    private var entries: [CacheAnswer] = []
+    /// Whether they were all read at one moment.
+    private var isSnapshot = true
+    private var findings = RehearsalFindings()
     private var conflictCount = 0
+    /// Names the locks on the keys, if they are locked.
+    private var holder: UInt64?
 
     init(
         of keys: [[UInt8]], watching watched: [SlotTransaction.Requirement] = [],
-        _ perform: @escaping @Sendable (inout Workspace, inout ClientState) throws(CommandError) -> Void
+        _ perform: @escaping Performance
     ) {
-        self.keys = keys
+        var named = Set<[UInt8]>()
+        // Scripts are also given prefixes as keys, which may be empty; a command that uses such a key is refused.
+        let isPlain = keys.count == 1 && Replica.isValid(keyByteCount: keys[0].count)
+        self.keys =
+            isPlain
+            ? keys : keys.filter { Replica.isValid(keyByteCount: $0.count) && named.insert($0).inserted }
         self.watched = watched
         self.perform = perform
     }
 
-    /// Has the steps of one command carried out at once if one owner decides about `keys`, and otherwise one after the other.
+    /// Has the steps of one command carried out at once; while older members prevent that, one after the other.
     static func ofOneCommand(
         _ keys: [[UInt8]], _ client: inout ClientState,
         _ steps: @escaping @Sendable (ClientState) -> CommandOutcome
     ) throws(CommandError) -> CommandOutcome {
-        guard client.canDecideTogether(keys) else { return steps(client) }
-        let rehearsal = Rehearsal(of: keys) { workspace, client in
-            _ = workspace.finish(steps(client), &client)
-        }
-        return try rehearsal.begin(&client)
+        guard client.canTransact(keys) else { return steps(client) }
+        return .rehearse(
+            Rehearsal(of: keys) { workspace, client in _ = workspace.finish(steps(client), &client) })
     }
 
     /// Whether a read and a conditional update do, which cost less than transactions.
-    private var isOfOneKey: Bool { keys.count == 1 && watched.isEmpty }
+    private var isOfOneKey: Bool { keys.count == 1 && watched.isEmpty && holder == nil }
 
-    /// Gets the copies and carries out the commands.
+    // MARK: Reading
+
+    /// The same as ``begin(_:)`` with an error written as the reply.
+    func begun(_ client: inout ClientState) -> CommandOutcome {
+        do throws(CommandError) { return try begin(&client) } catch { client.write(error) }
+        return .replied
+    }
+
+    /// Gets the copies that are missing and carries out the commands.
     func begin(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
-        guard !keys.isEmpty else { return try carryOut(on: Workspace([], [], client), &client) }
+        guard !keys.isEmpty else { return try carryOut(&client) }
         guard keys.count <= Self.maximumKeyCount else {
             throw CommandError("ERR at most \(Self.maximumKeyCount) keys are changed together")
         }
         if isOfOneKey {
             return .proceed([.orderedRead(key: keys[0])]) { answers, client throws(CommandError) in
-                try carryOut(on: Workspace(keys, answers, client), &client)
+                try carryOut(on: answers, &client)
             }
         }
-        guard client.canDecideTogether(keys) else { throw .severalSlots }
-        let reading = SlotTransaction(requiring: watched, steps: keys.map { .read(key: $0) })
-        return .proceed([client.decide(reading)]) { answers, client throws(CommandError) in
-            guard let entries = answers[0].steps else {
-                client.reply.writeNullArray()
-                return .replied
+        let steps = keys.map { SlotTransaction.Step.read(key: $0) }
+        if let holder {
+            let reading = CrossSlotTransaction(
+                requiring: watched, steps: steps, holder: holder, concern: .one, aim: .read)
+            return Coordination.carryOut(reading) { entries, client throws(CommandError) in
+                try carryOut(on: entries, &client)
             }
-            if let error = CommandError(failuresOf: entries, isUpdate: false) { throw error }
-            return try carryOut(on: Workspace(keys, entries, client), &client)
+        }
+        guard client.canDecideTogether(keys) else { return try readSlotBySlot(&client) }
+        return .proceed([client.decide(SlotTransaction(requiring: watched, steps: steps))]) {
+            answers, client throws(CommandError) in
+            try carryOut(on: answers[0].steps, &client)
         }
     }
 
-    private func carryOut(
-        on copies: consuming Workspace, _ client: inout ClientState
-    ) throws(CommandError) -> CommandOutcome {
-        var workspace = copies
-        var replies = RESPWriter(version: client.reply.version)
-        do {
-            swap(&client.reply, &replies)
-            defer { swap(&client.reply, &replies) }
-            try perform(&workspace, &client)
-        }
-        guard workspace.missingKeys.isEmpty else {
+    private func readSlotBySlot(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+        guard client.canTransact(keys) else { throw .severalSlots }
+        let reads = SlotTransaction.reads(
+            of: Array(keys[entries.count...]), requiring: entries.isEmpty ? watched : [])
+        return .proceed(reads.map(client.decide)) { answers, client throws(CommandError) in
             var next = self
-            next.keys += workspace.missingKeys
-            return try next.begin(&client)
+            next.keys = keys[..<entries.count] + reads.flatMap { $0.steps.map(\.key) }
+            next.isSnapshot = false
+            let isUnchanged = answers.allSatisfy { $0.steps != nil }
+            return try next.carryOut(
+                on: isUnchanged ? entries + answers.flatMap { $0.steps ?? [] } : nil, &client)
         }
-        if isOfOneKey, let update = workspace.singleChange {
-            try checkLength(of: update, client)
-            let concern = client.configuration.writeConcern
-            return .proceed([.update(update, concern: concern == .local ? .one : concern)]) {
-                [replies] answers, client throws(CommandError) in
-                guard answers[0].update.isApplied else { return try beginAgain(&client) }
-                client.reply.append(replies)
-                return .replied
+    }
+
+    /// `entries` are `nil` when a watched key has changed.
+    private func carryOut(on entries: [CacheAnswer]?, _ client: inout ClientState) throws(CommandError)
+        -> CommandOutcome
+    {
+        guard let entries else {
+            client.reply.writeNullArray()
+            return .replied
+        }
+        if let error = CommandError(failuresOf: entries, isUpdate: false) {
+            return try unlock(&client) { _ throws(CommandError) in throw error }
+        }
+        var next = self
+        next.entries = entries
+        return try next.carryOut(&client)
+    }
+
+    // MARK: Running
+
+    private func carryOut(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+        var workspace = Workspace(keys, entries, knowing: findings, client)
+        var (replies, failure, random) = (
+            RESPWriter(version: client.reply.version), CommandError?.none, client.random
+        )
+        swap(&client.reply, &replies)
+        do throws(CommandError) { try perform(&workspace, &client) } catch { failure = error }
+        swap(&client.reply, &replies)
+        guard !workspace.isInterrupted else {
+            // The next run has to leave the same to chance.
+            swap(&client.random, &random)
+            return try learn(workspace.missingKeys, workspace.findings.question, &client)
+        }
+        let ending: Ending = { [replies, failure, withoutReply] client throws(CommandError) in
+            if let failure { throw failure }
+            if let withoutReply, replies.byteCount == 0 { return .block(withoutReply) }
+            client.reply.append(replies)
+            return .replied
+        }
+        if isOfOneKey, failure == nil, let update = workspace.singleChange {
+            return try commit(update, &client, then: ending)
+        }
+        let steps = failure == nil && !isOfOneKey ? workspace.changes : []
+        guard !steps.isEmpty || !isSnapshot else {
+            return holder == nil ? try ending(&client) : try unlock(&client, then: ending)
+        }
+        return try commit(steps, requiring: workspace.requirements(watching: watched), &client, then: ending)
+    }
+
+    /// Gets what a run has stopped for, and runs again.
+    private func learn(
+        _ missingKeys: [[UInt8]], _ question: RehearsalFindings.Question?, _ client: inout ClientState
+    ) throws(CommandError) -> CommandOutcome {
+        guard missingKeys.isEmpty, let question else {
+            // Locks are taken all at once, or holders could wait for each other.
+            return try unlock(&client) { client throws(CommandError) in
+                var next = self
+                next.keys += missingKeys
+                return try next.begin(&client)
             }
         }
-        guard !isOfOneKey, let changes = workspace.changes(watching: watched) else {
-            client.reply.append(replies)
-            return .replied
+        switch question {
+        case .survey(let survey):
+            return .survey(survey) { found, client throws(CommandError) in
+                var next = self
+                next.findings.learn(found, of: survey)
+                return try next.carryOut(&client)
+            }
+        case .operation(let operation):
+            return .proceed([.update(operation, concern: .one)]) { answers, client throws(CommandError) in
+                guard let result = answers[0].update.collection else { return try beginAgain(&client) }
+                var next = self
+                next.findings.learn(result, of: operation)
+                return try next.carryOut(&client)
+            }
         }
+    }
+
+    // MARK: Committing
+
+    private func commit(_ update: EntryUpdate, _ client: inout ClientState, then ending: @escaping Ending)
+        throws(CommandError) -> CommandOutcome
+    {
+        try checkLength(of: update, client)
+        let concern = client.configuration.writeConcern
+        return .proceed([.update(update, concern: concern == .local ? .one : concern)]) {
+            answers, client throws(CommandError) in
+            try Self.check(answers)
+            return answers[0].update.isApplied ? try ending(&client) : try beginAgain(&client)
+        }
+    }
+
+    private func commit(
+        _ steps: [SlotTransaction.Step], requiring requirements: [SlotTransaction.Requirement],
+        _ client: inout ClientState,
+        then ending: @escaping Ending
+    ) throws(CommandError) -> CommandOutcome {
         // An owner would leave out the one value that is too long, and make the other changes.
-        for case .update(let update) in changes.steps { try checkLength(of: update, client) }
-        return .proceed([client.decide(changes)]) { [replies] answers, client throws(CommandError) in
-            guard let results = answers[0].steps else { return try beginAgain(&client) }
-            if let error = CommandError(failuresOf: results, isUpdate: true) { throw error }
-            client.reply.append(replies)
-            return .replied
+        for case .update(let update) in steps { try checkLength(of: update, client) }
+        let continuation: Coordination.Continuation = { results, client throws(CommandError) in
+            guard let results else { return try beginAgain(&client) }
+            try Self.check(results)
+            return try ending(&client)
+        }
+        if let holder {
+            return Coordination.carryOut(
+                CrossSlotTransaction(
+                    requiring: requirements, steps: steps, heldKeys: keys, holder: holder,
+                    concern: client.configuration.writeConcern),
+                then: continuation)
+        }
+        guard steps.isEmpty else {
+            return Coordination.carryOut(
+                SlotTransaction(requiring: requirements, steps: steps), for: client, then: continuation)
+        }
+        // Reads that all still hold, with no key locked, were all current when the last of them was made.
+        guard !requirements.isEmpty else { return try ending(&client) }
+        let checks = SlotTransaction.reads(
+            of: requirements.map(\.key), requiring: requirements, only: .init(.check, holder: 0))
+        return .proceed(checks.map(client.decide)) { answers, client throws(CommandError) in
+            try continuation(answers.allSatisfy { $0.steps != nil } ? [] : nil, &client)
+        }
+    }
+
+    /// Requires that no change has failed.
+    private static func check(_ results: [CacheAnswer]) throws(CommandError) {
+        if let error = CommandError(failuresOf: results, isUpdate: true) { throw error }
+        for case .updated(let update) in results {
+            if let result = update.collection, result.status != .done { throw CommandError(result) }
         }
     }
 
@@ -114,13 +248,31 @@ struct Rehearsal: Sendable {
         }
     }
 
+    private func unlock(_ client: inout ClientState, then ending: @escaping Ending) throws(CommandError)
+        -> CommandOutcome
+    {
+        guard let holder else { return try ending(&client) }
+        let locks = CrossSlotTransaction(
+            requiring: [], steps: [], heldKeys: keys, holder: holder, concern: .one)
+        return Coordination.carryOut(locks, isAbandoned: true) { _, client throws(CommandError) in
+            try ending(&client)
+        }
+    }
+
     private func beginAgain(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         var next = self
+        (next.entries, next.isSnapshot, next.findings) = ([], true, RehearsalFindings())
         next.conflictCount += 1
         guard next.conflictCount < Self.maximumConflictCount else {
             throw CommandError(
                 "BUSY others changed the keys \(next.conflictCount) times meanwhile; nothing was done, try again later"
             )
+        }
+        if holder == nil, next.conflictCount >= Self.optimisticConflictCount,
+            let replica = client.facilities.replica,
+            !replica.slots.isAlone, replica.collections.isOpen
+        {
+            next.holder = replica.locks.makeHolder()
         }
         return try next.begin(&client)
     }
@@ -128,6 +280,7 @@ struct Rehearsal: Sendable {
 
 extension CommandError {
     static var severalSlots: CommandError {
-        CommandError("CROSSSLOT Keys in request don't hash to the same slot")
+        CommandError(
+            "CROSSSLOT Keys in request don't hash to the same slot; that needs every member to be upgraded")
     }
 }

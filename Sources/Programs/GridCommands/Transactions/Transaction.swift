@@ -3,7 +3,7 @@ import GridVersioning
 
 /// What a client has said since `WATCH` and `MULTI`.
 ///
-/// An owner carries out the commands together when it decides about all keys; see ``TransactionForm``. Otherwise they are carried
+/// The commands are carried out together unless one is about more than entries; see ``TransactionForm``. Otherwise they are carried
 /// out in order, one after the other, and other clients can see some of them done. A watched key is then compared by its version when
 /// they begin. The first change is also made on the condition that its key, if it is watched, still has that version: an owner
 /// decides that, so of several clients that read, compute and write one key, one succeeds.

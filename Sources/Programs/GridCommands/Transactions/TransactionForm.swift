@@ -7,7 +7,7 @@ enum TransactionForm: Sendable {
     case steps(TransactionPlan)
     /// What some of its commands do depends on what they find; see ``Rehearsal``.
     case rehearsal(of: [[UInt8]])
-    /// One command after the other: no owner decides about all keys, or a command is about more than entries.
+    /// One command after the other: older members prevent a transaction over several primaries, or a command is about more than entries.
     case separate
 
     init(_ transaction: Transaction, _ client: ClientState) {
@@ -21,7 +21,7 @@ enum TransactionForm: Sendable {
             keys += command.keys.indices(in: request).map { client.keySpace.name(of: request.bytes(at: $0)) }
         }
         let allKeys = keys + transaction.watchedKeys.map(\.key)
-        guard !allKeys.isEmpty, client.canDecideTogether(allKeys) else {
+        guard !allKeys.isEmpty, client.canTransact(allKeys) else {
             self = .separate
             return
         }
@@ -37,7 +37,7 @@ enum TransactionForm: Sendable {
                 return
             }
         }
-        self = isSimple && plan.hasSteps ? .steps(plan) : .rehearsal(of: Array(Set(keys)))
+        self = isSimple && plan.hasSteps ? .steps(plan) : .rehearsal(of: keys)
     }
 }
 
@@ -65,7 +65,7 @@ struct TransactionPlan: Sendable {
     /// Adds a command, which `client` begins in vain.
     mutating func add(_ request: RESPRequest, _ client: inout ClientState) -> Addition {
         // A script would run in vain.
-        if CommandTable.standard.specification(of: request)?.keys.isCounted ?? false {
+        if CommandTable.standard.specification(of: request)?.keys.isOfScript ?? false {
             return .dependsOnEntries
         }
         do throws(CommandError) {
@@ -77,7 +77,7 @@ struct TransactionPlan: Sendable {
                 return add([request], .one(reply), &client)
             case .performAll(let requests, let reply):
                 return add(requests, .several(reply, count: requests.count), &client)
-            case .proceed:
+            case .proceed, .attempt, .rehearse, .block:
                 return .dependsOnEntries
             case .survey, .administer, .resubscribe, .monitor, .close:
                 return .isAboutMore
@@ -115,8 +115,8 @@ struct TransactionPlan: Sendable {
     /// - Precondition: there are steps.
     func begin(_ queued: Transaction, _ client: ClientState) -> CommandOutcome {
         let transaction = SlotTransaction(requiring: queued.watchedKeys, steps: steps)
-        return .proceed([client.decide(transaction)]) { answers, client in
-            if let answers = answers[0].steps {
+        return Coordination.carryOut(transaction, for: client) { answers, client in
+            if let answers {
                 write(answers, to: queued.queue, &client)
             } else {
                 client.reply.writeNullArray()
@@ -144,10 +144,11 @@ struct TransactionPlan: Sendable {
 extension Transaction {
     /// The commands on copies of `keys`, unless a watched key has changed.
     func rehearsal(of keys: [[UInt8]]) -> Rehearsal {
-        Rehearsal(of: Array(Set(keys + watchedKeys.map(\.key))), watching: watchedKeys) {
+        Rehearsal(of: keys + watchedKeys.map(\.key), watching: watchedKeys) {
             workspace, original in
             var client = original
             defer { (original.reply, original.scriptNanoseconds) = (client.reply, client.scriptNanoseconds) }
+            defer { original.random = client.random }
             client.reply.beginArray(count: queue.count)
             for request in queue {
                 defer { client.reply.attributeErrors(to: request) }

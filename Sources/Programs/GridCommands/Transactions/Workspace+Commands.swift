@@ -1,12 +1,13 @@
 import GridNode
 import GridReplication
+import GridStore
 
 /// Commands of Redis on copies.
 extension Workspace {
     /// What came of a command.
     enum Course: Hashable, Sendable {
         case replied
-        /// Copies are missing: everything has to begin again with them.
+        /// The cluster has to be asked: everything has to begin again with its answer.
         case interrupted
         /// It is about more than entries, so it cannot be carried out here; nothing was written.
         case impossible
@@ -17,6 +18,20 @@ extension Workspace {
         switch outcome {
         case .replied:
             return .replied
+        case .rehearse(let rehearsal):
+            return perform(rehearsal, &client)
+        case .block(let blocking):
+            blocking.writeNothing(to: &client.reply)
+            return .replied
+        case .survey(let survey, let continuation):
+            guard survey.listsKeys else { return .impossible }
+            guard let found = findings.findings(of: survey) else { return .interrupted }
+            do throws(CommandError) {
+                return finish(try continuation(found, &client), &client)
+            } catch {
+                client.reply.writeError(error.message)
+                return .replied
+            }
         case .perform(let request, let reply):
             if let refusal = Replica.problem(withKey: request.key) {
                 client.reply.writeError(CommandError(refusal, isUpdate: true).message)
@@ -38,9 +53,43 @@ extension Workspace {
                 client.reply.writeError(error.message)
                 return .replied
             }
-        case .survey, .administer, .resubscribe, .monitor, .close:
+        case .attempt, .administer, .resubscribe, .monitor, .close:
             return .impossible
         }
+    }
+
+    /// Carries out a rehearsal as a part of this one; if it fails, it has changed nothing.
+    private mutating func perform(_ rehearsal: Rehearsal, _ client: inout ClientState) -> Course {
+        let (before, byteCount) = (self, client.reply.byteCount)
+        do throws(CommandError) {
+            try rehearsal.perform(&self, &client)
+            if client.reply.byteCount == byteCount { rehearsal.withoutReply?.writeNothing(to: &client.reply) }
+        } catch {
+            revert(to: before)
+            client.reply.writeError(error.message)
+        }
+        return findings.question == nil ? .replied : .interrupted
+    }
+
+    /// The answer to a request of a command that is written as one function; it throws when the run has to stop.
+    mutating func require(_ request: CacheRequest) throws(CommandError) -> CacheAnswer {
+        if let refusal = Replica.problem(withKey: request.key) { throw CommandError(refusal, isUpdate: true) }
+        guard let answer = answer(request) else { throw CommandError("ERR the command has to run again") }
+        return answer
+    }
+
+    mutating func operate(
+        _ operation: CollectionOperation, on key: [UInt8], for client: borrowing ClientState
+    ) throws(CommandError) -> CollectionResult {
+        try require(client.operate(operation, on: key)).collection
+    }
+
+    /// Makes `key` hold what `filling` puts into a new collection, and replies how many elements that is.
+    mutating func replace(_ key: [UInt8], by filling: CollectionOperation, for client: inout ClientState)
+        throws(CommandError)
+    {
+        _ = try require(client.change(EntryUpdate(key: key, value: .delete)))
+        client.reply.writeInteger(try operate(filling, on: key, for: client).number)
     }
 
     /// The answers to some requests; none when a key is impossible, which the client is told; `nil` when copies are missing.
@@ -53,5 +102,13 @@ extension Workspace {
         }
         let answers = requests.compactMap { answer($0) }
         return answers.count == requests.count ? answers : nil
+    }
+}
+
+extension ClusterSurvey {
+    fileprivate var listsKeys: Bool {
+        if case .share(let survey, _) = self { return survey.listsKeys }
+        if case .list = self { return true }
+        return false
     }
 }

@@ -1,4 +1,3 @@
-private import GridCollections
 import GridDeterminism
 import GridNode
 import GridReplication
@@ -10,80 +9,99 @@ import GridVersioning
 /// What commands do here has no effect outside. The owner makes the changes only if the entries that were looked at are still
 /// the same; see ``Rehearsal``.
 struct Workspace: Sendable {
-    fileprivate struct Copy: Sendable {
-        /// The version of the entry at the owner.
-        let original: Version?
-        let wasLabelled: Bool
-        /// What the commands made of it.
-        var current: FoundEntry?
-        /// Whether a command depended on the original.
-        var isRead = false
-        var isChanged = false
-    }
-
     private let now: WallTime
     private let maximumValueByteCount: Int
-    private let keys: [[UInt8]]
+    private var keys: [[UInt8]]
     /// In the order of the keys.
-    private var copies: [Copy]
+    private var copies: [EntryCopy]
     /// Where each key is; empty while they are so few that a search costs less.
     private var indices: [[UInt8]: Int] = [:]
     private var changeCount: UInt64 = 0
-    /// Keys that commands asked for without a copy being there.
-    private(set) var missingKeys: Set<[UInt8]> = []
+    /// Keys that commands asked for without a copy being there; they are taken to be absent, so that one run finds many.
+    private(set) var missingKeys: [[UInt8]] = []
+    /// How many further requests are answered on that assumption.
+    private var guessCount: Int
+    var findings: RehearsalFindings
+
+    /// Whether the run does not count, because something has to be fetched first.
+    var isInterrupted: Bool { !missingKeys.isEmpty || findings.question != nil }
 
     /// - Precondition: `answers` are those to reads of `keys`, and none is a failure.
-    init(_ keys: [[UInt8]], _ answers: [CacheAnswer], _ client: borrowing ClientState) {
+    init(
+        _ keys: [[UInt8]], _ answers: [CacheAnswer], knowing findings: RehearsalFindings,
+        _ client: borrowing ClientState
+    ) {
         now = client.now
         maximumValueByteCount = client.configuration.limits.maximumBulkByteCount
         self.keys = keys
-        copies = answers.map { answer in
-            let entry = answer.entry
-            return Copy(original: entry?.version, wasLabelled: entry?.label != nil, current: entry)
-        }
+        self.findings = findings
+        copies = answers.map { EntryCopy($0.entry) }
+        guessCount = 64 + 8 * keys.count
         if keys.count > 8 { for index in keys.indices { indices[keys[index]] = index } }
     }
 
-    private func index(of key: [UInt8]) -> Int? { indices.isEmpty ? keys.firstIndex(of: key) : indices[key] }
+    private mutating func index(of key: [UInt8]) -> Int {
+        if let index = indices.isEmpty ? keys.firstIndex(of: key) : indices[key] { return index }
+        missingKeys.append(key)
+        keys.append(key)
+        copies.append(EntryCopy(nil))
+        if keys.count > 8 { for index in indices.count..<keys.count { indices[keys[index]] = index } }
+        return keys.count - 1
+    }
 
-    /// Answers as the cache would; `nil` when a copy is missing.
-    mutating func answer(_ request: CacheRequest) -> CacheAnswer? {
-        switch request {
-        case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key, _):
-            return read(key)
-        case .update(let update, _):
-            return apply(update)
-        case .transaction(let transaction, _):
-            for key in transaction.keys where index(of: key) == nil { missingKeys.insert(key) }
-            guard missingKeys.isEmpty else { return nil }
-            let isPermitted = transaction.requirements.allSatisfy {
-                read($0.key)?.entry?.version == $0.version
-            }
-            guard isPermitted else { return .decided(nil) }
-            return .decided(
-                transaction.steps.compactMap { step in
-                    switch step {
-                    case .read(let key): read(key)
-                    case .update(let update): apply(update)
-                    }
-                })
+    /// Takes the copies back to what they are in `earlier`, a former state of this workspace; what was read stays so.
+    mutating func revert(to earlier: Workspace) {
+        for index in earlier.copies.indices {
+            let isRead = copies[index].isRead
+            copies[index] = earlier.copies[index]
+            copies[index].isRead = isRead
         }
     }
 
-    private mutating func read(_ key: [UInt8]) -> CacheAnswer? {
-        guard let index = index(of: key) else {
-            missingKeys.insert(key)
-            return nil
+    /// Counts a command; returns `false` when the run is to stop for what is missing.
+    mutating func admitsCommand() -> Bool {
+        if !missingKeys.isEmpty { guessCount -= 1 }
+        return guessCount >= 0 && findings.question == nil
+    }
+
+    /// Answers as the cache would; `nil` when its primary has to be asked about a collection.
+    mutating func answer(_ request: CacheRequest) -> CacheAnswer? {
+        switch request {
+        case .read(let key, _, _), .boundedRead(let key, _): return read(key)
+        case .orderedRead(let key, _): return readWhole(key)
+        case .update(let update, _): return apply(update)
+        case .transaction(let transaction, _):
+            let isPermitted = transaction.requirements.map { read($0.key).entry?.version == $0.version }
+                .allSatisfy { $0 }
+            guard isPermitted else { return .decided(nil) }
+            let answers = transaction.steps.compactMap { step in
+                switch step {
+                case .read(let key): read(key)
+                case .update(let update): apply(update)
+                }
+            }
+            return answers.count == transaction.steps.count ? .decided(answers) : nil
         }
+    }
+
+    private mutating func read(_ key: [UInt8]) -> CacheAnswer {
+        let index = index(of: key)
         if !copies[index].isChanged { copies[index].isRead = true }
         return copies[index].current.map { .found($0) } ?? .missing
     }
 
+    /// The same with the elements of a collection.
+    private mutating func readWhole(_ key: [UInt8]) -> CacheAnswer? {
+        let (answer, index) = (read(key), index(of: key))
+        guard var entry = answer.entry, let kind = entry.kind else { return answer }
+        copies[index].prepareDraft(of: kind, key: key)
+        guard let flat = copies[index].draft?.flatForm(knowing: &findings) else { return nil }
+        entry.value = flat
+        return .found(entry)
+    }
+
     private mutating func apply(_ update: EntryUpdate) -> CacheAnswer? {
-        guard let index = index(of: update.key) else {
-            missingKeys.insert(update.key)
-            return nil
-        }
+        let index = index(of: update.key)
         let (rule, current) = (update.rule, copies[index].current)
         var (operand, label) = (update.operand, [UInt8]?.none)
         if rule.labelling != .none, let byteCount = EntryLabel.byteCount(beginning: operand.span) {
@@ -97,7 +115,20 @@ struct Workspace: Sendable {
         var decision = UpdateDecision(
             rule, operandByteCount: operand.count, at: now,
             maximumValueByteCount: maximumValueByteCount)
-        let held = current.map { EntryMetadata(version: $0.version, expiry: $0.expiry) }
+        let held = current.map {
+            EntryMetadata(
+                version: $0.version, expiry: $0.expiry, encoding: $0.kind.map { .collection($0) } ?? .raw)
+        }
+        guard !rule.operates else {
+            let head = OperationHead(operand.span)
+            if case .operate(let change) = decision.decide(
+                head, held: held, isLive: held != nil, stamp: { version }), let head
+            {
+                guard let report = operate(head, operand, change, at: index) else { return nil }
+                decision.conclude(report)
+            }
+            return .updated(decision.result)
+        }
         let change = decision.decide(held: held, value: current?.value.span) { version }
         copies[index].apply(change, newValue: operand)
         if label != nil, decision.result.isApplied {
@@ -108,6 +139,28 @@ struct Workspace: Sendable {
         return .updated(decision.result)
     }
 
+    private mutating func operate(
+        _ head: OperationHead, _ operand: [UInt8], _ change: CollectionChange, at index: Int
+    ) -> CollectionReport? {
+        if head.code == .replace {
+            copies[index].draft = CollectionDraft(CollectionCopy(head.kind), isReplacement: true)
+        } else {
+            copies[index].prepareDraft(of: head.kind, key: keys[index])
+        }
+        let limit = maximumValueByteCount
+        guard
+            let (result, hasChanged) = copies[index].draft?.carryOut(
+                operand, limit: limit, knowing: &findings)
+        else { return nil }
+        guard hasChanged, let version = change.version else {
+            return CollectionReport(result: result)
+        }
+        var entry = FoundEntry(value: [], version: version, expiry: change.expiry)
+        entry.kind = head.kind
+        (copies[index].current, copies[index].isChanged) = (result.hasElements ? entry : nil, true)
+        return CollectionReport(result: result, version: version)
+    }
+
     /// What an owner has to do for a workspace of one key: an update that is not applied if somebody else has changed what was read.
     var singleChange: EntryUpdate? {
         guard var update = copies[0].change(ofKey: keys[0]) else { return nil }
@@ -116,64 +169,17 @@ struct Workspace: Sendable {
         return update
     }
 
-    /// What an owner has to do so that everything is as it is here; `nil` when nothing has changed.
-    func changes(watching watched: [SlotTransaction.Requirement]) -> SlotTransaction? {
-        let sorted = zip(keys, copies).map { (key: $0, value: $1) }.sorted {
-            $0.key.lexicographicallyPrecedes($1.key)
-        }
-        let steps = sorted.compactMap { key, copy in
-            copy.change(ofKey: key).map { SlotTransaction.Step.update($0) }
-        }
-        guard !steps.isEmpty else { return nil }
+    /// What the owners have to do so that everything is as it is here.
+    var changes: [SlotTransaction.Step] {
+        zip(keys, copies).compactMap { key, copy in copy.change(ofKey: key).map { .update($0) } }
+    }
+
+    /// What must still be so for that.
+    func requirements(watching watched: [SlotTransaction.Requirement]) -> [SlotTransaction.Requirement] {
         let watchedKeys = Set(watched.map(\.key))
-        let requirements = sorted.filter { $0.value.isRead && !watchedKeys.contains($0.key) }.map {
-            key, copy in
-            SlotTransaction.Requirement(key: key, version: copy.original)
-        }
-        return SlotTransaction(requiring: watched + requirements, steps: steps)
-    }
-}
-
-extension Workspace.Copy {
-    fileprivate mutating func apply(_ change: EntryChange, newValue: [UInt8]) {
-        var label = current?.label
-        switch change {
-        case .none: return
-        case .store(let version, let expiry):
-            (current, label) = (FoundEntry(value: newValue, version: version, expiry: expiry), nil)
-        case .swap(let version, let expiry):
-            current = FoundEntry(value: newValue, version: version, expiry: expiry)
-        case .rewrite(let value, let version, let expiry):
-            current = FoundEntry(value: value, version: version, expiry: expiry)
-        case .number(let number, let version, let expiry):
-            let digits = DecimalDigits(number)
-            current = FoundEntry(value: [UInt8](copying: digits.span), version: version, expiry: expiry)
-        case .splice(let offset, let version, let expiry):
-            var value = current.take()?.value ?? []
-            value.splice(newValue.span, at: offset)
-            current = FoundEntry(value: value, version: version, expiry: expiry)
-        case .changeExpiry(let version, let expiry):
-            current?.version = version
-            current?.expiry = expiry
-        case .delete: current = nil
-        }
-        if label != nil { current?.label = label }
-        isChanged = true
-    }
-
-    /// The update that makes the original what the copy is now.
-    fileprivate func change(ofKey key: [UInt8]) -> EntryUpdate? {
-        guard isChanged else { return nil }
-        // Also without an original, because a load of the key may be under way.
-        guard let current else {
-            return EntryUpdate(key: key, condition: original == nil ? .ifPresent : .always, value: .delete)
-        }
-        guard current.label == nil, wasLabelled else {
-            return EntryUpdate(key: key, condition: .always, storing: current)
-        }
-        // A store that is conditional on the version would keep the tags.
-        return EntryUpdate(
-            key: key, value: current.value, behind: EntryLabel(tags: []),
-            expiry: current.expiry.map { .at($0) } ?? .never)
+        return watched
+            + zip(keys, copies).filter { $1.isRead && !watchedKeys.contains($0) }.map {
+                SlotTransaction.Requirement(key: $0, version: $1.original)
+            }
     }
 }

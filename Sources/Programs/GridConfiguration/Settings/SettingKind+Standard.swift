@@ -13,7 +13,9 @@ extension SettingKind where Value == String {
     static var keyEvents: SettingKind {
         SettingKind(
             "LETTERS",
-            .matching("some of the letters KEAg$xenm, such as 'Ex'") { $0.allSatisfy("KEAg$xenm".contains) },
+            .matching("some of the letters KEAg$lshzxenm, such as 'Ex'") {
+                $0.allSatisfy("KEAg$lshzxenm".contains)
+            },
             format: \.self)
     }
 

@@ -8,6 +8,9 @@ import GridStore
 
 // CONFIG GET and CONFIG SET: what clients and exporters look at, and what can change while the server runs.
 extension Administration {
+    /// Libraries that keep tags in sets without a TTL refuse a server that says `allkeys`; the store spares such sets.
+    static var advertisedEvictionPolicy: String { "volatile-lru" }
+
     /// What `CONFIG GET` tells: settings that clients and exporters look at, under the names that Redis gives them.
     var settings: [ServerSetting] { (fixedSettings + limits + observations).sorted { $0.name < $1.name } }
 
@@ -23,7 +26,7 @@ extension Administration {
             .init(name: "daemonize", value: "no"),
             .init(name: "databases", value: "\(KeySpace.count)"),
             .init(name: "maxmemory-clients", value: "0"),
-            .init(name: "maxmemory-policy", value: "allkeys-lru"),
+            .init(name: "maxmemory-policy", value: Self.advertisedEvictionPolicy),
             .init(name: "maxmemory-samples", value: "5"),
             .init(name: "port", value: "\(boundAddress.port)"),
             .init(name: "proto-max-bulk-len", value: "\(configuration.session.limits.maximumBulkByteCount)"),

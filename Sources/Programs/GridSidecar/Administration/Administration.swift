@@ -97,6 +97,11 @@ final class Administration: Sendable {
                             ? .refused("ERR No such client") : selection.isOne ? .done : .count(ended.count))
                 }
             }
+        case .unblockClient(let id, let interruption):
+            gather(from: 0, [], { $0.connection(withID: id)?.unblock(by: interruption) == true ? [""] : [] })
+            { unblocked in
+                self.finish(on: loop) { completion(.count(unblocked.count)) }
+            }
         case .resumeClients:
             for roster in rosters { roster.loop.submit { roster.resumeAll() } }
             completion(.done)

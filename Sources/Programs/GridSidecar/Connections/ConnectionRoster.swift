@@ -94,6 +94,8 @@ final class ConnectionRoster: @unchecked Sendable {
         resumesAt = .distantFuture
     }
 
+    func connection(withID id: Int64) -> RESPConnection? { connections[id] }
+
     /// Those that are selected, in the order in which they came.
     func connections(in selection: ClientSelection) -> [RESPConnection] {
         connections.values.filter { $0.isIncluded(in: selection) }.sorted { $0.id < $1.id }

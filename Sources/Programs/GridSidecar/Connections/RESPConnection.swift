@@ -41,6 +41,8 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
     private var isClosed = false
     /// There is one while the client keeps keys in its own memory.
     @safe @exclusivity(unchecked) private var tracking: ClientTracking?
+    /// There is one while a command is blocked.
+    @safe @exclusivity(unchecked) private var vigil: KeyVigil?
     private var isMonitoring = false
     /// Whether the client asked for its own end.
     private var endsAfterReply = false
@@ -140,6 +142,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         roster.remove(self)
         feeds.close(after: session.stopListening())
         tracking.take()?.end()
+        vigil.take()?.end()
         countCommands()
     }
 
@@ -194,6 +197,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         while !needsNothing, !isAwaitingDrain, !session.isAwaitingAnswer {
             if tracking != nil, !session.isWithinCommand { pushInvalidations() }
             let step = session.next(at: now, using: replica)
+            if vigil != nil, !session.isBlocking { vigil.take()?.end() }
             // A client that loses its connection finds another node; an error it may pass on to its user.
             if step.asksCluster, !replica.acceptsRequests { return end() }
             switch step {
@@ -207,6 +211,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
                 isMonitoring = true
                 feeds.monitor()
             case .administer(let request): administer(request)
+            case .block(let keys, let end): block(on: keys, until: end)
             case .postpone(let end):
                 roster.resumeAll(after: min(end.elapsed(since: now), Self.maximumPause))
                 needsNothing = true
@@ -302,6 +307,27 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         if keyEvents.watchesRequests { keyEvents.note(request, answer) }
         administration.trackedKeys.note(request, answer)
         tracking?.note(request, answer, under: session.tracking)
+    }
+
+    private func block(on keys: [[UInt8]], until end: WallTime?) {
+        if session.hasJustBlocked { vigil.take()?.end() }
+        let vigil =
+            vigil
+            ?? KeyVigil(over: keys, of: replica, on: plane.loop, counters: counters) { [self] in
+                session.resume(at: replica.wall)
+                advance()
+            }
+        self.vigil = vigil
+        if !vigil.sleep(until: end) { session.resume(at: replica.wall) }
+    }
+
+    /// Ends a command that is blocked; returns whether there was one.
+    func unblock(by interruption: Interruption) -> Bool {
+        guard vigil?.isAsleep == true else { return false }
+        vigil.take()?.end()
+        session.resume(at: replica.wall, after: interruption)
+        advance()
+        return true
     }
 
     private func perform(_ survey: ClusterSurvey) {

@@ -11,13 +11,13 @@ extension CacheRequest {
         case .read, .boundedRead, .orderedRead:
             return []
         case .update(let update, _):
-            return [(update, version(in: answer))]
+            return update.isRead ? [] : [(update, version(in: answer))]
         case .transaction(let transaction, _):
             var answers: ArraySlice<CacheAnswer> = []
             if case .decided(let steps?) = answer { answers = steps[...] }
             return transaction.steps.compactMap { step in
                 let answer = answers.popFirst()
-                guard case .update(let update) = step else { return nil }
+                guard case .update(let update) = step, !update.isRead else { return nil }
                 return (update, version(in: answer))
             }
         }

@@ -86,7 +86,7 @@ struct ServerReport {
         [
             ("connected_clients", snapshot.server.connectedClientCount),
             ("maxclients", snapshot.maximumClientCount),
-            ("blocked_clients", 0),
+            ("blocked_clients", snapshot.server.blockedClientCount),
             ("tracking_clients", snapshot.tracking.clientCount),
         ]
     }
@@ -107,7 +107,8 @@ struct ServerReport {
             ("number_of_cached_scripts", snapshot.scriptCount),
             ("maxmemory", snapshot.memoryLimitInBytes),
             ("maxmemory_human", Self.binaryUnits(snapshot.memoryLimitInBytes)),
-            ("maxmemory_policy", "allkeys-lru"),
+            ("maxmemory_policy", Administration.advertisedEvictionPolicy),
+            ("gridcache_eviction_policy", "allkeys-s3fifo"),
             ("mem_fragmentation_ratio", fragmentationRatio),
             ("mem_not_counted_for_evict", 0),
             ("lazyfree_pending_objects", 0),

@@ -1,0 +1,37 @@
+private import GridCollections
+import GridIdentity
+package import GridReplication
+private import Synchronization
+
+/// Whether every member knows collections and locks, and what has to be sent of collections that were joined here; all threads share it.
+package final class CollectionGate: Sendable {
+    private let older = Locked<[NodeID]>([])
+    private let isClosed = Atomic(false)
+    private let woken = Locked<[Outbox]>([])
+    private let hasWoken = Atomic(false)
+
+    package var isOpen: Bool { !isClosed.load(ordering: .relaxed) }
+
+    /// Why collections and locks cannot be used now, if that is so.
+    package var refusal: OperationFailure? { isOpen ? nil : .needsUpgrade(members: older.withLock { $0 }) }
+
+    /// These live members know neither.
+    func note(olderMembers: [NodeID]) {
+        older.withLock { $0 = olderMembers }
+        isClosed.store(!olderMembers.isEmpty, ordering: .relaxed)
+    }
+
+    /// The flushers of these outboxes are to be woken by the data plane that merges.
+    func wakeLater(_ outboxes: [Outbox]) {
+        guard !outboxes.isEmpty else { return }
+        woken.withLock { $0 += outboxes }
+        hasWoken.store(true, ordering: .releasing)
+    }
+
+    @inline(__always)
+    func takeWoken(into outboxes: inout [Outbox]) {
+        guard _slowPath(hasWoken.load(ordering: .acquiring)), hasWoken.exchange(false, ordering: .acquiring)
+        else { return }
+        outboxes += woken.withLock { exchange(&$0, with: []) }
+    }
+}

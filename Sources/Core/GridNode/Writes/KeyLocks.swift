@@ -1,0 +1,103 @@
+private import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridVersioning
+private import Synchronization
+
+/// The keys that transactions over several primaries have locked at this one; all threads share it.
+///
+/// Nobody queues. Whoever finds a key locked looks again, and after a while claims it, so that younger transactions leave it alone.
+/// A lock is taken before its holder looks into the store, and asked for within the lock of the shard or after a write; so a holder
+/// sees every change that was not held up.
+package final class KeyLocks: Sendable {
+    private struct Lock: Sendable {
+        var holder: UInt64 = 0
+        var end = Instant.zero
+        /// When the oldest waiter began, and until when it is expected back.
+        var claim = (since: Instant.zero, end: Instant.zero)
+
+        func isHeld(against other: UInt64, at now: Instant) -> Bool { holder != other && now < end }
+
+        func isObsolete(at now: Instant) -> Bool { end <= now && claim.end <= now }
+    }
+
+    /// How long a waiter waits before it claims its keys, and how long a claim lasts unless it is renewed.
+    private static var patience: Duration { .milliseconds(10) }
+
+    private let locks = FilteredTable<Lock>()
+    /// Makes taking several locks one step.
+    private let turn = Locked(())
+    private let origin: OriginTag
+    private let holderCount = Atomic<UInt32>(0)
+
+    init(origin: OriginTag) { self.origin = origin }
+
+    /// A name for the locks of one transaction that begins at this node.
+    package func makeHolder() -> UInt64 {
+        UInt64(origin.rawValue | 1) << 32 | UInt64(holderCount.wrappingAdd(1, ordering: .relaxed).newValue)
+    }
+
+    /// Whether a change of the key has to go through a data plane, which knows what time it is.
+    @inline(__always)
+    func mayHold(_ key: Span<UInt8>) -> Bool {
+        _slowPath(locks.count > 0) && locks.mayContain(HotCache.hash(of: key))
+    }
+
+    var isEmpty: Bool { locks.count == 0 }
+
+    /// Whether somebody else than `holder` has one of the keys.
+    func holdsAny(of keys: [[UInt8]], against holder: UInt64 = 0, at now: Instant) -> Bool {
+        keys.contains { locks[HotCache.hash(of: $0.span)]?.isHeld(against: holder, at: now) == true }
+    }
+
+    func holdsAll(of keys: [[UInt8]], for holder: UInt64, at now: Instant) -> Bool {
+        keys.allSatisfy {
+            locks[HotCache.hash(of: $0.span)].map { $0.holder == holder && now < $0.end } ?? false
+        }
+    }
+
+    /// Locks all keys until `end`, or none; returns whether it did.
+    func take(
+        _ keys: [[UInt8]], for holder: UInt64, waitingSince start: Instant, until end: Instant,
+        at now: Instant
+    ) -> Bool {
+        let hashes = keys.map { HotCache.hash(of: $0.span) }
+        return turn.withLock { _ in
+            for case let lock? in hashes.map({ locks[$0] }) where lock.holder != holder || lock.end <= now {
+                if now < lock.end || now < lock.claim.end && lock.claim.since < start { return false }
+            }
+            for hash in hashes {
+                locks.update(hash) { lock in
+                    let claim = lock.flatMap { $0.claim.since == start ? nil : $0.claim }
+                    lock = Lock(holder: holder, end: end, claim: claim ?? (.zero, .zero))
+                }
+            }
+            return true
+        }
+    }
+
+    /// Somebody who began at `start` has found one of the keys locked.
+    func noteWaiter(for keys: [[UInt8]], since start: Instant, at now: Instant) {
+        guard start + Self.patience <= now else { return }
+        for key in keys {
+            locks.update(HotCache.hash(of: key.span)) { lock in
+                var claimed = lock ?? Lock()
+                if claimed.claim.end <= now || start <= claimed.claim.since {
+                    claimed.claim = (start, now + Self.patience)
+                }
+                lock = claimed
+            }
+        }
+    }
+
+    func release(_ keys: [[UInt8]], of holder: UInt64, at now: Instant) {
+        for key in keys {
+            locks.update(HotCache.hash(of: key.span)) { lock in
+                if lock?.holder == holder { lock?.end = .zero }
+                if lock?.isObsolete(at: now) == true { lock = nil }
+            }
+        }
+    }
+
+    func expire(at now: Instant) { locks.removeAll { $0.isObsolete(at: now) } }
+}

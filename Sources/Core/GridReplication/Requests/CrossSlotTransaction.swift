@@ -1,0 +1,162 @@
+private import GridIdentity
+
+/// Carries out a ``SlotTransaction`` whose keys have several primaries: it locks and validates at all of them, then commits at all.
+///
+///     var next = transaction.begin()
+///     while case .ask(let requests) = next { next = transaction.receive(perform(requests)) }
+///
+/// All slots are tried at once. If one is busy, the higher ones are released and that one is waited for; so nobody waits while it holds
+/// a higher slot, and no circle of waiters can form. Locks time out at their primaries, and nothing here has to outlive a crash.
+package struct CrossSlotTransaction: Sendable {
+    package enum Outcome: Hashable, Sendable {
+        /// What came of each step; `nil` when a requirement did not hold and nothing was done.
+        case decided([CacheAnswer]?)
+        /// Nothing was done.
+        case refused(OperationFailure)
+        /// A primary has not confirmed its part, or had lost its locks to another change; the others may have applied theirs.
+        case torn(OperationFailure?)
+    }
+
+    package enum Progress: Hashable, Sendable {
+        /// Carry these out side by side, and come back with their answers.
+        case ask([CacheRequest])
+        case ended(Outcome)
+    }
+
+    /// What is done once all keys are locked.
+    package enum Aim: Hashable, Sendable {
+        case commit
+        /// Carry out the steps, which only read, and keep the locks for a later transaction of the same holder.
+        case read
+    }
+
+    /// What concerns one slot.
+    private struct Part: Sendable {
+        var keys: [[UInt8]] = []
+        var requirements: [SlotTransaction.Requirement] = []
+        var stepIndices: [Int] = []
+    }
+
+    private enum Phase: Sendable {
+        case locking
+        case waiting
+        case finishing
+        case releasing(then: Outcome)
+    }
+
+    private let steps: [SlotTransaction.Step]
+    private let holder: UInt64
+    private let concern: WriteConcern
+    private let aim: Aim
+    /// In the order of their slots.
+    private var parts: [Part] = []
+    private var phase = Phase.locking
+    private var waitCount = 0
+
+    /// `holder` names the locks, and is used by no other transaction meanwhile; those of `heldKeys` are released at the end, too.
+    package init(
+        requiring requirements: [SlotTransaction.Requirement], steps: [SlotTransaction.Step],
+        heldKeys: [[UInt8]] = [], holder: UInt64, concern: WriteConcern, aim: Aim = .commit
+    ) {
+        self.steps = steps
+        self.holder = holder
+        self.concern = concern
+        self.aim = aim
+        let keys = requirements.map(\.key) + steps.map(\.key) + heldKeys
+        let slots = keys.map { KeySlot(of: $0.span) }
+        var latest: KeySlot?
+        for index in keys.indices.sorted(by: { (slots[$0], $0) < (slots[$1], $1) }) {
+            if exchange(&latest, with: slots[index]) != slots[index] { parts.append(Part()) }
+            let (last, step) = (parts.count - 1, index - requirements.count)
+            if step < 0 { parts[last].requirements.append(requirements[index]) }
+            if steps.indices.contains(step) { parts[last].stepIndices.append(step) }
+            parts[last].keys.append(keys[index])
+        }
+        for index in parts.indices {
+            let sorted = parts[index].keys.sorted { $0.lexicographicallyPrecedes($1) }
+            parts[index].keys = sorted.indices.filter { $0 == 0 || sorted[$0] != sorted[$0 - 1] }.map {
+                sorted[$0]
+            }
+        }
+    }
+
+    package mutating func begin() -> Progress {
+        guard !parts.isEmpty else { return .ended(.decided([])) }
+        phase = .locking
+        return .ask(parts.map { request(.attempt, $0) })
+    }
+
+    /// Gives up the locks that the holder has, without doing anything.
+    package mutating func abandon() -> Progress { release(then: .decided(nil)) }
+
+    /// Takes the answers to the latest requests, in their order.
+    package mutating func receive(_ answers: [CacheAnswer]) -> Progress {
+        switch phase {
+        case .locking: return receiveLocks(answers)
+        case .waiting: return obstacle(answers[0]).map { release(then: $0) } ?? begin()
+        case .finishing: return receiveResults(answers)
+        case .releasing(let outcome): return .ended(outcome)
+        }
+    }
+
+    private mutating func receiveLocks(_ answers: [CacheAnswer]) -> Progress {
+        if let outcome = answers.lazy.filter({ $0 != SlotTransaction.busyAnswer }).compactMap(obstacle).first
+        {
+            return release(then: outcome)
+        }
+        guard let busy = answers.firstIndex(of: SlotTransaction.busyAnswer) else {
+            phase = .finishing
+            return .ask(
+                parts.map { request(aim == .read ? .use : $0.stepIndices.isEmpty ? .release : .commit, $0) })
+        }
+        waitCount += 1
+        guard waitCount <= 64 + parts.count else {
+            return release(then: .refused(.overloaded(pending: waitCount, maximum: waitCount - 1)))
+        }
+        phase = .waiting
+        let higher = (busy + 1..<parts.count).filter { answers[$0] != SlotTransaction.busyAnswer }
+        return .ask([request(.wait, parts[busy])] + higher.map { request(.release, parts[$0]) })
+    }
+
+    /// Why a part was not locked, if it was not.
+    private func obstacle(_ answer: CacheAnswer) -> Outcome? {
+        if case .failed(let failure) = answer { return .refused(failure) }
+        return answer == .decided(nil) ? .decided(nil) : nil
+    }
+
+    private mutating func receiveResults(_ answers: [CacheAnswer]) -> Progress {
+        var results = [CacheAnswer](repeating: .missing, count: steps.count)
+        for (part, answer) in zip(parts, answers) where !part.stepIndices.isEmpty {
+            guard case .decided(let made?) = answer else {
+                let outcome = obstacle(answer) ?? .decided(nil)
+                let changing = parts.filter { $0.stepIndices.contains { steps[$0].isUpdate } }
+                // If the only part that changes anything has declined, nothing was done.
+                let isSole = changing.count == 1 && changing[0].keys == part.keys && outcome == .decided(nil)
+                guard !changing.isEmpty, !isSole else { return release(then: outcome) }
+                let failure: OperationFailure? =
+                    if case .refused(let failure) = outcome { failure } else { nil }
+                return .ended(.torn(failure))
+            }
+            for (index, result) in zip(part.stepIndices, made) { results[index] = result }
+        }
+        return .ended(.decided(results))
+    }
+
+    private mutating func release(then outcome: Outcome) -> Progress {
+        guard !parts.isEmpty else { return .ended(outcome) }
+        phase = .releasing(then: outcome)
+        return .ask(parts.map { request(.release, $0) })
+    }
+
+    private func request(_ act: SlotTransaction.Locking.Act, _ part: Part) -> CacheRequest {
+        let hasSteps = (act == .use || act == .commit) && !part.stepIndices.isEmpty
+        // A commit releases the keys that it names, and so names them all.
+        let named = act == .commit ? part.keys : []
+        return .transaction(
+            SlotTransaction(
+                requiring: act == .release ? [] : part.requirements,
+                steps: hasSteps ? part.stepIndices.map { steps[$0] } : part.keys.map { .read(key: $0) },
+                locking: SlotTransaction.Locking(act, holder: holder, keys: named)),
+            concern: act == .commit ? concern : .one)
+    }
+}

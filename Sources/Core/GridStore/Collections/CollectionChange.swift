@@ -1,0 +1,26 @@
+package import GridDeterminism
+package import GridVersioning
+
+/// On which terms a ``CollectionOperation`` is carried out.
+package struct CollectionChange: Hashable, Sendable {
+    /// What the collection gets if the operation changes it; `nil` for one that may only read.
+    package let version: Version?
+    package let expiry: WallTime?
+
+    package init(version: Version?, expiry: WallTime?) {
+        self.version = version
+        self.expiry = expiry
+    }
+}
+
+/// What a store has done with a ``CollectionChange``.
+package struct CollectionReport: Sendable {
+    package var result: CollectionResult
+    /// The version that was stored; `nil` when nothing has changed.
+    package var version: Version?
+
+    package init(result: CollectionResult, version: Version? = nil) {
+        self.result = result
+        self.version = version
+    }
+}

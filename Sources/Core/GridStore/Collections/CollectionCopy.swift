@@ -1,0 +1,62 @@
+/// A collection outside of any store, on which operations are tried.
+package struct CollectionCopy: Sendable {
+    package let kind: CollectionKind
+    /// As a store would keep it.
+    private var stored: [UInt8]
+
+    package init(_ kind: CollectionKind) {
+        self.kind = kind
+        stored = CollectionBody(kind, base: 0, floor: 0).flatForm
+    }
+
+    /// `nil` unless the bytes are the flat form of such a collection.
+    package init?(_ kind: CollectionKind, flat bytes: [UInt8]) {
+        let stored: [UInt8]? = ByteView.lend(bytes.span) { view in
+            guard var body = CollectionBody(kind, flat: view) else { return nil }
+            return body.withStoredForm(hasJournal: false, limit: .max / 256) { $0.copy }
+        }
+        guard let stored else { return nil }
+        self.kind = kind
+        self.stored = stored
+    }
+
+    package var flatForm: [UInt8] {
+        var copy = self
+        return copy.carryOut(CollectionOperation(.export, of: kind).bytes, limit: .max / 256).result
+            .copiedItems[0]
+    }
+
+    /// Carries out an operation, and tells its effects.
+    package mutating func carryOut(_ operand: [UInt8], limit: Int) -> (
+        result: CollectionResult, effects: [UInt8]
+    ) {
+        let kind = kind
+        var (effects, replacement) = ([UInt8](), [UInt8]?.none)
+        // The array is not used otherwise while the collection is worked on in it.
+        let result = unsafe stored.withUnsafeMutableBytes { bytes in
+            let view = unsafe ByteView(bytes.baseAddress, count: bytes.count)
+            let isPaged = CollectionForm(of: view) == .paged
+            guard
+                let body = unsafe isPaged
+                    ? CollectionBody(kind, paged: ImageMemory(borrowing: bytes))
+                    : CollectionBody(kind, flat: view)
+            else { preconditionFailure("the copy of a collection is damaged") }
+            var editor = CollectionEditor(body, stamp: 1, notesEffects: true)
+            let result = ByteView.lend(operand.span) { operand in
+                guard let run = OperationRun(operand, limit: limit) else {
+                    return CollectionResult(.unknownOperation)
+                }
+                return run.head.kind == kind ? run.carryOut(with: &editor) : CollectionResult(.wrongKind)
+            }
+            guard editor.hasChanged else { return result }
+            effects = editor.effects ?? []
+            editor.body.forgetRemovalsIfDue(upTo: .max)
+            if !editor.body.saveInPlace(hasJournal: false) {
+                replacement = editor.body.withStoredForm(hasJournal: false, limit: .max / 256) { $0.copy }
+            }
+            return result
+        }
+        if let replacement { stored = replacement }
+        return (result, effects)
+    }
+}

@@ -1,0 +1,80 @@
+import GridDeterminism
+import GridVersioning
+
+/// How two states of a key merge when the newer one is a collection.
+///
+/// Each member of a hash, a set or a sorted set is a last-writer-wins register, and one without a record counts as removed at the floor
+/// of its copy. A delete, a string or another kind of collection raises the floor to its stamp. The newer state gives the expiry.
+///
+/// If the older state changes what the newer one shows, the result gets a version above both, so that it replaces both everywhere.
+///
+/// Source: Shapiro, Preguiça, Baquero, Zawirski, "A comprehensive study of Convergent and Commutative Replicated Data Types" (2011),
+/// the LWW-element-set.
+struct CollectionJoin {
+    private let newer: EntryMetadata
+    private let older: EntryMetadata
+    /// Whether an element has come, gone or changed.
+    private var showsOther = false
+    /// Whether anything has changed.
+    private(set) var hasChanged = false
+
+    init(newer: EntryMetadata, older: EntryMetadata) {
+        self.newer = newer
+        self.older = older
+    }
+
+    /// Whether the elements of the older state matter; those that had expired before the newer write do not.
+    var needsOlderElements: Bool {
+        older.collectionKind == newer.collectionKind && newer.collectionKind?.mergesElements == true
+            && older.expiry.map { $0 > newer.version.timestamp.wall } ?? true
+    }
+
+    /// Merges an older state whose elements do not matter.
+    mutating func mergeStamp(into body: inout CollectionBody) {
+        let stamp = older.version.timestamp.packed
+        guard body.kind.mergesElements, older.collectionKind != body.kind, !older.version.standsForLoss,
+            stamp > body.floor
+        else { return }
+        showsOther = body.dropRecords { $1.stamp <= stamp }
+        body.header.floor = stamp
+        hasChanged = true
+    }
+
+    mutating func merge(_ other: borrowing CollectionBody, into body: inout CollectionBody) {
+        let (floor, otherFloor) = (body.floor, other.floor)
+        if otherFloor > 0 { showsOther = body.dropRecords { $1.stamp <= otherFloor && other[$0] == nil } }
+        hasChanged = showsOther || otherFloor > floor
+        other.forEachMember { member, element in
+            body.update(member) { own in
+                guard own.map({ Self.isEarlier($0, than: element) }) ?? (element.stamp > floor) else {
+                    return nil
+                }
+                if own?.value != nil || element.value != nil { showsOther = true }
+                hasChanged = true
+                return element
+            }
+        }
+        body.header.floor = max(floor, otherFloor)
+    }
+
+    /// Within one stamp a removal wins, and then the greater value.
+    private static func isEarlier(_ left: CollectionBody.Element, than right: CollectionBody.Element) -> Bool
+    {
+        guard left.stamp == right.stamp else { return left.stamp < right.stamp }
+        guard let value = left.value else { return false }
+        return right.value.map(value.precedes) ?? true
+    }
+
+    /// The version of the result; both sides of a merge arrive at the same.
+    var version: Version {
+        guard showsOther else { return newer.version }
+        let origins = UInt64(newer.version.origin.rawValue) << 32 | UInt64(older.version.origin.rawValue)
+        let hash = StableHash.mix(origins ^ StableHash.mix(older.version.timestamp.packed))
+        return Version(
+            timestamp: HybridTimestamp(packed: newer.version.timestamp.packed &+ 1),
+            origin: OriginTag(rawValue: UInt32(hash >> 33)))
+    }
+
+    /// An emptied collection has no expiry to give.
+    var expiry: WallTime? { newer.isTombstone ? older.expiry : newer.expiry }
+}

@@ -1,0 +1,216 @@
+import GridDeterminism
+import GridIdentity
+import GridVersioning
+
+/// The entry of one key in a locked shard, as a collection that is worked on and stored again.
+///
+/// A large collection is changed where it lies. Readers without the lock look only at its key and flags, which stay.
+struct HeldCollection {
+    let fingerprint: KeyFingerprint
+    let now: WallTime
+    /// Whether other owners are sent the changes.
+    let hasJournal: Bool
+    private let key: ByteView
+    /// What the key holds, whatever it is; `nil` if that is flushed.
+    private let location: HashIndex.Location?
+
+    init(_ key: ByteView, _ fingerprint: KeyFingerprint, in shard: borrowing Shard, at now: WallTime) {
+        self.key = key
+        self.fingerprint = fingerprint
+        self.now = now
+        hasJournal = shard.table.shared.collections.keepsJournals
+        let found = key.withSpan { shard.table.directory.find($0, fingerprint) }
+        location = found.flatMap { shard.table.isFlushed($0.entry) ? nil : $0 }
+    }
+
+    // MARK: Operations
+
+    /// Carries out an operation; the key must hold nothing live, or a collection of its kind, unless it is replaced.
+    func carryOut(_ operand: ByteView, _ change: CollectionChange, in shard: inout Shard) throws(StoreError)
+        -> CollectionReport
+    {
+        guard let run = OperationRun(operand, limit: limit(in: shard)),
+            run.head.isRead || change.version != nil
+        else {
+            return CollectionReport(result: CollectionResult(.unknownOperation))
+        }
+        let held = location?.entry.metadata
+        // A merge may have given the entry a stamp that the clock has yet to hear of.
+        let version = change.version.map { $0.following(held?.version) }
+        let stamp = version?.timestamp.packed ?? 0
+        var editor = CollectionEditor(
+            run.head.code == .replace ? fresh(run.head.kind, stamp) : body(run.head.kind, stamp: stamp),
+            stamp: stamp,
+            notesEffects: false)
+        let isPaged = editor.body.memory.isBorrowed
+        if hasJournal, isPaged, !run.head.isRead { editor.effects = [] }
+        let result = run.carryOut(with: &editor)
+        guard let version, editor.hasChanged || run.head.code == .apply && result.status == .done else {
+            location?.entry.noteUse()
+            // A trial has moved records about.
+            if isPaged, let held, run.head.code == .trial {
+                try store(&editor.body, held.version, held.expiry, in: &shard)
+            }
+            return CollectionReport(result: result)
+        }
+        editor.body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenStamp(at: now))
+        if let held, let effects = editor.effects {
+            note(effects, from: held.version, to: version, in: &editor.body)
+        }
+        try store(&editor.body, version, change.expiry, in: &shard)
+        return CollectionReport(result: result, version: version)
+    }
+
+    /// Gives the live collection a new version and expiry.
+    func changeExpiry(to expiry: WallTime?, version: Version, in shard: inout Shard) throws(StoreError) {
+        guard let entry = location?.entry, var body = entry.collectionBody() else { return }
+        note([], from: entry.version, to: version, in: &body)
+        try store(&body, version, expiry, in: &shard)
+    }
+
+    private func note(
+        _ effects: [UInt8], from base: Version, to version: Version, in body: inout CollectionBody
+    ) {
+        guard body.header.journal.capacity > 0 else { return }
+        ByteView.lend(effects.span) {
+            body.header.journal.append($0, from: base, to: version, in: body.memory)
+        }
+    }
+
+    /// What an operation works on: the live collection, what is remembered of an emptied one, or a new one.
+    private func body(_ kind: CollectionKind, stamp: UInt64) -> CollectionBody {
+        guard let entry = location?.entry, entry.collectionKind == kind, !entry.isExpired(at: now),
+            stamp > 0 || !entry.isTombstone, var body = entry.collectionBody()
+        else { return fresh(kind, stamp) }
+        // Or a collection that is filled and emptied in turn would copy its removals each time.
+        if entry.isTombstone, entry.storedByteCount > RecordRun.pageByteCount {
+            body.forgetRemovals(upTo: .max)
+        }
+        return body
+    }
+
+    /// Nothing that the key held before comes back into a new collection.
+    private func fresh(_ kind: CollectionKind, _ stamp: UInt64) -> CollectionBody {
+        CollectionBody(kind, base: stamp, floor: location?.entry.timestamp ?? 0)
+    }
+
+    // MARK: Merging
+
+    /// Merges a collection of another owner, in its flat form or as a patch.
+    func merge(_ bytes: ByteView, _ metadata: EntryMetadata, in shard: inout Shard) throws(StoreError)
+        -> MergeOutcome
+    {
+        guard let kind = metadata.collectionKind, !bytes.isEmpty else { return .superseded }
+        let held = location?.entry.metadata
+        if held?.version == metadata.version { return .alreadyHeld }
+        if CollectionForm(of: bytes) == .patch { return try apply(bytes.dropping(1), metadata, in: &shard) }
+        guard var body = CollectionBody(kind, flat: bytes), body.count > 0 || kind.mergesElements else {
+            throw .corruptCompression(claimedByteCount: bytes.count)
+        }
+        guard let held else {
+            guard
+                metadata.isLive(at: now) || !shard.table.shared.horizon.isPastGrace(metadata.version, at: now)
+            else {
+                return .superseded
+            }
+            try store(&body, metadata.version, metadata.expiry, in: &shard)
+            return .applied
+        }
+        guard held.version < metadata.version else { return try absorb(metadata, body, in: &shard) }
+        var join = CollectionJoin(newer: metadata, older: held)
+        if join.needsOlderElements, let other = location?.entry.collectionBody() {
+            join.merge(other, into: &body)
+        } else {
+            join.mergeStamp(into: &body)
+        }
+        body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenStamp(at: now))
+        try store(&body, join.version, join.expiry, in: &shard)
+        return join.version == metadata.version ? .applied : .joined
+    }
+
+    /// Merges a state that is older than the one that is held, with its elements if it has any.
+    func absorb(_ older: EntryMetadata, _ other: consuming CollectionBody?, in shard: inout Shard)
+        throws(StoreError) -> MergeOutcome
+    {
+        guard let entry = location?.entry, !entry.isExpired(at: now), var body = entry.collectionBody() else {
+            return .superseded
+        }
+        let (version, isPaged) = (entry.version, body.memory.isBorrowed)
+        var join = CollectionJoin(newer: entry.metadata, older: older)
+        if join.needsOlderElements, let other = consume other {
+            join.merge(other, into: &body)
+        } else {
+            join.mergeStamp(into: &body)
+        }
+        // Dropping a mere removal has changed the pages, too.
+        if join.hasChanged || isPaged {
+            try store(&body, join.version, join.expiry, in: &shard)
+        }
+        return join.version == version ? .superseded : .joined
+    }
+
+    private func apply(_ changes: ByteView, _ metadata: EntryMetadata, in shard: inout Shard)
+        throws(StoreError) -> MergeOutcome
+    {
+        guard let entry = location?.entry else { return .lacksBase }
+        guard entry.version < metadata.version else { return .superseded }
+        var offset = 0
+        while let change = ChangeJournal.Change(in: changes, at: offset), change.base != entry.version {
+            offset += change.byteCount
+        }
+        guard offset < changes.count, entry.collectionKind == metadata.collectionKind,
+            let body = entry.collectionBody()
+        else { return .lacksBase }
+        var editor = CollectionEditor(body, stamp: 0, notesEffects: false)
+        var version = entry.version
+        while let change = ChangeJournal.Change(in: changes, at: offset), change.base == version {
+            editor.stamp = change.version.timestamp.packed
+            guard editor.apply(change.effects) else { break }
+            (version, offset) = (change.version, offset + change.byteCount)
+        }
+        // Whoever hears of the error drops the entry, which has changed in part.
+        guard version == metadata.version, offset == changes.count else {
+            throw .corruptCompression(claimedByteCount: changes.count)
+        }
+        editor.body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenStamp(at: now))
+        try store(&editor.body, version, metadata.expiry, in: &shard)
+        return .applied
+    }
+
+    // MARK: Storing
+
+    /// How many bytes of records a collection may have: a quarter of the largest entry is left for its tables.
+    private func limit(in shard: borrowing Shard) -> Int {
+        let settings = shard.table.settings
+        let spaceLimit = key.withSpan { shard.table.shared.keySpaces.maximumValueByteCount(forKey: $0) }
+        return min(
+            settings.maximumValueByteCount - 64, min(settings.maximumEntryByteCount, spaceLimit) / 4 * 3)
+    }
+
+    /// Makes `body` the entry of the key; without room for it the key holds nothing afterwards.
+    private func store(
+        _ body: inout CollectionBody, _ version: Version, _ expiry: WallTime?, in shard: inout Shard
+    ) throws(StoreError) {
+        if let location, body.saveInPlace(hasJournal: hasJournal) {
+            return shard.table.restamp(location, version: version, expiry: expiry)
+        }
+        let kind = body.kind
+        let metadata =
+            body.count > 0
+            ? EntryMetadata(version: version, expiry: expiry, encoding: .collection(kind))
+            : .tombstone(version: version, emptying: kind.mergesElements ? kind : nil)
+        let (limit, spare) = (limit(in: shard), shard.table.settings.maximumEntryByteCount)
+        // Only a merge can exceed the limit; what no message could carry must not be kept.
+        var failure: StoreError? = .valueTooLarge(byteCount: body.byteCount, maximumByteCount: limit)
+        if body.header.elements.byteCount <= shard.table.settings.maximumValueByteCount - 64 {
+            failure = body.withStoredForm(hasJournal: hasJournal, limit: spare - spare / 8) { bytes in
+                bytes.part(from: 0, count: metadata.isCollection ? bytes.count : 0).withSpan { stored in
+                    key.withSpan { shard.put(stored, metadata, forKey: $0, fingerprint, at: now) }
+                }
+            }
+        }
+        guard let failure else { return }
+        key.withSpan { shard.evict($0, fingerprint, olderThan: version.following(version)) }
+        throw failure
+    }
+}

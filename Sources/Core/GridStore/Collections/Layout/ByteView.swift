@@ -1,0 +1,145 @@
+private import CGridMemory
+private import GridCollections
+
+/// Borrowed bytes that can be kept in arrays and tuples, which a span cannot; every access is checked against the count.
+///
+/// Memory safety: a view is used only while its bytes stay in place: within the closure that lends it, or until the
+/// ``ImageMemory`` that it shows is changed.
+@safe struct ByteView {
+    private let start: UnsafeRawPointer?
+    let count: Int
+
+    static var empty: ByteView { unsafe ByteView(nil, count: 0) }
+
+    @inline(__always)
+    init(_ start: UnsafeRawPointer?, count: Int) {
+        unsafe self.start = start
+        self.count = count
+    }
+
+    @inline(__always)
+    static func lend<Result>(_ bytes: Span<UInt8>, to body: (ByteView) -> Result) -> Result {
+        unsafe bytes.withUnsafeBytes { unsafe body(ByteView($0.baseAddress, count: $0.count)) }
+    }
+
+    var isEmpty: Bool { count == 0 }
+
+    @inline(__always)
+    subscript(index: Int) -> UInt8 {
+        precondition(UInt(bitPattern: index) < UInt(bitPattern: count), "a byte outside of a view")
+        return unsafe start.unsafelyUnwrapped.load(fromByteOffset: index, as: UInt8.self)
+    }
+
+    @inline(__always)
+    func part(from offset: Int, count length: Int) -> ByteView {
+        precondition(offset >= 0 && length >= 0 && length <= count &- offset, "a part outside of a view")
+        return unsafe ByteView(start?.advanced(by: offset), count: length)
+    }
+
+    @inline(__always)
+    func dropping(_ offset: Int) -> ByteView { part(from: offset, count: count - offset) }
+
+    /// The eight bytes at `offset`, the lowest first.
+    @inline(__always)
+    func word(at offset: Int) -> UInt64 {
+        UInt64(
+            littleEndian: unsafe part(from: offset, count: 8).start.unsafelyUnwrapped.loadUnaligned(
+                as: UInt64.self))
+    }
+
+    var copy: [UInt8] { withSpan { [UInt8](copying: $0) } }
+
+    @inline(__always)
+    func withSpan<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
+        let buffer = unsafe UnsafeBufferPointer(
+            start: start?.assumingMemoryBound(to: UInt8.self), count: count)
+        return body(unsafe buffer.span)
+    }
+
+    @inline(__always)
+    func copy(to target: UnsafeMutableRawPointer) {
+        if let start = unsafe start { unsafe target.copyMemory(from: start, byteCount: count) }
+    }
+
+    @inline(__always)
+    func equals(_ other: ByteView) -> Bool {
+        // Names often differ at the end only.
+        guard count == other.count, count > 0 else { return count == other.count }
+        return unsafe self[count &- 1] == other[count &- 1] && grid_same_bytes(start, other.start, count)
+    }
+
+    func precedes(_ other: ByteView) -> Bool {
+        for index in 0..<min(count, other.count) where self[index] != other[index] {
+            return self[index] < other[index]
+        }
+        return count < other.count
+    }
+}
+
+/// Reads fields from a view, front to back; each read returns `nil` where the bytes are too few.
+struct ByteCursor {
+    let bytes: ByteView
+    private(set) var offset: Int
+
+    @inline(__always)
+    init(_ bytes: ByteView, at offset: Int = 0) {
+        self.bytes = bytes
+        self.offset = offset
+    }
+
+    var isAtEnd: Bool { offset >= bytes.count }
+
+    /// An integer in base 128, the lowest group first.
+    @inline(__always)
+    mutating func readNumber() -> UInt64? {
+        var (number, shift) = (UInt64(0), UInt64(0))
+        while offset < bytes.count, shift < 64 {
+            let byte = bytes[offset]
+            offset &+= 1
+            number |= UInt64(byte & 0x7F) &<< shift
+            if byte < 0x80 { return number }
+            shift &+= 7
+        }
+        return nil
+    }
+
+    @inline(__always)
+    mutating func readCount() -> Int? { readNumber().flatMap { $0 <= UInt32.max ? Int($0) : nil } }
+
+    @inline(__always)
+    mutating func read(_ count: Int) -> ByteView? {
+        guard count <= bytes.count &- offset else { return nil }
+        defer { offset &+= count }
+        return bytes.part(from: offset, count: count)
+    }
+
+    @inline(__always)
+    mutating func readCounted() -> ByteView? { readCount().flatMap { read($0) } }
+
+    mutating func readWord() -> UInt64? { read(8)?.word(at: 0) }
+}
+
+extension [UInt8] {
+    mutating func append(_ view: ByteView) { view.withSpan { append(copying: $0) } }
+
+    /// Appends an integer as ``ByteCursor/readNumber()`` reads it.
+    @inline(__always)
+    mutating func append(number: UInt64) {
+        var rest = number
+        while rest >= 0x80 {
+            append(UInt8(truncatingIfNeeded: rest) | 0x80)
+            rest >>= 7
+        }
+        append(UInt8(rest))
+    }
+
+    mutating func append(counted view: ByteView) {
+        append(number: UInt64(view.count))
+        append(view)
+    }
+
+    mutating func append(word: UInt64) {
+        let bytes = InlineArray<8, UInt8> { UInt8(truncatingIfNeeded: word >> UInt64(8 * $0)) }
+        append(copying: bytes.span)
+    }
+}

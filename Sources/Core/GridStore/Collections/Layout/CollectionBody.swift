@@ -1,0 +1,201 @@
+/// A collection that is being read or changed: its elements, and when each was last added or removed.
+///
+/// A member that has no record counts as removed at the ``floor``. So a delete of the key and the removals that were forgotten are one
+/// number, and two copies merge member by member; see ``CollectionJoin``.
+///
+/// Members and values that are passed in must not be views of the collection itself.
+struct CollectionBody: ~Copyable {
+    /// What lies at the beginning of the paged form.
+    struct Header: BitwiseCopyable {
+        let form = CollectionForm.paged
+        /// From which the stamps of records count.
+        var base: UInt64
+        var floor: UInt64
+        var removalCount = 0
+        /// At how many removals it is worth looking for some that can be forgotten.
+        var forgettingCount = 8
+        var end = 0
+        var elements: RecordRun
+        /// The live members of a sorted set once more; a small one makes it when it is first needed.
+        var ranking = RecordRun(.score)
+        var hasRanking = false
+        var journal = ChangeJournal()
+    }
+
+    /// What is known of a member.
+    struct Element {
+        let stamp: UInt64
+        /// `nil` when it was removed.
+        let value: ByteView?
+    }
+
+    /// Beyond so many removals, and as many as there are elements, all are forgotten.
+    static var maximumRemovalCount: Int { 10_000 }
+
+    let kind: CollectionKind
+    var header: Header
+    var memory: ImageMemory
+
+    /// An empty collection.
+    init(_ kind: CollectionKind, base: UInt64, floor: UInt64, reserving byteCount: Int = 0) {
+        self.kind = kind
+        header = Header(base: base, floor: floor, elements: RecordRun(kind == .list ? .index : .hash))
+        memory = ImageMemory(capacity: byteCount + 512)
+    }
+
+    /// The collection whose paged form lies in `memory`; it is changed there.
+    init(_ kind: CollectionKind, paged memory: consuming ImageMemory) {
+        self.kind = kind
+        header = memory.load(at: 0)
+        memory.end = header.end
+        self.memory = memory
+    }
+
+    var count: Int { header.elements.liveCount }
+
+    var floor: UInt64 { header.floor }
+
+    /// What counts against the limit of a value.
+    var byteCount: Int { header.elements.byteCount + header.ranking.byteCount }
+
+    // MARK: Members
+
+    @inline(__always)
+    func element(of record: ElementRecord) -> Element {
+        guard let (offset, value) = record.stampAndValue else {
+            preconditionFailure("a record was not checked")
+        }
+        return Element(stamp: header.base &+ offset, value: record.isRemoved ? nil : value)
+    }
+
+    subscript(member: ByteView) -> Element? {
+        header.elements.find(member, in: memory).1.map { element(of: $0) }
+    }
+
+    /// Calls `body` with every member that has a record.
+    func forEachMember(_ body: (ByteView, Element) -> Void) {
+        header.elements.visit(in: memory) { record in
+            body(record.member, element(of: record))
+            return true
+        }
+    }
+
+    /// Gives a member the record that `decide` makes of its present one, which is void afterwards; `.some(nil)` drops it.
+    @inline(__always)
+    mutating func update(_ member: ByteView, _ decide: (Element?) -> Element??) {
+        let (position, record) = header.elements.find(member, in: memory)
+        var old: Element?
+        if let record { old = element(of: record) }
+        guard let new = decide(old) else { return }
+        let oldScore = header.hasRanking ? old?.value?.word(at: 0).byteSwapped : nil
+        header.removalCount += (new != nil && new?.value == nil ? 1 : 0) - (record?.isRemoved == true ? 1 : 0)
+        guard record != nil || new != nil else { return }
+        header.elements.splice(
+            at: position, replacing: (record?.byteCount ?? 0, record?.isRemoved == false ? 1 : 0),
+            with: new.map {
+                NewRecord(
+                    member: member, stampOffset: $0.stamp &- header.base, value: $0.value ?? .empty,
+                    isRemoved: $0.value == nil)
+            }, in: &memory)
+        if header.hasRanking { rerank(member, from: oldScore, to: new?.value) }
+    }
+
+    mutating func set(_ member: ByteView, to element: Element?) { update(member) { _ in .some(element) } }
+
+    /// Drops the records that `isDropped` names; returns whether an element was among them.
+    @discardableResult
+    mutating func dropRecords(where isDropped: (ByteView, Element) -> Bool) -> Bool {
+        var members: [UInt8] = []
+        forEachMember { if isDropped($0, $1) { members.append(counted: $0) } }
+        let before = count
+        ByteView.lend(members.span) { members in
+            var cursor = ByteCursor(members)
+            while let member = cursor.readCounted() { set(member, to: nil) }
+        }
+        return count < before
+    }
+
+    /// Forgets the removals up to `horizon` if there are many, and all if there are too many.
+    mutating func forgetRemovalsIfDue(upTo horizon: @autoclosure () -> UInt64) {
+        guard header.removalCount >= header.forgettingCount, header.removalCount >= count / 4 else { return }
+        forgetRemovals(upTo: horizon())
+        if header.removalCount > max(count, Self.maximumRemovalCount) { forgetRemovals(upTo: .max) }
+    }
+
+    mutating func forgetRemovals(upTo stamp: UInt64) {
+        var floor = header.floor
+        dropRecords { _, element in
+            guard element.value == nil, element.stamp <= stamp else { return false }
+            floor = max(floor, element.stamp)
+            return true
+        }
+        header.floor = floor
+        header.forgettingCount = 8 + header.removalCount * 3 / 2
+    }
+
+    // MARK: The order of a sorted set
+
+    mutating func prepareRanking() {
+        guard kind == .sortedSet, !header.hasRanking else { return }
+        header.hasRanking = true
+        var pairs: [UInt8] = []
+        forEachMember { member, element in
+            guard let score = element.value else { return }
+            pairs.append(counted: member)
+            pairs.append(score)
+        }
+        ByteView.lend(pairs.span) { pairs in
+            var cursor = ByteCursor(pairs)
+            while let member = cursor.readCounted() {
+                rerank(member, from: nil, to: cursor.read(Score.byteCount))
+            }
+        }
+    }
+
+    func position(of member: ByteView, score: UInt64) -> RecordRun.Position {
+        header.ranking.bound(score: score, in: memory) {
+            $0.scoreRank != score ? $0.scoreRank < score : $0.member.precedes(member)
+        }
+    }
+
+    private mutating func rerank(_ member: ByteView, from old: UInt64?, to score: ByteView?) {
+        let new = score?.word(at: 0).byteSwapped
+        guard old != new else { return }
+        if let old {
+            let position = position(of: member, score: old)
+            if let record = header.ranking.record(at: position, in: memory) {
+                header.ranking.splice(at: position, replacing: (record.byteCount, 1), with: nil, in: &memory)
+            }
+        }
+        guard let new, let score else { return }
+        header.ranking.splice(
+            at: position(of: member, score: new), replacing: (0, 0),
+            with: NewRecord(member: member, value: score),
+            in: &memory)
+    }
+
+    // MARK: Lists
+
+    /// The records of a list, or of a sorted set whose ranking is prepared, in their order.
+    var sequence: RecordRun { kind == .list ? header.elements : header.ranking }
+
+    func records(ranks: Range<Int>) -> [ElementRecord] {
+        guard !ranks.isEmpty else { return [] }
+        var records: [ElementRecord] = []
+        records.reserveCapacity(ranks.count)
+        let run = sequence
+        run.visit(from: run.position(ofRank: ranks.lowerBound, in: memory), in: memory) { record in
+            records.append(record)
+            return records.count < ranks.count
+        }
+        return records
+    }
+
+    mutating func insert(_ element: ByteView, at index: Int) {
+        header.elements.splice(
+            at: header.elements.position(ofRank: index, in: memory), replacing: (0, 0),
+            with: NewRecord(member: element), in: &memory)
+    }
+
+    mutating func remove(indices: Range<Int>) { header.elements.remove(ranks: indices, in: &memory) }
+}

@@ -1,0 +1,130 @@
+import GridVersioning
+
+/// In which form the bytes of a collection are; it is their first byte, and the numbers are part of the protocol.
+///
+///     flat    ┌───┬────────┬─────────┬──────────┐      patch   ┌───┬──────────┐
+///             │ 0 │ base 8 │ floor 8 │ records… │              │ 1 │ changes… │
+///             └───┴────────┴─────────┴──────────┘              └───┴──────────┘
+///
+/// No bytes at all stand for a collection whose elements were not asked for.
+enum CollectionForm: UInt8, BitwiseCopyable {
+    /// How every collection travels, and how a small one is stored.
+    case flat = 0
+    /// Changes from a ``ChangeJournal``.
+    case patch = 1
+    /// How a large one is stored, with room to grow; it never leaves the store.
+    case paged = 2
+
+    static var flatHeaderByteCount: Int { 17 }
+
+    init?(of bytes: ByteView) { self.init(rawValue: bytes.isEmpty ? .max : bytes[0]) }
+}
+
+extension CollectionBody {
+    /// Reads the flat form; `nil` when the bytes are not that.
+    init?(_ kind: CollectionKind, flat bytes: ByteView) {
+        guard bytes.count >= CollectionForm.flatHeaderByteCount, CollectionForm(of: bytes) == .flat else {
+            return nil
+        }
+        let records = bytes.dropping(CollectionForm.flatHeaderByteCount)
+        var (offset, liveCount, removalCount) = (0, 0, 0)
+        while offset < records.count {
+            guard let record = ElementRecord(in: records, at: offset), record.isSound(in: kind) else {
+                return nil
+            }
+            if record.isRemoved { removalCount &+= 1 } else { liveCount &+= 1 }
+            offset &+= record.byteCount
+        }
+        self.init(kind, base: bytes.word(at: 1), floor: bytes.word(at: 9), reserving: 2 * records.count)
+        guard records.count > RecordRun.pageByteCount else {
+            header.elements = RecordRun(
+                header.elements.order, records: records, liveCount: liveCount, in: &memory)
+            header.removalCount = removalCount
+            return
+        }
+        offset = 0
+        while let record = ElementRecord(in: records, at: offset) {
+            if kind == .list {
+                insert(record.member, at: count)
+            } else {
+                set(record.member, to: element(of: record))
+            }
+            offset += record.byteCount
+        }
+    }
+
+    var flatForm: [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(CollectionForm.flatHeaderByteCount + header.elements.byteCount)
+        bytes.append(CollectionForm.flat.rawValue)
+        bytes.append(word: header.base)
+        bytes.append(word: header.floor)
+        let pages = header.elements.pages
+        for index in 0..<pages.count { bytes.append(pages.page(index, in: memory).bytes(in: memory)) }
+        return bytes
+    }
+
+    /// The changes since `base` as a patch; `nil` when the journal does not have them all.
+    func patch(from base: Version, to version: Version) -> [UInt8]? {
+        guard let changes = header.journal.changes(from: base, to: version, in: memory) else { return nil }
+        var bytes = [CollectionForm.patch.rawValue]
+        bytes.append(changes)
+        return bytes
+    }
+
+    /// Writes the header back if the paged form in which the collection was changed still suits it; returns whether it does.
+    mutating func saveInPlace(hasJournal: Bool) -> Bool {
+        guard memory.isBorrowed, count > 0, byteCount > memory.capacity / 4,
+            header.elements.byteCount > RecordRun.pageByteCount / 2,
+            !hasJournal || header.journal.capacity > 0
+        else { return false }
+        header.end = memory.end
+        memory.store(header, at: 0)
+        return true
+    }
+
+    /// Calls `body` with the form in which the collection is stored anew; a paged one has no more room to spare than fits into `limit`.
+    mutating func withStoredForm<Result>(hasJournal: Bool, limit: Int, _ body: (ByteView) -> Result) -> Result
+    {
+        guard count > 0, header.elements.byteCount > RecordRun.pageByteCount else {
+            let flat = flatForm
+            return ByteView.lend(flat.span, to: body)
+        }
+        prepareRanking()
+        // With a quarter to spare in the pages, an eighth behind them and the journal, it takes up to 1.6 times its records.
+        let share = max(0, min(100, (limit - byteCount * 11 / 10) * 200 / byteCount))
+        var image = ImageMemory(capacity: byteCount * 7 / 4 + 2_048)
+        var packed = header
+        _ = image.allocate(MemoryLayout<Header>.size)
+        packed.elements = header.elements.packed(from: memory, into: &image, slack: share / 4)
+        packed.ranking = header.ranking.packed(from: memory, into: &image, slack: share / 4)
+        let journalCapacity =
+            hasJournal ? max(512, ChangeJournal.capacity(forByteCount: byteCount) * share / 100) : 0
+        packed.journal = header.journal.packed(from: memory, into: &image, capacity: journalCapacity)
+        packed.end = image.end
+        _ = image.allocate(max(RecordRun.pageByteCount, byteCount / 8) * share / 100)
+        image.store(packed, at: 0)
+        return body(image.view(at: 0, count: image.end))
+    }
+}
+
+extension ElementRecord {
+    @inline(__always)
+    fileprivate func isSound(in kind: CollectionKind) -> Bool {
+        guard kind != .list else { return rest.isEmpty && !isRemoved }
+        guard let value = stampAndValue?.value else { return false }
+        return isRemoved ? value.isEmpty : kind.admits(value)
+    }
+}
+
+extension CollectionKind {
+    /// Whether a member may have this value.
+    @inline(__always)
+    func admits(_ value: ByteView) -> Bool {
+        switch self {
+        case .hash: true
+        case .set, .list: value.isEmpty
+        case .sortedSet: value.withSpan { Score(bytes: $0) != nil }
+        }
+    }
+}

@@ -1,0 +1,80 @@
+private import GridDeterminism
+
+/// One element as it lies in a page, and in the flat form of a collection.
+///
+///     ┌─────────────┬──────────────────────────┬────────┬─────────┬───────┐
+///     │ byte count  │ 2 × rest count + removed │ member │ [stamp] │ value │
+///     │ variable    │ variable                 │        │ the rest        │
+///     └─────────────┴──────────────────────────┴────────┴─────────────────┘
+///
+/// The stamp is a variable integer that counts from the base of the collection. An element of a list is a member with nothing behind
+/// it, and in the order of a sorted set the rest is the score alone.
+struct ElementRecord {
+    let member: ByteView
+    let rest: ByteView
+    /// Whether it only tells when the member was removed.
+    let isRemoved: Bool
+    let byteCount: Int
+
+    /// Reads the record at `offset`; `nil` when there is none.
+    @inline(__always)
+    init?(in bytes: ByteView, at offset: Int) {
+        var cursor = ByteCursor(bytes, at: offset)
+        guard let memberCount = cursor.readCount(), let restCount = cursor.readCount(),
+            let member = cursor.read(memberCount), let rest = cursor.read(restCount >> 1)
+        else { return nil }
+        self.member = member
+        self.rest = rest
+        isRemoved = restCount & 1 == 1
+        byteCount = cursor.offset &- offset
+    }
+
+    /// The rest as a stamp and a value; `nil` when it is not that.
+    @inline(__always)
+    var stampAndValue: (offset: UInt64, value: ByteView)? {
+        var cursor = ByteCursor(rest)
+        return cursor.readNumber().map { ($0, rest.dropping(cursor.offset)) }
+    }
+
+    /// The rest as the ``Score/rank`` of a score.
+    @inline(__always)
+    var scoreRank: UInt64 { rest.word(at: 0).byteSwapped }
+
+    /// By which members are spread over pages, in 48 bits; it is the same at every node, so a cursor of a scan is, too.
+    static func hash(of member: ByteView) -> UInt64 {
+        var (state, offset) = (UInt64(member.count), 0)
+        while offset + 8 <= member.count {
+            state = StableHash.mix(state ^ member.word(at: offset))
+            offset += 8
+        }
+        var last: UInt64 = 1
+        for index in offset..<member.count { last = last << 8 | UInt64(member[index]) }
+        return StableHash.mix(state &* 0x9E37_79B9_7F4A_7C15 ^ last) >> 16
+    }
+}
+
+/// An ``ElementRecord`` that is yet to be written; its bytes lie outside of the memory that it is written to.
+struct NewRecord {
+    let member: ByteView
+    var stampOffset: UInt64?
+    var value = ByteView.empty
+    var isRemoved = false
+
+    private var restField: UInt64 {
+        UInt64((stampOffset.map(ImageMemory.byteCount) ?? 0) + value.count) << 1 | (isRemoved ? 1 : 0)
+    }
+
+    var byteCount: Int {
+        ImageMemory.byteCount(ofNumber: UInt64(member.count)) + ImageMemory.byteCount(ofNumber: restField)
+            + member.count + Int(restField >> 1)
+    }
+
+    func write(to memory: borrowing ImageMemory, at start: Int) {
+        var offset = start
+        memory.write(number: UInt64(member.count), at: &offset)
+        memory.write(number: restField, at: &offset)
+        memory.write(member, at: &offset)
+        if let stampOffset { memory.write(number: stampOffset, at: &offset) }
+        memory.write(value, at: &offset)
+    }
+}

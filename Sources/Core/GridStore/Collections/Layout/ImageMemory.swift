@@ -1,0 +1,92 @@
+/// The one block of memory in which a collection is worked on; everything in it is named by its offset.
+///
+/// It begins in the place of an entry, or in memory of its own, and moves to a larger block of its own when it is full. So no change
+/// fails halfway. Pieces are handed out one behind the other and are never given back: packing the collection drops them.
+///
+/// Memory safety: `base` points to `capacity` bytes that nobody else uses meanwhile, and every access is checked against that.
+@safe struct ImageMemory: ~Copyable {
+    private var base: UnsafeMutableRawPointer
+    private(set) var capacity: Int
+    /// Where the next piece begins.
+    var end = 0
+    private(set) var isBorrowed: Bool
+
+    init(capacity: Int) {
+        unsafe base = .allocate(byteCount: capacity, alignment: 8)
+        self.capacity = capacity
+        isBorrowed = false
+    }
+
+    init(borrowing bytes: UnsafeMutableRawBufferPointer) {
+        unsafe base = bytes.baseAddress.unsafelyUnwrapped
+        capacity = bytes.count
+        isBorrowed = true
+    }
+
+    deinit { if !isBorrowed { unsafe base.deallocate() } }
+
+    /// Returns the offset of a new piece; views of this memory are void afterwards.
+    @inline(__always)
+    mutating func allocate(_ byteCount: Int) -> Int {
+        if end + byteCount > capacity { grow(to: 2 * (end + byteCount)) }
+        defer { end += byteCount }
+        return end
+    }
+
+    @inline(never)
+    private mutating func grow(to byteCount: Int) {
+        let larger = UnsafeMutableRawPointer.allocate(byteCount: byteCount, alignment: 8)
+        unsafe larger.copyMemory(from: base, byteCount: end)
+        if !isBorrowed { unsafe base.deallocate() }
+        unsafe base = larger
+        (capacity, isBorrowed) = (byteCount, false)
+    }
+
+    @inline(__always)
+    func view(at offset: Int, count: Int) -> ByteView {
+        unsafe ByteView(address(offset, count), count: count)
+    }
+
+    @inline(__always)
+    func load<Value: BitwiseCopyable>(at offset: Int) -> Value {
+        unsafe address(offset, MemoryLayout<Value>.size).loadUnaligned(as: Value.self)
+    }
+
+    @inline(__always)
+    func store<Value: BitwiseCopyable>(_ value: Value, at offset: Int) {
+        unsafe address(offset, MemoryLayout<Value>.size).storeBytes(of: value, as: Value.self)
+    }
+
+    /// Copies bytes, which may overlap the target, and advances `offset` behind them.
+    @inline(__always)
+    func write(_ bytes: ByteView, at offset: inout Int) {
+        unsafe bytes.copy(to: address(offset, bytes.count))
+        offset &+= bytes.count
+    }
+
+    /// The same for an integer as ``ByteCursor/readNumber()`` reads it.
+    @inline(__always)
+    func write(number: UInt64, at offset: inout Int) {
+        var rest = number
+        repeat {
+            store(UInt8(truncatingIfNeeded: rest & 0x7F | (rest >= 0x80 ? 0x80 : 0)), at: offset)
+            rest >>= 7
+            offset &+= 1
+        } while rest > 0
+    }
+
+    @inline(__always)
+    static func byteCount(ofNumber number: UInt64) -> Int { (70 - (number | 1).leadingZeroBitCount) / 7 }
+
+    @inline(__always)
+    func move(_ count: Int, from source: Int, to target: Int) {
+        var target = target
+        write(view(at: source, count: count), at: &target)
+    }
+
+    @inline(__always)
+    private func address(_ offset: Int, _ count: Int) -> UnsafeMutableRawPointer {
+        precondition(offset >= 0 && count >= 0 && count <= capacity &- offset, "outside of a collection")
+        return unsafe base + offset
+    }
+}

@@ -1,0 +1,265 @@
+/// Records in pages of about a kilobyte: a B-tree of two levels whose upper one is a ``PageTable``.
+///
+/// A change moves bytes within one page. A rank is found by adding up the counts of the pages, from the nearer end. Only a sole page is
+/// ever empty.
+struct RecordRun: BitwiseCopyable {
+    /// What decides where a record lies.
+    enum Order: UInt8, BitwiseCopyable {
+        /// The hash of the member chooses the page; within it, records lie in the order in which they were added.
+        case hash
+        /// The score, then the member.
+        case score
+        case index
+    }
+
+    struct Position {
+        var page = 0
+        var offset = 0
+    }
+
+    /// A longer page is split, unless it has one record.
+    static var pageByteCount: Int { 1_024 }
+
+    private(set) var pages = PageTable()
+    private(set) var liveCount = 0
+    private(set) var byteCount = 0
+    let order: Order
+
+    init(_ order: Order) { self.order = order }
+
+    /// A run of one page with these records, of which `liveCount` are no removals.
+    init(_ order: Order, records: ByteView, liveCount: Int, in memory: inout ImageMemory) {
+        self.order = order
+        var page = PageTable.Page(capacity: records.count + 128, in: &memory)
+        var offset = page.offset
+        memory.write(records, at: &offset)
+        (page.used, page.liveCount) = (records.count, liveCount)
+        pages.insert(page, at: 0, in: &memory)
+        (self.liveCount, byteCount) = (liveCount, records.count)
+    }
+
+    // MARK: Finding
+
+    /// `nil` at the end of a page.
+    @inline(__always)
+    func record(at position: Position, in memory: borrowing ImageMemory) -> ElementRecord? {
+        guard position.page < pages.count else { return nil }
+        return ElementRecord(in: pages.page(position.page, in: memory).bytes(in: memory), at: position.offset)
+    }
+
+    func page(ofHash hash: @autoclosure () -> UInt64, in memory: borrowing ImageMemory) -> Int {
+        guard pages.count > 1 else { return 0 }
+        let hash = hash()
+        return pages.search(in: memory) { $0.key <= hash }
+    }
+
+    /// The record of a member in a run by hash, or where it is to be added.
+    func find(_ member: ByteView, in memory: borrowing ImageMemory) -> (Position, ElementRecord?) {
+        guard pages.count > 0 else { return (Position(), nil) }
+        var position = Position(page: page(ofHash: ElementRecord.hash(of: member), in: memory))
+        let bytes = pages.page(position.page, in: memory).bytes(in: memory)
+        while let record = ElementRecord(in: bytes, at: position.offset) {
+            if record.member.equals(member) { return (position, record) }
+            position.offset &+= record.byteCount
+        }
+        return (position, nil)
+    }
+
+    /// The first position in a run by score whose record is not before a bound; `score` is that of the bound, if it has one.
+    @inline(__always)
+    func bound(score: UInt64?, in memory: borrowing ImageMemory, isBefore: (ElementRecord) -> Bool)
+        -> Position
+    {
+        guard pages.count > 0 else { return Position() }
+        let index = pages.search(in: memory) { page in
+            if let score, page.key != score { return page.key < score }
+            return ElementRecord(in: page.bytes(in: memory), at: 0).map(isBefore) ?? false
+        }
+        let bytes = pages.page(index, in: memory).bytes(in: memory)
+        var offset = 0
+        while let record = ElementRecord(in: bytes, at: offset), isBefore(record) {
+            offset &+= record.byteCount
+        }
+        guard offset == bytes.count, index + 1 < pages.count else {
+            return Position(page: index, offset: offset)
+        }
+        return Position(page: index + 1)
+    }
+
+    /// Where the live record with this rank lies; the end for ``liveCount``.
+    func position(ofRank rank: Int, in memory: borrowing ImageMemory) -> Position {
+        guard pages.count > 0 else { return Position() }
+        var (index, before) = (pages.count - 1, liveCount)
+        guard rank < liveCount else {
+            return Position(page: index, offset: pages.page(index, in: memory).used)
+        }
+        if rank < liveCount / 2 {
+            (index, before) = (0, 0)
+            while case let count = pages.page(index, in: memory).liveCount, before + count <= rank {
+                (index, before) = (index + 1, before + count)
+            }
+        } else {
+            before -= pages.page(index, in: memory).liveCount
+            while before > rank {
+                index -= 1
+                before -= pages.page(index, in: memory).liveCount
+            }
+        }
+        let bytes = pages.page(index, in: memory).bytes(in: memory)
+        var offset = 0
+        while let record = ElementRecord(in: bytes, at: offset), record.isRemoved || before < rank {
+            if !record.isRemoved { before &+= 1 }
+            offset &+= record.byteCount
+        }
+        return Position(page: index, offset: offset)
+    }
+
+    /// How many records lie before a position in a run without removals.
+    func rank(of position: Position, in memory: borrowing ImageMemory) -> Int {
+        guard pages.count > 0 else { return 0 }
+        var rank = position.page < pages.count / 2 ? 0 : liveCount
+        if position.page < pages.count / 2 {
+            for index in 0..<position.page { rank += pages.page(index, in: memory).liveCount }
+        } else {
+            for index in position.page..<pages.count { rank -= pages.page(index, in: memory).liveCount }
+        }
+        let bytes = pages.page(position.page, in: memory).bytes(in: memory)
+        var offset = 0
+        while offset < position.offset, let record = ElementRecord(in: bytes, at: offset) {
+            (rank, offset) = (rank + 1, offset + record.byteCount)
+        }
+        return rank
+    }
+
+    /// Calls `body` with the records from `start` on, removals included, until it returns `false`.
+    @inline(__always)
+    func visit(
+        from start: Position = Position(), in memory: borrowing ImageMemory, _ body: (ElementRecord) -> Bool
+    ) {
+        var offset = start.offset
+        for index in start.page..<max(start.page, pages.count) {
+            let bytes = pages.page(index, in: memory).bytes(in: memory)
+            while let record = ElementRecord(in: bytes, at: offset) {
+                guard body(record) else { return }
+                offset &+= record.byteCount
+            }
+            offset = 0
+        }
+    }
+
+    // MARK: Changing
+
+    /// Puts `new` at a position in place of so many bytes, in which `liveCount` records are no removals.
+    mutating func splice(
+        at position: Position, replacing old: (byteCount: Int, liveCount: Int), with new: NewRecord?,
+        in memory: inout ImageMemory
+    ) {
+        let newByteCount = new?.byteCount ?? 0
+        if pages.count == 0 {
+            pages.insert(PageTable.Page(capacity: newByteCount + 128, in: &memory), at: 0, in: &memory)
+        }
+        var page = pages.page(position.page, in: memory)
+        let (growth, tail) = (newByteCount - old.byteCount, position.offset + old.byteCount)
+        if page.used + growth > page.capacity {
+            page.capacity = (page.used + growth) * 3 / 2
+            let offset = memory.allocate(page.capacity)
+            memory.move(page.used, from: page.offset, to: offset)
+            page.offset = offset
+        }
+        if growth != 0 {
+            memory.move(page.used - tail, from: page.offset + tail, to: page.offset + tail + growth)
+        }
+        new?.write(to: memory, at: page.offset + position.offset)
+        let added = (new?.isRemoved == false ? 1 : 0) - old.liveCount
+        page.used += growth
+        page.liveCount += added
+        (byteCount, liveCount) = (byteCount + growth, liveCount + added)
+        guard page.used > 0 || pages.count == 1 else { return pages.remove(at: position.page, in: memory) }
+        if order == .score, position.offset == 0 {
+            page.key = ElementRecord(in: page.bytes(in: memory), at: 0)?.scoreRank ?? 0
+        }
+        pages.set(page, at: position.page, in: memory)
+        if growth > 0, page.used > Self.pageByteCount { split(position.page, in: &memory) }
+    }
+
+    /// Removes the records with these ranks from a run without removals.
+    mutating func remove(ranks: Range<Int>, in memory: inout ImageMemory) {
+        var remaining = ranks.count
+        while remaining > 0 {
+            let position = position(ofRank: ranks.lowerBound, in: memory)
+            let bytes = pages.page(position.page, in: memory).bytes(in: memory)
+            var old = (byteCount: 0, liveCount: 0)
+            while old.liveCount < remaining,
+                let record = ElementRecord(in: bytes, at: position.offset + old.byteCount)
+            {
+                old = (old.byteCount + record.byteCount, old.liveCount + 1)
+            }
+            precondition(old.liveCount > 0, "the ranks \(ranks) lie outside of a run")
+            splice(at: position, replacing: old, with: nil, in: &memory)
+            remaining -= old.liveCount
+        }
+    }
+
+    /// Moves the later half of a page, or that with the greater hashes, into a new one.
+    private mutating func split(_ index: Int, in memory: inout ImageMemory) {
+        var lower = pages.page(index, in: memory)
+        var records: [(offset: Int, byteCount: Int, key: UInt64, isRemoved: Bool)] = []
+        var offset = 0
+        while let record = ElementRecord(in: lower.bytes(in: memory), at: offset) {
+            let key = order == .hash ? ElementRecord.hash(of: record.member) : UInt64(records.count)
+            records.append((offset, record.byteCount, key, record.isRemoved))
+            offset += record.byteCount
+        }
+        let keys = records.map(\.key).sorted()
+        let middle = keys[keys.count / 2]
+        guard middle > keys[0] else { return }
+        let movedByteCount = records.reduce(0) { $0 + ($1.key >= middle ? $1.byteCount : 0) }
+        var upper = PageTable.Page(capacity: movedByteCount * 5 / 4, in: &memory)
+        (lower.used, lower.liveCount) = (0, 0)
+        func move(_ index: Int, to page: inout PageTable.Page, from start: Int) {
+            memory.move(
+                records[index].byteCount, from: start + records[index].offset, to: page.offset + page.used)
+            page.used += records[index].byteCount
+            if !records[index].isRemoved { page.liveCount += 1 }
+        }
+        let start = lower.offset
+        for index in records.indices {
+            if records[index].key >= middle {
+                move(index, to: &upper, from: start)
+            } else {
+                move(index, to: &lower, from: start)
+            }
+        }
+        upper.key =
+            order == .score ? ElementRecord(in: upper.bytes(in: memory), at: 0)?.scoreRank ?? 0 : middle
+        pages.set(lower, at: index, in: memory)
+        pages.insert(upper, at: index + 1, in: &memory)
+    }
+
+    // MARK: Packing
+
+    /// The same records in other memory: sparse neighbours become one page, and each gets `slack` percent of room.
+    func packed(from source: borrowing ImageMemory, into target: inout ImageMemory, slack: Int) -> RecordRun {
+        var run = self
+        run.pages = PageTable(capacity: pages.count + pages.count * slack / 100, in: &target)
+        var first = 0
+        while first < pages.count {
+            var (end, used) = (first + 1, pages.page(first, in: source).used)
+            while end < pages.count, used + pages.page(end, in: source).used <= Self.pageByteCount / 2 {
+                used += pages.page(end, in: source).used
+                end += 1
+            }
+            var page = PageTable.Page(
+                capacity: used + min(used, Self.pageByteCount) * slack / 100, in: &target)
+            var offset = page.offset
+            (page.key, page.used) = (pages.page(first, in: source).key, used)
+            for index in first..<end {
+                target.write(pages.page(index, in: source).bytes(in: source), at: &offset)
+                page.liveCount += pages.page(index, in: source).liveCount
+            }
+            run.pages.insert(page, at: run.pages.count, in: &target)
+            first = end
+        }
+        return run
+    }
+}

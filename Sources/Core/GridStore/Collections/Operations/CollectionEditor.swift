@@ -1,0 +1,130 @@
+/// Changes the elements of a collection under one stamp, and notes what it does.
+///
+/// *Effects* are the changes as bytes. They have the same result on every copy, whatever its layout and whatever was left to chance:
+///
+///     put     0 │ counted member │ counted value        insert  2 │ index │ counted element
+///     remove  1 │ counted member                        cut     3 │ index │ count
+struct CollectionEditor: ~Copyable {
+    private enum Effect: UInt8 {
+        case put, remove, insert, cut
+    }
+
+    private enum Inverse {
+        case member([UInt8], stamp: UInt64?, value: [UInt8]?)
+        case insert([[UInt8]], at: Int)
+        case cut(at: Int)
+    }
+
+    var body: CollectionBody
+    var stamp: UInt64
+    /// `nil` when nobody needs them.
+    var effects: [UInt8]?
+    private(set) var hasChanged = false
+    /// What takes the changes back; `nil` outside of a trial.
+    private var inverses: [Inverse]?
+
+    init(_ body: consuming CollectionBody, stamp: UInt64, notesEffects: Bool) {
+        self.body = body
+        self.stamp = stamp
+        effects = notesEffects ? [] : nil
+    }
+
+    /// Gives a member the value, or removes it for `nil`, if `isWanted` says so of its present value; returns whether it did.
+    @discardableResult
+    @inline(__always)
+    mutating func put(
+        _ member: ByteView, _ value: ByteView?, if isWanted: (ByteView?) -> Bool = { _ in true }
+    ) -> Bool {
+        var (isMade, inverse) = (false, Inverse?.none)
+        body.update(member) { [stamp, isTrial = inverses != nil] old in
+            guard isWanted(old?.value) else { return nil }
+            if isTrial { inverse = .member(member.copy, stamp: old?.stamp, value: old?.value?.copy) }
+            isMade = true
+            return CollectionBody.Element(stamp: stamp, value: value)
+        }
+        guard isMade else { return false }
+        hasChanged = true
+        if let inverse { inverses?.append(inverse) }
+        effects?.append((value == nil ? Effect.remove : .put).rawValue)
+        effects?.append(counted: member)
+        if let value { effects?.append(counted: value) }
+        return true
+    }
+
+    mutating func insert(_ element: ByteView, at index: Int) {
+        body.insert(element, at: index)
+        hasChanged = true
+        inverses?.append(.cut(at: index))
+        effects?.append(Effect.insert.rawValue)
+        effects?.append(number: UInt64(index))
+        effects?.append(counted: element)
+    }
+
+    mutating func cut(_ indices: Range<Int>) {
+        guard !indices.isEmpty else { return }
+        if inverses != nil {
+            inverses?.append(.insert(body.records(ranks: indices).map(\.member.copy), at: indices.lowerBound))
+        }
+        body.remove(indices: indices)
+        hasChanged = true
+        effects?.append(Effect.cut.rawValue)
+        effects?.append(number: UInt64(indices.lowerBound))
+        effects?.append(number: UInt64(indices.count))
+    }
+
+    /// Makes the changes that effects describe; returns `false` at the first that does not fit the collection.
+    mutating func apply(_ effects: ByteView) -> Bool {
+        var cursor = ByteCursor(effects)
+        while let tag = cursor.read(1) {
+            switch (Effect(rawValue: tag[0]), body.kind == .list) {
+            case (.put, false):
+                guard let member = cursor.readCounted(), let value = cursor.readCounted(),
+                    body.kind.admits(value)
+                else { return false }
+                put(member, value)
+            case (.remove, false):
+                guard let member = cursor.readCounted() else { return false }
+                put(member, nil)
+            case (.insert, true):
+                guard let index = cursor.readCount(), index <= body.count, let element = cursor.readCounted()
+                else {
+                    return false
+                }
+                insert(element, at: index)
+            case (.cut, true):
+                guard let index = cursor.readCount(), let count = cursor.readCount(),
+                    index + count <= body.count
+                else { return false }
+                cut(index..<index + count)
+            case (nil, _), (.put, true), (.remove, true), (.insert, false), (.cut, false):
+                return false
+            }
+        }
+        return true
+    }
+
+    mutating func beginTrial() { inverses = [] }
+
+    /// Takes back what was done since the trial began.
+    mutating func endTrial() {
+        for inverse in (inverses.take() ?? []).reversed() {
+            switch inverse {
+            case .member(let member, let stamp, let value):
+                let bytes = value ?? []
+                ByteView.lend(member.span) { member in
+                    ByteView.lend(bytes.span) { bytes in
+                        body.set(
+                            member, to: stamp.map { .init(stamp: $0, value: value == nil ? nil : bytes) })
+                    }
+                }
+            case .insert(let elements, let index):
+                for element in elements.reversed() {
+                    ByteView.lend(element.span) { body.insert($0, at: index) }
+                }
+            case .cut(let index):
+                body.remove(indices: index..<index + 1)
+            }
+        }
+        hasChanged = false
+    }
+}

@@ -1,0 +1,165 @@
+private import GridCollections
+
+/// Something that is done with one collection where it is stored; its bytes are the operand of an update.
+///
+///     ┌──────┬──────┬─────────┬───────────────┬────────────────┬────────────────┐
+///     │ code │ kind │ options │ first, zigzag │ second, zigzag │ counted items… │
+///     │ 1    │ 1    │ variable integers                        │                │
+///     └──────┴──────┴──────────────────────────────────────────┴────────────────┘
+package struct CollectionOperation: Hashable, Sendable {
+    /// What is done; the numbers are part of the protocol.
+    package enum Code: UInt8, Hashable, Sendable, CaseIterable {
+        /// Tells how many elements there are.
+        case count = 0
+        /// Tells the value of each item, or that it is no member.
+        case get = 1
+        /// Tells all members, their values, or both.
+        case list = 2
+        /// Tells `first` random members, which may repeat if that is negative; `second` is the seed.
+        case draw = 3
+        /// Tells about `second` members from the cursor `first` on that match the item, if there is one, and the next cursor.
+        case scan = 4
+        /// Tells the rank of the item in a sorted set, and its score.
+        case rank = 5
+        /// Tells the elements with the ranks `first...second`. With two items, which are a ``Bound`` each, it tells those between
+        /// them: `second` of them, or all if that is negative, after skipping `first`.
+        case range = 6
+        /// Tells the indices of the item in a list: from its occurrence `first` on, `second` of them, or all if that is 0. The second
+        /// item spells how many elements are compared at most.
+        case locate = 7
+        /// Tells the flat form.
+        case export = 8
+        /// Makes the changes in the first item and the operation in the second, takes them back, and tells the effects of the
+        /// operation in front of its items.
+        case trial = 9
+
+        /// Adds members, each followed by its value unless it is a set; tells how many are new.
+        case put = 16
+        /// Adds the second item, a decimal number or a score, to the value of the first; tells the sum.
+        case add = 17
+        /// Removes members; tells how many there were.
+        case remove = 18
+        /// Adds elements at the end of a list, or at its beginning; tells the length.
+        case push = 19
+        /// Replaces the element at the index `first`.
+        case assign = 20
+        /// Keeps only the elements with the ranks `first...second`.
+        case trim = 21
+        /// Removes `first` occurrences of the item, from the end if that is negative, or all; tells how many.
+        case removeEqual = 22
+        /// Inserts the second item behind the first occurrence of the first, or before it; tells the length, or −1.
+        case insertBeside = 23
+        /// Replaces whatever the key holds by the flat form in the item.
+        case replace = 24
+        /// Makes the changes in the item, as a trial has told them. Further items of this and the last are for whoever sends them.
+        case apply = 25
+    }
+
+    /// The numbers are part of the protocol.
+    package struct Options: OptionSet, Hashable, Sendable {
+        package let rawValue: UInt16
+
+        package init(rawValue: UInt16) { self.rawValue = rawValue }
+
+        package static var withValues: Options { Options(rawValue: 1) }
+        /// What is told is removed.
+        package static var removes: Options { Options(rawValue: 2) }
+        /// From the other end, or on the other side.
+        package static var reversed: Options { Options(rawValue: 4) }
+        /// Only the number of elements, or the length of a value, is told.
+        package static var countsOnly: Options { Options(rawValue: 8) }
+        package static var ifAbsent: Options { Options(rawValue: 16) }
+        package static var ifPresent: Options { Options(rawValue: 32) }
+        package static var ifGreater: Options { Options(rawValue: 64) }
+        package static var ifLess: Options { Options(rawValue: 128) }
+        /// Members whose value changes count like new ones.
+        package static var countsChanged: Options { Options(rawValue: 256) }
+        package static var withoutMembers: Options { Options(rawValue: 512) }
+        /// The bounds are members, not scores.
+        package static var byMember: Options { Options(rawValue: 1_024) }
+        /// The numbers that are added may have fractions.
+        package static var isDecimal: Options { Options(rawValue: 2_048) }
+    }
+
+    /// The first byte of a bound, which a score or a member follows.
+    package enum Bound: UInt8, Sendable {
+        case lowest = 0
+        case inclusive = 1
+        case exclusive = 2
+        case highest = 3
+    }
+
+    package private(set) var bytes: [UInt8] = []
+
+    package init(
+        _ code: Code, of kind: CollectionKind, _ options: Options = [], first: Int64 = 0, second: Int64 = 0,
+        reserving byteCount: Int = 0
+    ) {
+        bytes.reserveCapacity(byteCount + 16)
+        bytes.append(code.rawValue)
+        bytes.append(kind.rawValue)
+        bytes.append(number: UInt64(options.rawValue))
+        bytes.append(number: UInt64(bitPattern: first << 1 ^ first >> 63))
+        bytes.append(number: UInt64(bitPattern: second << 1 ^ second >> 63))
+    }
+
+    package mutating func append(_ item: Span<UInt8>) {
+        bytes.append(number: UInt64(item.count))
+        bytes.append(copying: item)
+    }
+
+    package mutating func append(_ score: Score) {
+        let bytes = score.bytes
+        append(bytes.span)
+    }
+
+    /// The same operation with further items.
+    package func appending(_ items: [UInt8]...) -> CollectionOperation {
+        var operation = self
+        for item in items { operation.append(item.span) }
+        return operation
+    }
+}
+
+/// What an operation begins with; `nil` from bytes that are none.
+package struct OperationHead: Hashable, Sendable {
+    package let code: CollectionOperation.Code
+    package let kind: CollectionKind
+    package let options: CollectionOperation.Options
+    package let first: Int64
+    package let second: Int64
+    /// Where the items begin.
+    let byteCount: Int
+
+    package init?(_ operand: Span<UInt8>) {
+        guard let head = ByteView.lend(operand, to: { OperationHead(reading: $0) }) else { return nil }
+        self = head
+    }
+
+    init?(reading bytes: ByteView) {
+        var cursor = ByteCursor(bytes, at: 2)
+        guard let options = cursor.readNumber().flatMap(UInt16.init(exactly:)),
+            let first = cursor.readNumber(),
+            let second = cursor.readNumber(), let code = CollectionOperation.Code(rawValue: bytes[0]),
+            let kind = CollectionKind(rawValue: bytes[1])
+        else { return nil }
+        (self.code, self.kind, self.options) = (code, kind, CollectionOperation.Options(rawValue: options))
+        self.first = Int64(bitPattern: first >> 1 ^ (0 &- (first & 1)))
+        self.second = Int64(bitPattern: second >> 1 ^ (0 &- (second & 1)))
+        byteCount = cursor.offset
+    }
+
+    /// Copies of the items of the operation that this is the head of.
+    package func items(of operand: Span<UInt8>) -> [[UInt8]] {
+        ByteView.lend(operand) { bytes in
+            var (cursor, items) = (ByteCursor(bytes, at: byteCount), [[UInt8]]())
+            while let item = cursor.readCounted() { items.append(item.copy) }
+            return items
+        }
+    }
+
+    /// Whether the operation leaves the collection as it is.
+    package var isRead: Bool {
+        code.rawValue < CollectionOperation.Code.put.rawValue && !options.contains(.removes)
+    }
+}

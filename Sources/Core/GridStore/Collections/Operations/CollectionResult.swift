@@ -1,0 +1,73 @@
+/// What came of a ``CollectionOperation``.
+package struct CollectionResult: Hashable, Sendable {
+    /// Anything but `done` has changed nothing; the numbers are part of the protocol.
+    package enum Status: UInt8, Hashable, Sendable {
+        case done = 0
+        /// The key holds a string, or a collection of another kind, whose number is told.
+        case wrongKind = 1
+        case notAnInteger = 2
+        case notADecimal = 3
+        case overflow = 4
+        /// A sum is infinite or no number.
+        case noFiniteSum = 5
+        case indexOutOfRange = 6
+        /// The collection, or what is told of it, would have more bytes than ``CollectionResult/number``.
+        case tooManyBytes = 7
+        case tooManyElements = 8
+        /// The owner does not understand the operation.
+        case unknownOperation = 9
+    }
+
+    package var number: Int64 = 0
+    /// Each is a variable integer, 0 for none or else its length plus 1, and its bytes.
+    package var items: [UInt8] = []
+    package var status = Status.done
+    /// Whether there were elements before the operation, and afterwards.
+    package var hadElements = false
+    package var hasElements = false
+
+    package init(_ status: Status = .done, number: Int64 = 0) {
+        self.status = status
+        self.number = number
+    }
+
+    package var itemCount: Int {
+        var count = 0
+        forEachItem { _ in count += 1 }
+        return count
+    }
+
+    package func forEachItem(_ body: (Span<UInt8>?) -> Void) {
+        ByteView.lend(items.span) { bytes in
+            var cursor = ByteCursor(bytes)
+            while let count = cursor.readCount(), let item = cursor.read(max(0, count - 1)) {
+                if count == 0 { body(nil) } else { item.withSpan { body($0) } }
+            }
+        }
+    }
+
+    /// Copies of the items that are there.
+    package var copiedItems: [[UInt8]] {
+        var copies: [[UInt8]] = []
+        forEachItem { if let item = $0 { copies.append(ByteView.lend(item) { $0.copy }) } }
+        return copies
+    }
+
+    /// Removes and returns the first item.
+    package mutating func takeFirstItem() -> [UInt8] {
+        let (item, end): ([UInt8], Int) = ByteView.lend(items.span) { bytes in
+            var cursor = ByteCursor(bytes)
+            return (cursor.readCount().flatMap { cursor.read(max(0, $0 - 1)) }?.copy ?? [], cursor.offset)
+        }
+        items.removeFirst(end)
+        return item
+    }
+
+    package mutating func append(_ item: Span<UInt8>) { ByteView.lend(item) { append(view: $0) } }
+
+    mutating func append(view item: ByteView?) {
+        if items.isEmpty { items.reserveCapacity(max(96, (item?.count ?? 0) + 8)) }
+        items.append(number: item.map { UInt64($0.count + 1) } ?? 0)
+        if let item { items.append(item) }
+    }
+}

@@ -1,0 +1,204 @@
+private import GridCollections
+private import GridDeterminism
+
+/// What is done with the members of a hash, a set or a sorted set by their names; each returns `nil` for items that make no sense.
+struct MemberOperation {
+    private let run: OperationRun
+
+    init(_ run: OperationRun) { self.run = run }
+
+    // MARK: Reading
+
+    func get(in body: borrowing CollectionBody) -> CollectionResult {
+        var (result, cursor) = (CollectionResult(), run.cursor)
+        while let member = cursor.readCounted(), result.items.count <= 2 * run.limit {
+            let value = body[member]?.value
+            if run.has(.countsOnly) {
+                result.number += Int64(run.has(.withValues) ? value?.count ?? 0 : value == nil ? 0 : 1)
+            } else {
+                result.append(view: value)
+            }
+        }
+        return result
+    }
+
+    func list(_ body: borrowing CollectionBody) -> CollectionResult {
+        var result = CollectionResult()
+        result.items.reserveCapacity(body.header.elements.byteCount)
+        body.forEachMember { tell($0, $1, in: &result) }
+        return result
+    }
+
+    /// Pages are told whole, and the cursor is the least hash of the next one: so it stays valid when pages are split or merged.
+    func scan(_ body: borrowing CollectionBody) -> CollectionResult? {
+        guard run.head.first >= 0 else { return nil }
+        let (elements, start) = (body.header.elements, UInt64(run.head.first))
+        let pattern = run.firstItems.0.map { GlobPattern($0.copy) }
+        var (result, index, seenCount) = (
+            CollectionResult(), elements.page(ofHash: start, in: body.memory), 0
+        )
+        let first = index
+        while index < elements.pages.count, index == first || seenCount < run.head.second {
+            let page = elements.pages.page(index, in: body.memory)
+            var offset = 0
+            while let record = ElementRecord(in: page.bytes(in: body.memory), at: offset) {
+                offset += record.byteCount
+                guard index > first || start == 0 || ElementRecord.hash(of: record.member) >= start,
+                    pattern.map({ pattern in record.member.withSpan { pattern.matches($0) } }) ?? true
+                else { continue }
+                tell(record.member, body.element(of: record), in: &result)
+            }
+            seenCount += max(1, page.liveCount)
+            index += 1
+        }
+        if index < elements.pages.count {
+            result.number = Int64(elements.pages.page(index, in: body.memory).key)
+        }
+        return result
+    }
+
+    func draw(_ editor: inout CollectionEditor) -> CollectionResult? {
+        let (wanted, count) = (run.head.first, editor.body.count)
+        guard count > 0 else { return CollectionResult() }
+        guard wanted >= 0 || !run.has(.removes) else { return nil }
+        guard wanted >= -Int64(CollectionKind.maximumElementCount) else {
+            return CollectionResult(.tooManyElements)
+        }
+        var random = SeededRandom(seed: UInt64(bitPattern: run.head.second))
+        let ranks =
+            wanted < 0
+            ? (0..<Int(-wanted)).map { _ in random.next(below: count) }
+            : Self.distinctRanks(min(Int(wanted), count), among: count, &random)
+        let elements = editor.body.header.elements
+        var all: [ElementRecord] = []
+        if ranks.count * elements.pages.count > 8 * count {
+            elements.visit(in: editor.body.memory) { record in
+                if !record.isRemoved { all.append(record) }
+                return true
+            }
+        }
+        var (result, drawn) = (CollectionResult(), [UInt8]())
+        for rank in ranks where result.items.count <= 2 * run.limit {
+            let record =
+                all.isEmpty
+                ? elements.record(
+                    at: elements.position(ofRank: rank, in: editor.body.memory), in: editor.body.memory)
+                : all[rank]
+            guard let record else { continue }
+            tell(record.member, editor.body.element(of: record), in: &result)
+            if run.has(.removes) { drawn.append(counted: record.member) }
+        }
+        editor.remove(members: drawn)
+        return result
+    }
+
+    private static func distinctRanks(_ wanted: Int, among count: Int, _ random: inout SeededRandom) -> [Int]
+    {
+        guard wanted < count else { return Array(0..<count) }
+        var ranks: [Int] = wanted > count / 4 ? Array(0..<count) : []
+        // At most a quarter is taken, so each round finds most of what is missing.
+        while ranks.count < wanted {
+            let drawn = (ranks + (ranks.count..<wanted).map { _ in random.next(below: count) }).sorted()
+            ranks = drawn.indices.filter { $0 == 0 || drawn[$0] != drawn[$0 - 1] }.map { drawn[$0] }
+        }
+        random.shuffle(&ranks)
+        return Array(ranks.prefix(wanted))
+    }
+
+    private func tell(
+        _ member: ByteView, _ element: CollectionBody.Element, in result: inout CollectionResult
+    ) {
+        guard let value = element.value else { return }
+        if !run.has(.withoutMembers) { result.append(view: member) }
+        if run.has(.withValues) { result.append(view: value) }
+    }
+
+    // MARK: Changing
+
+    /// A member that keeps its value gets the new stamp all the same: adding it again outlasts a removal elsewhere.
+    func put(_ editor: inout CollectionEditor) -> CollectionResult? {
+        let kind = run.head.kind
+        var cursor = run.cursor
+        while kind != .set, cursor.readCounted() != nil {
+            guard let value = cursor.readCounted(), kind.admits(value) else { return nil }
+        }
+        var result = CollectionResult()
+        cursor = run.cursor
+        while let member = cursor.readCounted(), let value = kind == .set ? .empty : cursor.readCounted() {
+            editor.put(member, value) { old in
+                guard isWanted(value, over: old) else { return false }
+                if old.map({ run.has(.countsChanged) && !$0.equals(value) }) ?? true { result.number += 1 }
+                return true
+            }
+        }
+        return result
+    }
+
+    private func isWanted(_ value: ByteView, over old: ByteView?) -> Bool {
+        guard let old else { return !run.has(.ifPresent) }
+        return !run.has(.ifAbsent) && (!run.has(.ifGreater) || old.precedes(value))
+            && (!run.has(.ifLess) || value.precedes(old))
+    }
+
+    func add(_ editor: inout CollectionEditor) -> CollectionResult? {
+        guard case (let member?, let difference?) = run.firstItems, run.head.kind != .set,
+            run.head.kind.admits(difference)
+        else { return nil }
+        let old = editor.body[member]?.value
+        if run.has(old == nil ? .ifPresent : .ifAbsent) { return CollectionResult() }
+        var result = CollectionResult()
+        guard let sum = sum(old, difference, &result) else { return result }
+        ByteView.lend(sum.span) { sum in
+            if editor.put(member, sum, if: { isWanted(sum, over: $0) }) { result.append(view: sum) }
+        }
+        return result
+    }
+
+    /// `nil` when there is no sum, for a reason that the result is given.
+    private func sum(_ old: ByteView?, _ difference: ByteView, _ result: inout CollectionResult) -> [UInt8]? {
+        func fail(_ status: CollectionResult.Status) -> [UInt8]? {
+            result.status = status
+            return nil
+        }
+        if run.head.kind == .sortedSet {
+            let sum = [old, difference].reduce(0.0) { $0 + ($1?.withSpan { Score(bytes: $0) }?.number ?? 0) }
+            guard !sum.isNaN else { return fail(.noFiniteSum) }
+            let bytes = Score(sum).bytes
+            return [UInt8](copying: bytes.span)
+        }
+        guard !run.has(.isDecimal) else {
+            guard let difference = difference.withSpan({ DecimalNumber($0) }) else {
+                return fail(.notADecimal)
+            }
+            guard let old else { return Array(difference.description.utf8) }
+            guard let number = old.withSpan({ DecimalNumber($0) }) else { return fail(.notADecimal) }
+            return number.adding(difference).map { Array($0.description.utf8) } ?? fail(.noFiniteSum)
+        }
+        guard let number = old == nil ? 0 : old?.withSpan({ Int64(decimal: $0) }),
+            let difference = difference.withSpan({ Int64(decimal: $0) })
+        else { return fail(.notAnInteger) }
+        let (sum, overflows) = number.addingReportingOverflow(difference)
+        guard !overflows else { return fail(.overflow) }
+        result.number = sum
+        let digits = DecimalDigits(sum)
+        return [UInt8](copying: digits.span)
+    }
+
+    func remove(_ editor: inout CollectionEditor) -> CollectionResult {
+        var (result, cursor) = (CollectionResult(), run.cursor)
+        while let member = cursor.readCounted() {
+            if editor.put(member, nil, if: { $0 != nil }) { result.number += 1 }
+        }
+        return result
+    }
+}
+
+extension CollectionEditor {
+    /// Removes the members that are counted one behind the other.
+    mutating func remove(members: [UInt8]) {
+        ByteView.lend(members.span) { members in
+            var cursor = ByteCursor(members)
+            while let member = cursor.readCounted() { put(member, nil) }
+        }
+    }
+}

@@ -1,0 +1,136 @@
+/// One ``CollectionOperation`` that is being carried out: it checks the limits and hands the work to whoever knows the code.
+struct OperationRun {
+    let head: OperationHead
+    /// How many bytes the collection, and what is told of it, may have.
+    let limit: Int
+    private let items: ByteView
+
+    /// What a record takes beside its member and value, at most.
+    private static var recordOverhead: Int { 16 }
+
+    init?(_ operand: ByteView, limit: Int) {
+        guard let head = OperationHead(reading: operand) else { return nil }
+        self.head = head
+        self.limit = limit
+        items = operand.dropping(head.byteCount)
+    }
+
+    var cursor: ByteCursor { ByteCursor(items) }
+
+    func has(_ option: CollectionOperation.Options) -> Bool { head.options.contains(option) }
+
+    /// The first two items; `nil` for those that are not there.
+    var firstItems: (ByteView?, ByteView?) {
+        var cursor = cursor
+        return (cursor.readCounted(), cursor.readCounted())
+    }
+
+    /// - Precondition: the collection is of the operation's kind.
+    func carryOut(with editor: inout CollectionEditor) -> CollectionResult {
+        let hadElements = editor.body.count > 0
+        var result = refusal(by: editor.body) ?? dispatch(&editor) ?? CollectionResult(.unknownOperation)
+        if result.items.count > limit + CollectionForm.flatHeaderByteCount, !editor.hasChanged {
+            result = CollectionResult(.tooManyBytes, number: Int64(limit))
+        }
+        if head.code != .trial {
+            (result.hadElements, result.hasElements) = (hadElements, editor.body.count > 0)
+        }
+        return result
+    }
+
+    /// Why an operation that adds elements is not even begun.
+    private func refusal(by body: borrowing CollectionBody) -> CollectionResult? {
+        let growingCodes: InlineArray<6, CollectionOperation.Code> = [
+            .put, .add, .push, .assign, .insertBeside, .apply,
+        ]
+        guard growingCodes.indices.contains(where: { growingCodes[$0] == head.code }) else { return nil }
+        var (cursor, itemCount) = (cursor, 0)
+        while cursor.readCounted() != nil { itemCount &+= 1 }
+        let count =
+            head.code == .apply ? 0 : head.code == .push || head.kind == .set ? itemCount : itemCount / 2
+        let growth = items.count + (head.kind == .list ? 1 : Self.recordOverhead) * count
+        let held = body.header.elements.byteCount
+        // A sorted set has its members twice.
+        if (head.kind == .sortedSet ? max(body.byteCount, held) + 2 * growth : held + growth) > limit {
+            return CollectionResult(.tooManyBytes, number: Int64(limit))
+        }
+        return body.count + count > CollectionKind.maximumElementCount
+            ? CollectionResult(.tooManyElements) : nil
+    }
+
+    /// `nil` when the operation makes no sense.
+    private func dispatch(_ editor: inout CollectionEditor) -> CollectionResult? {
+        let (members, list) = (
+            head.kind == .list ? nil : MemberOperation(self), head.kind == .list ? ListOperation(self) : nil
+        )
+        switch head.code {
+        case .count: return CollectionResult(number: Int64(editor.body.count))
+        case .get: return members?.get(in: editor.body)
+        case .list: return members?.list(editor.body)
+        case .draw: return members?.draw(&editor)
+        case .scan: return members?.scan(editor.body)
+        case .put: return members?.put(&editor)
+        case .add: return members?.add(&editor)
+        case .remove: return members?.remove(&editor)
+        case .rank: return RangeOperation(self)?.rank(&editor.body)
+        case .range: return RangeOperation(self)?.range(&editor)
+        case .locate: return list?.locate(in: editor.body)
+        case .push: return list?.push(&editor)
+        case .assign: return list?.assign(&editor)
+        case .trim: return list?.trim(&editor)
+        case .removeEqual: return list?.removeEqual(&editor)
+        case .insertBeside: return list?.insertBeside(&editor)
+        case .export:
+            var result = CollectionResult()
+            let flat = editor.body.flatForm
+            result.append(flat.span)
+            return result
+        case .trial: return trial(&editor)
+        case .replace: return replace(&editor)
+        case .apply: return firstItems.0.flatMap { editor.apply($0) ? CollectionResult() : nil }
+        }
+    }
+
+    private func trial(_ editor: inout CollectionEditor) -> CollectionResult? {
+        guard case (let effects?, let operand?) = firstItems, let run = OperationRun(operand, limit: limit),
+            run.head.kind == head.kind, run.head.code != .trial, run.head.code != .replace
+        else { return nil }
+        editor.beginTrial()
+        defer { editor.endTrial() }
+        guard editor.apply(effects) else { return nil }
+        editor.effects = []
+        var result = run.carryOut(with: &editor)
+        let (told, made) = (exchange(&result.items, with: []), editor.effects ?? [])
+        result.append(made.span)
+        result.items += told
+        return result
+    }
+
+    /// The elements all get the new stamp, and nothing older is left.
+    private func replace(_ editor: inout CollectionEditor) -> CollectionResult? {
+        guard let flat = firstItems.0, let source = CollectionBody(head.kind, flat: flat) else { return nil }
+        guard source.byteCount * (head.kind == .sortedSet ? 2 : 1) <= limit else {
+            return CollectionResult(.tooManyBytes, number: Int64(limit))
+        }
+        editor.body = CollectionBody(
+            head.kind, base: editor.stamp, floor: editor.stamp &- 1, reserving: flat.count)
+        source.header.elements.visit(in: source.memory) { record in
+            if head.kind == .list {
+                editor.insert(record.member, at: editor.body.count)
+            } else if !record.isRemoved {
+                editor.put(record.member, source.element(of: record).value)
+            }
+            return true
+        }
+        return CollectionResult(number: Int64(editor.body.count))
+    }
+}
+
+extension Range<Int> {
+    /// The ranks `first...last` among `count`, where −1 is the last one; empty where there are none.
+    init(ranks first: Int64, _ last: Int64, among count: Int) {
+        let (first, last) = (first < 0 ? first + Int64(count) : first, last < 0 ? last + Int64(count) : last)
+        let (lower, upper) = (Swift.max(first, 0), Swift.min(last, Int64(count) - 1))
+        self = lower <= upper ? Int(lower)..<Int(upper) + 1 : 0..<0
+    }
+}

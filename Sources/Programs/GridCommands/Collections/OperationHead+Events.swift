@@ -1,0 +1,45 @@
+import GridStore
+
+extension OperationHead {
+    /// The letter of `notify-keyspace-events` that selects its event.
+    var eventKind: KeyEventSelection {
+        switch kind {
+        case .hash: .hash
+        case .set: .set
+        case .sortedSet: .sortedSet
+        case .list: .list
+        }
+    }
+
+    /// What Redis calls the event of this change; `hasBounds` tells whether a range is not one of ranks.
+    func eventWord(hasBounds: Bool) -> String? {
+        let (letter, isReversed) = (
+            kind == .hash ? "h" : kind == .set ? "s" : "z", options.contains(.reversed)
+        )
+        switch code {
+        case .put: return kind == .hash ? "hset" : "\(letter)add"
+        case .add:
+            return kind == .sortedSet ? "zincr" : options.contains(.isDecimal) ? "hincrbyfloat" : "hincrby"
+        case .remove: return kind == .hash ? "hdel" : "\(letter)rem"
+        case .draw: return "spop"
+        case .range where kind == .list: return isReversed ? "rpop" : "lpop"
+        case .range where !options.contains(.countsOnly): return isReversed ? "zpopmax" : "zpopmin"
+        case .range:
+            return "zremrangeby" + (options.contains(.byMember) ? "lex" : hasBounds ? "score" : "rank")
+        case .push: return isReversed ? "lpush" : "rpush"
+        case .assign: return "lset"
+        case .trim: return "ltrim"
+        case .removeEqual: return "lrem"
+        case .insertBeside: return "linsert"
+        case .count, .get, .list, .scan, .rank, .locate, .export, .trial, .replace, .apply: return nil
+        }
+    }
+
+    /// The events of the operation that `operand` is; one that a rehearsal has made names them behind its first item.
+    func eventWords(of operand: [UInt8]) -> [String] {
+        guard code == .apply || code == .replace else {
+            return eventWord(hasBounds: code == .range && !items(of: operand.span).isEmpty).map { [$0] } ?? []
+        }
+        return items(of: operand.span).dropFirst().map { String(decoding: $0, as: UTF8.self) }
+    }
+}

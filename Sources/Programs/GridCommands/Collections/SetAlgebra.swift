@@ -1,0 +1,130 @@
+import GridCollections
+import GridReplication
+import GridStore
+
+/// The union, intersection or difference of sets or sorted sets, which the node that was asked makes of their members.
+///
+/// For a reply the keys are read side by side, like those of `MGET`. A result that is stored is made in a ``Rehearsal``.
+struct SetAlgebra: Sendable {
+    enum Rule: Sendable {
+        case union, intersection, difference
+    }
+
+    /// What becomes of the scores that several keys give a member.
+    enum Aggregate: Sendable {
+        case sum, minimum, maximum
+    }
+
+    private typealias Members = [(member: [UInt8], score: Double)]
+
+    var weights: [Double]
+    var aggregate = Aggregate.sum
+    private var limit = Int.max
+    private let rule: Rule
+    private let kind: CollectionKind
+    private let keys: [[UInt8]]
+
+    init(_ rule: Rule, of kind: CollectionKind, keys: [[UInt8]]) {
+        self.rule = rule
+        self.kind = kind
+        self.keys = keys
+        weights = keys.map { _ in 1 }
+    }
+
+    /// Reads `[LIMIT limit]`, up to which members are counted.
+    mutating func readLimit(_ request: RESPRequest, from start: Int) throws(CommandError) {
+        for index in stride(from: start, to: request.count, by: 2) {
+            guard request.isKeyword("LIMIT", at: index), index + 1 < request.count else { throw .syntax }
+            let number = try request.number(at: index + 1, atLeast: 0, else: "LIMIT can't be negative")
+            limit = number == 0 ? .max : Int(number)
+        }
+    }
+
+    /// A set counts as a sorted set whose scores are 1; of the two operations for such a key, one finds the wrong kind.
+    private var listings: [CollectionOperation] {
+        [CollectionOperation(.list, of: .set)]
+            + (kind == .set ? [] : [CollectionOperation(.list, of: .sortedSet, .withValues)])
+    }
+
+    func reply(as reply: CollectionReply, to client: borrowing ClientState) -> CommandOutcome {
+        .proceed(requests(for: client)) { answers, client throws(CommandError) in
+            let members = try combine(answers)
+            var result = CollectionResult(number: Int64(min(members.count, limit)))
+            for (member, score) in members where reply != .number {
+                result.append(member.span)
+                let bytes = Score(score).bytes
+                if reply == .scoredPairs { result.append(bytes.span) }
+            }
+            reply.write(result, to: &client.reply)
+            return .replied
+        }
+    }
+
+    func store(in target: [UInt8]) -> CommandOutcome {
+        .rehearse(
+            Rehearsal(of: keys + [target]) { workspace, client throws(CommandError) in
+                var answers: [CacheAnswer] = []
+                for request in requests(for: client) { answers.append(try workspace.require(request)) }
+                var filling = CollectionOperation(.put, of: kind)
+                for (member, score) in try combine(answers) {
+                    filling.append(member.span)
+                    if kind == .sortedSet { filling.append(Score(score)) }
+                }
+                try workspace.replace(target, by: filling, for: &client)
+            })
+    }
+
+    private func requests(for client: ClientState) -> [CacheRequest] {
+        keys.flatMap { key in listings.map { client.operate($0, on: key) } }
+    }
+
+    private func combine(_ answers: [CacheAnswer]) throws(CommandError) -> Members {
+        var (members, places) = (Members(), [[UInt8]: (index: Int, count: Int)]())
+        let step = answers.count / keys.count
+        for number in keys.indices {
+            for (member, given) in try Self.members(in: answers[number * step..<(number + 1) * step]) {
+                let score = (given * weights[number]).zeroIfUndefined
+                guard let place = places[member] else {
+                    guard number == 0 || rule == .union else { continue }
+                    places[member] = (members.count, 1)
+                    members.append((member, score))
+                    continue
+                }
+                places[member] = (place.index, place.count + 1)
+                members[place.index].score = merged(members[place.index].score, score)
+            }
+        }
+        if rule != .union {
+            members.removeAll { places[$0.member]?.count != (rule == .difference ? 1 : keys.count) }
+        }
+        guard kind == .sortedSet else { return members }
+        return members.sorted {
+            $0.score != $1.score ? $0.score < $1.score : $0.member.lexicographicallyPrecedes($1.member)
+        }
+    }
+
+    private func merged(_ left: Double, _ right: Double) -> Double {
+        switch aggregate {
+        case .sum: (left + right).zeroIfUndefined
+        case .minimum: min(left, right)
+        case .maximum: max(left, right)
+        }
+    }
+
+    /// The members of one key, from the answers to its ``listings``.
+    private static func members(in answers: ArraySlice<CacheAnswer>) throws(CommandError) -> Members {
+        let isPlain =
+            answers.count == 1 || answers[answers.startIndex].update.collection?.status != .wrongKind
+        let items = try answers[isPlain ? answers.startIndex : answers.endIndex - 1].collection.copiedItems
+        guard !isPlain else { return items.map { ($0, 1) } }
+        return stride(from: 0, to: items.count - 1, by: 2).map { index in
+            let bytes = items[index + 1]
+            return (items[index], Score(bytes: bytes.span)?.number ?? 0)
+        }
+    }
+}
+
+extension Double {
+    /// Redis takes 0 for the product of infinity and zero, and for the sum of both infinities.
+    fileprivate var zeroIfUndefined: Double { isNaN ? 0 : self }
+}

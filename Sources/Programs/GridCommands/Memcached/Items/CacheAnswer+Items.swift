@@ -1,0 +1,18 @@
+import GridReplication
+import GridStore
+
+extension [CacheAnswer] {
+    /// The answers for a client of memcached, which misses a collection and cannot edit one.
+    var asItems: [CacheAnswer] {
+        get throws(CommandError) {
+            try map { answer throws(CommandError) in
+                switch answer {
+                case .found(let entry) where entry.kind != nil: .missing
+                case .updated(let result) where result.collection != nil: throw .wrongType
+                case .decided(let steps?): .decided(try steps.asItems)
+                case .found, .missing, .updated, .decided, .failed: answer
+                }
+            }
+        }
+    }
+}

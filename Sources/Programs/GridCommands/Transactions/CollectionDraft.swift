@@ -1,0 +1,95 @@
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// What the commands of a ``Rehearsal`` make of one collection.
+///
+/// A small one is copied. A large one stays at its primary, which is asked to try each operation after the changes so far; so a script
+/// costs by what it does. Only one with many operations fetches all of it.
+struct CollectionDraft: Sendable {
+    /// From so many trials on, one copy costs less than further round trips.
+    private static var maximumTrialCount: Int { 16 }
+    private static var maximumEventCount: Int { 32 }
+
+    let kind: CollectionKind
+    /// Where the collection lies while there is no copy.
+    private let source: (key: [UInt8], version: Version)?
+    private var copy: CollectionCopy?
+    /// Whether it takes the place of what the key held; otherwise its effects are added to that.
+    let isReplacement: Bool
+    private var effects: [UInt8] = []
+    private var events: [String] = []
+    private var trialCount = 0
+
+    /// A new collection.
+    init(_ copy: CollectionCopy, isReplacement: Bool) {
+        kind = copy.kind
+        source = nil
+        self.copy = copy
+        self.isReplacement = isReplacement
+    }
+
+    /// The collection that was read under `key`, with the flat form if that came along.
+    init(_ kind: CollectionKind, flat: [UInt8], of key: [UInt8], _ version: Version) {
+        self.kind = kind
+        source = (key, version)
+        copy = CollectionCopy(kind, flat: flat)
+        isReplacement = false
+    }
+
+    /// Carries out an operation, and tells whether it has changed anything; `nil` when the primary has to be asked first.
+    mutating func carryOut(_ operand: [UInt8], limit: Int, knowing findings: inout RehearsalFindings) -> (
+        result: CollectionResult, hasChanged: Bool
+    )? {
+        let isCopyDue =
+            trialCount >= Self.maximumTrialCount
+            || question(.init(.export, of: kind)).map(findings.knows) == true
+        if copy == nil, isCopyDue, !fetchCopy(knowing: &findings) { return nil }
+        guard
+            let (result, made) = copy?.carryOut(operand, limit: limit)
+                ?? trial(of: operand, knowing: &findings)
+        else { return nil }
+        effects += made
+        if !made.isEmpty, events.count < Self.maximumEventCount {
+            events += OperationHead(operand.span)?.eventWords(of: operand) ?? []
+        }
+        return (result, !made.isEmpty)
+    }
+
+    /// `nil` when the primary has to be asked first.
+    mutating func flatForm(knowing findings: inout RehearsalFindings) -> [UInt8]? {
+        copy != nil || fetchCopy(knowing: &findings) ? copy?.flatForm : nil
+    }
+
+    /// What makes the key hold the draft.
+    var operation: CollectionOperation {
+        var operation = CollectionOperation(isReplacement ? .replace : .apply, of: kind).appending(
+            isReplacement ? copy?.flatForm ?? [] : effects)
+        for event in events { operation = operation.appending(Array(event.utf8)) }
+        return operation
+    }
+
+    private func question(_ operation: CollectionOperation) -> EntryUpdate? {
+        source.map { EntryUpdate(key: $0.key, condition: .ifVersion($0.version), operation) }
+    }
+
+    private mutating func trial(of operand: [UInt8], knowing findings: inout RehearsalFindings) -> (
+        result: CollectionResult, effects: [UInt8]
+    )? {
+        guard let question = question(CollectionOperation(.trial, of: kind).appending(effects, operand)),
+            var result = findings.result(of: question)
+        else { return nil }
+        trialCount += 1
+        let made = result.takeFirstItem()
+        return (result, made)
+    }
+
+    private mutating func fetchCopy(knowing findings: inout RehearsalFindings) -> Bool {
+        guard let question = question(CollectionOperation(.export, of: kind)),
+            var result = findings.result(of: question)
+        else { return false }
+        copy = CollectionCopy(kind, flat: result.takeFirstItem()) ?? CollectionCopy(kind)
+        _ = copy?.carryOut(CollectionOperation(.apply, of: kind).appending(effects).bytes, limit: .max / 256)
+        return true
+    }
+}

@@ -1,0 +1,100 @@
+import GridIdentity
+import GridNode
+import GridReplication
+
+/// Has a transaction carried out whatever its slots: by the one primary that decides all keys, or else under locks at several.
+struct Coordination: Sendable {
+    /// Goes on with what came of each step, or with `nil` when a requirement did not hold.
+    typealias Continuation =
+        @Sendable (_ steps: [CacheAnswer]?, _ client: inout ClientState) throws(CommandError) ->
+        CommandOutcome
+
+    private var transaction: CrossSlotTransaction
+    private let continuation: Continuation
+
+    /// - Precondition: ``ClientState/canTransact(_:)`` says so for its keys.
+    static func carryOut(
+        _ transaction: SlotTransaction, for client: ClientState, then continuation: @escaping Continuation
+    ) -> CommandOutcome {
+        guard let replica = client.facilities.replica, !client.canDecideTogether(slots: transaction.slots)
+        else {
+            return .proceed([client.decide(transaction)]) { answers, client throws(CommandError) in
+                try continuation(answers[0].steps, &client)
+            }
+        }
+        return carryOut(
+            CrossSlotTransaction(
+                requiring: transaction.requirements, steps: transaction.steps,
+                holder: replica.locks.makeHolder(),
+                concern: client.configuration.writeConcern), then: continuation)
+    }
+
+    /// With `isAbandoned` nothing is done but releasing the locks that its holder has.
+    ///
+    /// - Precondition: it has keys.
+    static func carryOut(
+        _ transaction: CrossSlotTransaction, isAbandoned: Bool = false,
+        then continuation: @escaping Continuation
+    ) -> CommandOutcome {
+        var coordination = Coordination(transaction: transaction, continuation: continuation)
+        guard
+            case .ask(let requests) = isAbandoned
+                ? coordination.transaction.abandon() : coordination.transaction.begin()
+        else {
+            preconditionFailure("a transaction without keys")
+        }
+        return coordination.ask(requests)
+    }
+
+    private func ask(_ requests: [CacheRequest]) -> CommandOutcome {
+        .attempt(requests) { answers, client throws(CommandError) in
+            var next = self
+            switch next.transaction.receive(answers) {
+            case .ask(let requests): return next.ask(requests)
+            case .ended(.decided(let steps)): return try continuation(steps, &client)
+            case .ended(.refused(let failure)): throw CommandError(failure, isUpdate: false)
+            case .ended(.torn(let failure)): throw .torn(by: failure)
+            }
+        }
+    }
+}
+
+extension CommandError {
+    /// No library knows the first word, so none tries again by itself.
+    fileprivate static func torn(by failure: OperationFailure?) -> CommandError {
+        let cause =
+            failure.map {
+                CommandError($0, isUpdate: false).message.prefix { $0 != UInt8(ascii: ";") }.drop {
+                    $0 != UInt8(ascii: " ")
+                }.dropFirst()
+            }
+            ?? Array("a primary had lost its locks".utf8)[...]
+        return CommandError(
+            message: Array("TIMEOUT a part of the transaction may have been applied: ".utf8) + cause)
+    }
+}
+
+extension ClientState {
+    /// Whether keys can be read and changed together, by one primary or by several.
+    func canTransact(_ keys: [[UInt8]]) -> Bool {
+        canDecideTogether(keys)
+            || keys.count <= SlotTransaction.maximumStepCount
+                && facilities.replica?.collections.isOpen == true
+    }
+}
+
+extension SlotTransaction {
+    /// One transaction for each slot, in which these keys are read if these requirements hold; with `only` the keys are only named.
+    ///
+    /// - Precondition: the key of each requirement is among them.
+    static func reads(of keys: [[UInt8]], requiring requirements: [Requirement], only locking: Locking? = nil)
+        -> [SlotTransaction]
+    {
+        let required = Dictionary(grouping: requirements) { KeySlot(of: $0.key.span).index }
+        return Dictionary(grouping: keys) { KeySlot(of: $0.span).index }.sorted { $0.key < $1.key }.map {
+            slot, keys in
+            SlotTransaction(
+                requiring: required[slot] ?? [], steps: keys.map { .read(key: $0) }, locking: locking)
+        }
+    }
+}

@@ -1,0 +1,80 @@
+private import GridCollections
+import GridDeterminism
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// One entry in a ``Workspace``: what it was at its primary, and what the commands have made of it.
+struct EntryCopy: Sendable {
+    /// The version of the entry at the owner.
+    let original: Version?
+    private let wasLabelled: Bool
+    /// What the commands made of it; of a collection that they have worked on, the elements are in the ``draft``.
+    var current: FoundEntry?
+    var draft: CollectionDraft?
+    /// Whether a command depended on the original.
+    var isRead = false
+    var isChanged = false
+
+    init(_ entry: FoundEntry?) {
+        original = entry?.version
+        wasLabelled = entry?.label != nil
+        current = entry
+    }
+
+    mutating func apply(_ change: EntryChange, newValue: [UInt8]) {
+        var label = current?.label
+        switch change {
+        case .none, .operate: return
+        case .store(let version, let expiry):
+            (current, label) = (FoundEntry(value: newValue, version: version, expiry: expiry), nil)
+        case .swap(let version, let expiry):
+            current = FoundEntry(value: newValue, version: version, expiry: expiry)
+        case .rewrite(let value, let version, let expiry):
+            current = FoundEntry(value: value, version: version, expiry: expiry)
+        case .number(let number, let version, let expiry):
+            let digits = DecimalDigits(number)
+            current = FoundEntry(value: [UInt8](copying: digits.span), version: version, expiry: expiry)
+        case .splice(let offset, let version, let expiry):
+            var value = current.take()?.value ?? []
+            value.splice(newValue.span, at: offset)
+            current = FoundEntry(value: value, version: version, expiry: expiry)
+        case .changeExpiry(let version, let expiry):
+            current?.version = version
+            current?.expiry = expiry
+        case .delete: current = nil
+        }
+        if label != nil { current?.label = label }
+        if current?.kind == nil { draft = nil }
+        isChanged = true
+    }
+
+    /// Makes sure that there is a draft of this kind; the entry must be such a collection, or absent.
+    mutating func prepareDraft(of kind: CollectionKind, key: [UInt8]) {
+        guard draft?.kind != kind else { return }
+        if let current, let original {
+            draft = CollectionDraft(kind, flat: current.value, of: key, original)
+        } else {
+            draft = CollectionDraft(CollectionCopy(kind), isReplacement: isChanged)
+        }
+    }
+
+    /// The update that makes the original what the copy is now.
+    func change(ofKey key: [UInt8]) -> EntryUpdate? {
+        guard isChanged else { return nil }
+        let expiry: EntryUpdate.ExpiryChange = current?.expiry.map { .at($0) } ?? .never
+        if let draft, current != nil || !draft.isReplacement {
+            return EntryUpdate(key: key, draft.operation, expiry: expiry)
+        }
+        // Also without an original, because a load of the key may be under way.
+        guard let current else {
+            return EntryUpdate(key: key, condition: original == nil ? .ifPresent : .always, value: .delete)
+        }
+        guard current.kind == nil else { return EntryUpdate(key: key, value: .keep, expiry: expiry) }
+        guard current.label == nil, wasLabelled else {
+            return EntryUpdate(key: key, condition: .always, storing: current)
+        }
+        // A store that is conditional on the version would keep the tags.
+        return EntryUpdate(key: key, value: current.value, behind: EntryLabel(tags: []), expiry: expiry)
+    }
+}
