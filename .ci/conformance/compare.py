@@ -11,7 +11,8 @@ from xml.etree import ElementTree
 from servers import MEMBER_COUNT, PORT, Server, cluster, output, redis_with, single_node
 
 # These run on one node, and through each member of a cluster.
-CLUSTER_UNITS = ["tracking", "introspection"]
+CLUSTER_UNITS = ["tracking", "introspection", "type/hash", "type/set", "type/zset", "type/list"]
+CLUSTER_UNITS += ["type/list-2", "type/list-3"]
 UNITS = ["type/string", "type/incr", "keyspace", "expire", "other", "multi", "pubsub", "scan", "info"]
 MODULES = ["commands", "pipeline", "pubsub", "scripting", "lock", "monitor", "encoding", "cache"]
 MODULES += ["command_parser", "connection_pool"]
@@ -24,6 +25,7 @@ Suite = Callable[[Server], set[str]]
 def passed_of_redis(unit: str, server: Server) -> set[str]:
     helper = ["tclsh", "tests/test_helper.tcl", "--host", "127.0.0.1", "--port", str(PORT), "--durable"]
     helper += ["--clients", "1", "--tags", "-needs:repl", "--timeout", "60", "--single", f"unit/{unit}"]
+    helper += ["--ignore-encoding"] if unit in CLUSTER_UNITS else []
     helper += [word for name in ENDLESS for word in ["--skiptest", name]]
     with server.running():
         report = output(helper, "server")

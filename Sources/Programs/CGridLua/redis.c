@@ -187,3 +187,7 @@ void open_redis(lua_State *lua) {
     lua_setfield(lua, -2, "REDIS_VERSION_NUM");
     lua_pop(lua, 1);
 }
+
+int cgrid_spell_number(double number, unsigned char *digits, size_t room) {
+    return snprintf((char *)digits, room, "%.17g", number);
+}

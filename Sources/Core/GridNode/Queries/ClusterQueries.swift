@@ -170,8 +170,8 @@ extension MemberQuestion {
     fileprivate var takesKeysOfAnyOwner: Bool {
         switch self {
         case .list(let question): question.isThorough
-        case .draw: true
-        case .count, .clientAddress, .custody, .snapshots, .keyEvents: false
+        case .draw, .count: true
+        case .clientAddress, .custody, .snapshots, .keyEvents: false
         }
     }
 }

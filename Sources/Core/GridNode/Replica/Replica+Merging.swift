@@ -100,7 +100,11 @@ extension Replica {
         if order.decision.mayRemove { recentWrites.noteRemoval() }
         switch answer {
         case .decided(let decided, let copies):
-            if !isDecidedHere, order.decision.labelling != .leasing {
+            // A blocked client must not be woken by its own attempt that has found nothing.
+            let isInVain =
+                if case .updated(let result) = decided { result.collection != nil && !result.isApplied } else
+                { false }
+            if !isDecidedHere, order.decision.labelling != .leasing, !isInVain {
                 waits.noteChange(ofKeysOf: order.decision)
             }
             guard !isDecidedHere, !PlantedDefect.unappliedOwnWrite.isPlanted else { return decided }

@@ -71,6 +71,9 @@ int cgrid_lua_run(const cgrid_lua_task *task, size_t *duration, cgrid_lua_buffer
 // Appends the reason why a text is no script, or nothing.
 void cgrid_lua_check(cgrid_lua_text script, cgrid_lua_buffer *problem);
 
+// Writes a number with 17 significant digits as Redis does, which Swift cannot; returns how many bytes that takes of `room`.
+int cgrid_spell_number(double number, unsigned char *digits, size_t room);
+
 // Writes the SHA-1 digest in 40 hexadecimal digits and a zero.
 void cgrid_lua_digest(const void *bytes, size_t count, char digits[41]);
 

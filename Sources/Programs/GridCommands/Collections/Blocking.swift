@@ -1,18 +1,28 @@
 import GridDeterminism
+package import GridStore
+
+/// What a blocked command waits for: an element under one of these keys.
+package struct Awaited: Hashable, Sendable {
+    package let keys: [[UInt8]]
+    let kind: CollectionKind
+
+    /// The same for each key alone, once.
+    package var each: [Awaited] { Set(keys).map { Awaited(keys: [$0], kind: kind) } }
+}
 
 /// A command that has found nothing, and tries again whenever one of its keys may have changed.
 struct Blocking: Sendable {
-    let keys: [[UInt8]]
+    let awaited: Awaited
     /// `nil` when it waits for ever.
     let end: WallTime?
     let attempt: @Sendable (inout ClientState) -> CommandOutcome
     private let isNullArray: Bool
 
     init(
-        on keys: [[UInt8]], until end: WallTime?, isNullArray: Bool,
+        for awaited: Awaited, until end: WallTime?, isNullArray: Bool,
         _ attempt: @escaping @Sendable (inout ClientState) -> CommandOutcome
     ) {
-        self.keys = keys
+        self.awaited = awaited
         self.end = end
         self.isNullArray = isNullArray
         self.attempt = attempt

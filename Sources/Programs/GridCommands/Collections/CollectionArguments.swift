@@ -27,7 +27,7 @@ extension CollectionOperation {
     static func scan(_ request: RESPRequest, of kind: CollectionKind) throws(CommandError)
         -> CollectionOperation
     {
-        guard let cursor = UInt64(request.text(at: 2)) else { throw CommandError("ERR invalid cursor") }
+        guard let cursor = UInt64(request.text(at: 2)) else { throw .invalidCursor }
         var (options, count, pattern, index) = (
             kind == .set ? Options() : .withValues, Int64(10), Int?.none, 3
         )

@@ -16,7 +16,7 @@ struct HashCommands {
         .keyed("hmget", -3, [.readsOnly, .isFast], .hash, .each(.get, of: .hash, then: .values)),
         .init("hmset", arity: -4, .addsQuickly, .hash, keys: .one, keyed: set(then: .okay)),
         .init("hrandfield", arity: -2, .readsOnly, .hash, keys: .one, draw),
-        .init("hscan", arity: -3, .readsOnly, .hash, keys: .one, keyed: scan),
+        LateRefusal.scan("hscan", .hash, of: .hash),
         .init("hset", arity: -4, .addsQuickly, .hash, keys: .one, keyed: set(then: .number)),
         .keyed("hsetnx", 4, .addsQuickly, .hash, .each(.put, of: .hash, .ifAbsent, then: .number)),
         .keyed(
@@ -58,11 +58,5 @@ struct HashCommands {
         -> CommandOutcome
     {
         try .draw(request, of: .hash, &client)
-    }
-
-    private static func scan(_ request: RESPRequest, _ client: borrowing ClientState) throws(CommandError)
-        -> KeyedCommand
-    {
-        .operate(try .scan(request, of: .hash), client, then: .page)
     }
 }

@@ -20,7 +20,9 @@ struct ListCommands {
         .init(
             "brpoplpush", arity: 4, [blocking, .needsMemory], .list, keys: .two,
             move(namesSides: false, blocks: true)),
-        .init("lindex", arity: 3, .readsOnly, .list, keys: .one, keyed: range(.range, then: .first)),
+        LateRefusal.specification(
+            "lindex", arity: 3, .readsOnly, .list, of: .list, keyed: range(.range, then: .first)
+        ) { $0.writeNull() },
         .init("linsert", arity: 5, [.writes, .needsMemory], .list, keys: .one, keyed: insert),
         .keyed("llen", 2, [.readsOnly, .isFast], .list, .each(.count, of: .list, then: .number)),
         .init(
@@ -37,9 +39,10 @@ struct ListCommands {
             .each(.push, of: .list, [.reversed, .ifPresent], then: .number)),
         .init("lrange", arity: 4, .readsOnly, .list, keys: .one, keyed: range(.range, then: .values)),
         .init("lrem", arity: 4, .writes, .list, keys: .one, keyed: numbered(.removeEqual, then: .number)),
-        .init(
-            "lset", arity: 4, [.writes, .needsMemory], .list, keys: .one,
-            keyed: numbered(.assign, then: .okayIfPresent)),
+        LateRefusal.specification(
+            "lset", arity: 4, [.writes, .needsMemory], .list, of: .list,
+            keyed: numbered(.assign, then: .okayIfPresent)
+        ) { $0.writeError(CommandError.noSuchKey.message) },
         .init("ltrim", arity: 4, .writes, .list, keys: .one, keyed: range(.trim, then: .okay)),
         .init("rpop", arity: -2, [.writes, .isFast], .list, keys: .one, keyed: pop(fromEnd: true)),
         .init(

@@ -9,25 +9,37 @@ struct ListMove: Sendable {
     let fromEnd: Bool
     let toEnd: Bool
 
-    /// Moves an element, or waits for one until `end`.
+    /// Moves an element, or waits for one until `end`; a waiter goes on waiting while the key holds no list.
     func attempt(until end: WallTime?, isFirst: Bool) -> CommandOutcome {
-        let blocking = Blocking(on: [source], until: end, isNullArray: false) { _ in
+        let blocking = Blocking(for: Awaited(keys: [source], kind: .list), until: end, isNullArray: false) {
+            _ in
             attempt(until: end, isFirst: false)
         }
-        return .rehearse(rehearsal(orElse: blocking, toleratesWrongKind: !isFirst))
+        // The primary that is asked so tells a waiting node of the next change.
+        return .proceed([
+            .update(EntryUpdate(key: source, CollectionOperation(.count, of: .list)), concern: .one)
+        ]) {
+            answers, _ throws(CommandError) in
+            let isWrongKind = answers[0].update.collection?.status == .wrongKind
+            guard isFirst || !isWrongKind, try answers[0].collection.hadElements else {
+                return .block(blocking)
+            }
+            return .rehearse(rehearsal(orElse: blocking))
+        }
     }
 
-    /// Without an element the reply is null, unless the command is `blocking`; a waiter goes on waiting while the key holds no list.
-    func rehearsal(orElse blocking: Blocking?, toleratesWrongKind: Bool = false) -> Rehearsal {
+    /// Without an element the reply is null, unless the command is `blocking`.
+    func rehearsal(orElse blocking: Blocking?) -> Rehearsal {
         var rehearsal = Rehearsal(of: [source, target]) { workspace, client throws(CommandError) in
-            let popped = try workspace.require(
-                client.operate(.pop(1, of: .list, fromEnd: fromEnd), on: source))
-            if toleratesWrongKind, popped.update.collection?.status == .wrongKind { return }
-            guard let element = try popped.collection.copiedItems.first else {
+            let look = CollectionOperation(.range, of: .list, fromEnd ? .reversed : [])
+            let found = try workspace.require(client.operate(look, on: source))
+            guard let element = try found.collection.copiedItems.first else {
                 return blocking == nil ? client.reply.writeNull() : ()
             }
+            // Pushed first, so that a list that is rotated is never empty, and keeps its expiry.
             let push = CollectionOperation(.push, of: .list, toEnd ? [] : .reversed).appending(element)
             _ = try workspace.operate(push, on: target, for: client)
+            _ = try workspace.operate(.pop(1, of: .list, fromEnd: fromEnd), on: source, for: client)
             client.reply.writeBulk(element)
         }
         rehearsal.withoutReply = blocking

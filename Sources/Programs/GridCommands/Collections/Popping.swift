@@ -69,7 +69,9 @@ struct Popping: Sendable {
             var waiter = self
             waiter.hasWaited = true
             return .block(
-                Blocking(on: keys, until: end, isNullArray: true) { [waiter] in waiter.attempt(0, &$0) })
+                Blocking(for: Awaited(keys: keys, kind: kind), until: end, isNullArray: true) { [waiter] in
+                    waiter.attempt(0, &$0)
+                })
         }
         return .proceed([client.operate(.pop(count ?? 1, of: kind, fromEnd: fromEnd), on: keys[index])]) {
             answers, client throws(CommandError) in

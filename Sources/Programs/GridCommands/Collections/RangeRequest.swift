@@ -69,7 +69,8 @@ struct RangeRequest {
         let text = request.bytes(at: index)
         let kind: CollectionOperation.Bound = text.first == UInt8(ascii: "(") ? .exclusive : .inclusive
         guard measure == .member else {
-            guard let number = request.decimal(at: index, skipping: kind == .exclusive ? 1 : 0) else {
+            let start = kind == .exclusive ? 1 : 0
+            guard let number = text.count == start ? 0 : request.decimal(at: index, skipping: start) else {
                 throw CommandError("ERR min or max is not a float")
             }
             let bytes = Score(number).bytes

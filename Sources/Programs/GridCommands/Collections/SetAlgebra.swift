@@ -60,6 +60,18 @@ struct SetAlgebra: Sendable {
         }
     }
 
+    /// Redis tells a key of the wrong type before a bad option.
+    func refuse(with error: CommandError, _ client: ClientState) -> CommandOutcome {
+        .proceed(keys.map { client.operate(CollectionOperation(.count, of: .set), on: $0) }) {
+            answers, _ throws(CommandError) in
+            let sortedSet = Int64(CollectionKind.sortedSet.rawValue)
+            let isWrong = answers.contains {
+                $0.update.collection.map { $0.status == .wrongKind && $0.number != sortedSet } == true
+            }
+            throw isWrong ? .wrongType : error
+        }
+    }
+
     func store(in target: [UInt8]) -> CommandOutcome {
         .rehearse(
             Rehearsal(of: keys + [target]) { workspace, client throws(CommandError) in

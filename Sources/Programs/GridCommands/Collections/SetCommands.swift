@@ -19,7 +19,7 @@ struct SetCommands {
         .init("spop", arity: -2, [.writes, .isFast], .set, keys: .one, pop),
         .init("srandmember", arity: -2, .readsOnly, .set, keys: .one, draw),
         .keyed("srem", -3, [.writes, .isFast], .set, .each(.remove, of: .set, then: .number)),
-        .init("sscan", arity: -3, .readsOnly, .set, keys: .one, keyed: scan),
+        LateRefusal.scan("sscan", .set, of: .set),
         .init("sunion", arity: -2, .readsOnly, .set, keys: .all, combine(.union)),
         .init("sunionstore", arity: -3, [.writes, .needsMemory], .set, keys: .all, store(.union)),
     ]
@@ -56,7 +56,7 @@ struct SetCommands {
                 func operate(_ code: CollectionOperation.Code, on key: [UInt8]) throws(CommandError)
                     -> CollectionResult
                 {
-                    let options: CollectionOperation.Options = code == .get ? .countsOnly : []
+                    let options: CollectionOperation.Options = code == .get ? .countsOnly : .ifAbsent
                     return try workspace.operate(
                         CollectionOperation(code, of: .set, options).appending(member), on: key, for: client)
                 }
@@ -84,11 +84,5 @@ struct SetCommands {
         -> CommandOutcome
     {
         try .draw(request, of: .set, &client)
-    }
-
-    private static func scan(_ request: RESPRequest, _ client: borrowing ClientState) throws(CommandError)
-        -> KeyedCommand
-    {
-        .operate(try .scan(request, of: .set), client, then: .page)
     }
 }

@@ -55,7 +55,7 @@ struct SortedSetCommands {
             "zrevrangebyscore", arity: -4, .readsOnly, .sortedSet, keys: .one,
             keyed: range(by: .score, isReversed: true)),
         .init("zrevrank", arity: -3, [.readsOnly, .isFast], .sortedSet, keys: .one, keyed: rank(.reversed)),
-        .init("zscan", arity: -3, .readsOnly, .sortedSet, keys: .one, keyed: scan),
+        LateRefusal.scan("zscan", .sortedSet, of: .sortedSet),
         .keyed(
             "zscore", 3, [.readsOnly, .isFast], .sortedSet, .each(.get, of: .sortedSet, then: .firstScore)),
         .init("zunion", arity: -3, ofSeveral, .sortedSet, keys: .counted(at: 1), combine(.union)),
@@ -153,8 +153,9 @@ struct SortedSetCommands {
 
     private static func rank(_ options: CollectionOperation.Options) -> KeyedHandler {
         { request, client throws(CommandError) in
-            guard request.count <= 4 else { throw .wrongArgumentCount(of: request.text(at: 0).lowercased()) }
-            guard request.count == 3 || request.isKeyword("WITHSCORE", at: 3) else { throw .syntax }
+            guard request.count == 3 || request.count == 4 && request.isKeyword("WITHSCORE", at: 3) else {
+                throw .wrongArgumentCount(of: request.text(at: 0).lowercased())
+            }
             let operation = CollectionOperation(.rank, of: .sortedSet, options, items: request)
             return .operate(operation, client, then: request.count == 3 ? .rank : .rankWithScore)
         }
@@ -176,43 +177,53 @@ struct SortedSetCommands {
         try .draw(request, of: .sortedSet, &client)
     }
 
-    private static func scan(_ request: RESPRequest, _ client: borrowing ClientState) throws(CommandError)
-        -> KeyedCommand
-    {
-        .operate(try .scan(request, of: .sortedSet), client, then: .scoredPage)
-    }
-
     // MARK: Several keys
 
     /// `[target] count key … [WEIGHTS weight …] [AGGREGATE SUM | MIN | MAX] [WITHSCORES]`.
     private static func combine(_ rule: SetAlgebra.Rule, stores: Bool = false) -> CommandHandler {
         { request, client throws(CommandError) in
-            var (algebra, index) = try Self.algebra(rule, request, countAt: stores ? 2 : 1)
-            var reply = CollectionReply.values
-            while index < request.count {
-                let keyCount = algebra.weights.count
-                if rule != .difference, request.isKeyword("WEIGHTS", at: index),
-                    index + keyCount < request.count
-                {
-                    algebra.weights = (index + 1...index + keyCount).compactMap { request.decimal(at: $0) }
-                    guard algebra.weights.count == keyCount else {
-                        throw CommandError("ERR weight value is not a float")
-                    }
-                    index += keyCount
-                } else if rule != .difference, request.isKeyword("AGGREGATE", at: index),
-                    index + 1 < request.count
-                {
-                    index += 1
-                    algebra.aggregate = try aggregate(request, at: index)
-                } else if !stores, request.isKeyword("WITHSCORES", at: index) {
-                    reply = .scoredPairs
-                } else {
-                    throw .syntax
-                }
-                index += 1
+            let start = stores ? 2 : 1
+            var algebra = try Self.algebra(rule, request, countAt: start)
+            do throws(CommandError) {
+                let reply = try readOptions(
+                    request, from: start + 1 + algebra.weights.count, of: rule, stores: stores, into: &algebra
+                )
+                return stores ? algebra.store(in: request.bytes(at: 1)) : algebra.reply(as: reply, to: client)
+            } catch {
+                return algebra.refuse(with: error, client)
             }
-            return stores ? algebra.store(in: request.bytes(at: 1)) : algebra.reply(as: reply, to: client)
         }
+    }
+
+    private static func readOptions(
+        _ request: RESPRequest, from start: Int, of rule: SetAlgebra.Rule, stores: Bool,
+        into algebra: inout SetAlgebra
+    ) throws(CommandError) -> CollectionReply {
+        var index = start
+        var reply = CollectionReply.values
+        while index < request.count {
+            let keyCount = algebra.weights.count
+            if rule != .difference, request.isKeyword("WEIGHTS", at: index),
+                index + keyCount < request.count
+            {
+                algebra.weights = (index + 1...index + keyCount).compactMap { request.decimal(at: $0) }
+                guard algebra.weights.count == keyCount else {
+                    throw CommandError("ERR weight value is not a float")
+                }
+                index += keyCount
+            } else if rule != .difference, request.isKeyword("AGGREGATE", at: index),
+                index + 1 < request.count
+            {
+                index += 1
+                algebra.aggregate = try aggregate(request, at: index)
+            } else if !stores, request.isKeyword("WITHSCORES", at: index) {
+                reply = .scoredPairs
+            } else {
+                throw .syntax
+            }
+            index += 1
+        }
+        return reply
     }
 
     private static func aggregate(_ request: RESPRequest, at index: Int) throws(CommandError)
@@ -227,15 +238,16 @@ struct SortedSetCommands {
     private static func countCommon(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
         -> CommandOutcome
     {
-        let (start, index) = try Self.algebra(.intersection, request, countAt: 1)
-        var algebra = start
-        try algebra.readLimit(request, from: index)
+        var algebra = try Self.algebra(.intersection, request, countAt: 1)
+        do throws(CommandError) { try algebra.readLimit(request, from: 2 + algebra.weights.count) } catch {
+            return algebra.refuse(with: error, client)
+        }
         return algebra.reply(as: .number, to: client)
     }
 
-    /// Reads the keys, and returns where the options begin.
+    /// Reads the keys.
     private static func algebra(_ rule: SetAlgebra.Rule, _ request: RESPRequest, countAt index: Int)
-        throws(CommandError) -> (SetAlgebra, Int)
+        throws(CommandError) -> SetAlgebra
     {
         let count = try request.number(at: index)
         guard count > 0 else {
@@ -244,6 +256,6 @@ struct SortedSetCommands {
         }
         guard count < request.count - index else { throw .syntax }
         let end = index + 1 + Int(count)
-        return (SetAlgebra(rule, of: .sortedSet, keys: (index + 1..<end).map(request.bytes(at:))), end)
+        return SetAlgebra(rule, of: .sortedSet, keys: (index + 1..<end).map(request.bytes(at:)))
     }
 }

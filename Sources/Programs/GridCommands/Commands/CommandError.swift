@@ -17,6 +17,8 @@ package struct CommandError: Error, Hashable, Sendable {
 
     static var notAnInteger: CommandError { CommandError("ERR value is not an integer or out of range") }
 
+    static var invalidCursor: CommandError { CommandError("ERR invalid cursor") }
+
     static var notADecimal: CommandError { CommandError("ERR value is not a valid float") }
 
     static var infiniteSum: CommandError { CommandError("ERR increment would produce NaN or Infinity") }

@@ -106,7 +106,7 @@ extension CommandTable {
         .init("incrby", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, keyed: incrementBy),
         .init(
             "incrbyfloat", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one,
-            keyed: incrementByDecimal
+            keyed: incrementByDecimal, refuseDecimal
         ),
         .init("setrange", arity: 4, [.writes, .needsMemory], .string, keys: .one, keyed: overwriteRange),
         .init("substr", arity: 4, .readsOnly, .string, keys: .one, keyed: getRange),

@@ -129,6 +129,14 @@ package struct CommandTable: Sendable {
         place.number == 0 ? nil : rows[Int(place.number) - 1].name
     }
 
+    func mayFeedBlockedClients(at place: CommandPlace) -> Bool {
+        guard place.number > 0 else { return false }
+        let command = rows[Int(place.number) - 1]
+        guard command.topics.isDisjoint(with: [.scripting, .transaction]) else { return true }
+        return command.flags.contains(.writes)
+            && (!command.topics.isDisjoint(with: [.list, .sortedSet]) || command.keys == .two)
+    }
+
     /// The command or subcommand that `request` asks for, whatever its arguments.
     func specification(of request: RESPRequest) -> CommandSpecification? {
         guard let command = command(named: request.span(at: 0)) else { return nil }

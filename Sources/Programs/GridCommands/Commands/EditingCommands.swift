@@ -30,12 +30,19 @@ extension CommandTable {
     /// `INCRBYFLOAT key difference`: sums are exact, where Redis rounds binary fractions.
     static func incrementByDecimal(
         _ request: RESPRequest, _ client: borrowing ClientState
-    ) throws(CommandError) -> KeyedCommand {
-        guard let difference = DecimalNumber(request.span(at: 2)) else {
-            let word = request.text(at: 2).lowercased().trimmingPrefix { "+-".contains($0) }
-            throw word == "inf" || word == "infinity" ? .infiniteSum : .notADecimal
+    ) -> KeyedCommand? {
+        DecimalNumber(request.span(at: 2)).map { edit(client, .addDecimal($0)) }
+    }
+
+    /// `INCRBYFLOAT` with an increment that is not finite, or no number; Redis tells what is wrong with the value first.
+    static func refuseDecimal(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
+        let isInfinite = request.decimal(at: 2)?.isInfinite == true
+        return .proceed([client.read(request.bytes(at: 1))]) { answers, _ throws(CommandError) in
+            guard let entry = answers[0].entry else { throw isInfinite ? .infiniteSum : .notADecimal }
+            let value = entry.value
+            throw entry.kind != nil
+                ? .wrongType : isInfinite && DecimalNumber(value.span) != nil ? .infiniteSum : .notADecimal
         }
-        return edit(client, .addDecimal(difference))
     }
 
     static func append(_ request: RESPRequest, _ client: borrowing ClientState) -> KeyedCommand {

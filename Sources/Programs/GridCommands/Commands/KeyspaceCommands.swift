@@ -80,7 +80,7 @@ extension CommandTable {
     ) throws(CommandError) -> CommandOutcome {
         let number = UInt64(request.text(at: 1))
         let cursor = number.flatMap { KeyCursor(rawValue: $0) }
-        guard cursor != nil || number == 0 else { throw CommandError("ERR invalid cursor") }
+        guard cursor != nil || number == 0 else { throw .invalidCursor }
         var count = standardScanCount
         var pattern = client.keySpace.everyKey
         var type: String?

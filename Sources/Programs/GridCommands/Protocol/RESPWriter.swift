@@ -1,3 +1,4 @@
+private import CGridLua
 private import GridCollections
 
 /// The version of the protocol that a connection speaks.
@@ -267,7 +268,11 @@ package struct RESPWriter: Sendable {
         if let integer = Int64(exactly: number), integer.magnitude < 100_000_000_000_000_000 {
             return "\(integer)"
         }
-        return "\(number)"
+        return unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 32) { room in
+            // It writes at most so many bytes, and says how many.
+            let count = unsafe cgrid_spell_number(number, room.baseAddress, room.count)
+            return unsafe String(decoding: room.prefix(count), as: UTF8.self)
+        }
     }
 
     private mutating func writeHeader(_ marker: Unicode.Scalar, _ number: Int64) {

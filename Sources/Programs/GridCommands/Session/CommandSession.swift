@@ -18,7 +18,7 @@ package import GridStore
 ///         case .resubscribe(let changes): …
 ///         case .track(let keys): …
 ///         case .monitor: …
-///         case .block(let keys, let end): send(session.takeOutput()), wait, session.resume(at: now)
+///         case .block(let awaited, let end): send(session.takeOutput()), wait, session.resume(at: now)
 ///         case .postpone(let end): send(session.takeOutput()), wait, go on
 ///         case .survey(let survey): …; session.resume(with: result)
 ///         case .administer(let request): …; session.resume(with: answer)
@@ -128,6 +128,9 @@ package struct CommandSession: ~Copyable {
 
     /// Whether the command in progress has been blocked, and has yet to end.
     package var isBlocking: Bool { blockCount > 0 && isWithinCommand }
+
+    /// Whether the latest command may have given blocked clients an element.
+    package var mayHaveFed: Bool { table.mayFeedBlockedClients(at: client.latestCommand) }
 
     /// Whether the command in progress is blocked for the first time.
     package var hasJustBlocked: Bool { blockCount == 1 }
@@ -381,7 +384,7 @@ package struct CommandSession: ~Copyable {
             }
             phase = .blocked(blocking)
             blockCount += 1
-            return .block(keys: blocking.keys, until: blocking.end)
+            return .block(blocking.awaited, until: blocking.end)
         case .survey(let survey, let reply):
             phase = .awaitingSurvey(reply)
             return .survey(survey)
@@ -432,7 +435,7 @@ package struct CommandSession: ~Copyable {
 
     /// Tries a blocked command again, or ends it: when its time is over, or with an `interruption` by another client.
     ///
-    /// - Precondition: ``next(at:)`` returned ``SessionStep/block(keys:until:)``.
+    /// - Precondition: ``next(at:)`` returned ``SessionStep/block(_:until:)``.
     package mutating func resume(at now: WallTime, after interruption: Interruption? = nil) {
         guard case .blocked(let blocking) = phase else { preconditionFailure("no command is blocked") }
         (phase, client.now) = (.ready, now)

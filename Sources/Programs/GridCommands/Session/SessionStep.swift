@@ -24,7 +24,7 @@ package enum SessionStep: Hashable, Sendable {
     /// Carry out this request, which only the server can, and resume with the answer.
     case administer(AdministrativeRequest)
     /// Send what was written; resume when one of these keys may have changed, and at this time at the latest.
-    case block(keys: [[UInt8]], until: WallTime?)
+    case block(Awaited, until: WallTime?)
     /// Send what was written; come back at this time, or when somebody has ended the pause.
     case postpone(until: WallTime)
     /// Send what was written; come back when the client has read it. Backpressure against clients that only write.

@@ -12,7 +12,9 @@ extension Administration {
     static var advertisedEvictionPolicy: String { "volatile-lru" }
 
     /// What `CONFIG GET` tells: settings that clients and exporters look at, under the names that Redis gives them.
-    var settings: [ServerSetting] { (fixedSettings + limits + observations).sorted { $0.name < $1.name } }
+    var settings: [ServerSetting] {
+        (fixedSettings + limits + observations + encodings.settings).sorted { $0.name < $1.name }
+    }
 
     /// The one setting that holds for the whole cluster, because a listener hears of events at every node.
     private static let keyEventsName = "notify-keyspace-events"

@@ -25,6 +25,8 @@ final class Administration: Sendable {
     let startedAt = SystemClock().monotonic
     /// After how long a client is cut off that asks nothing and listens to nothing; 0 for never.
     let idleTimeoutInSeconds = Locked(0)
+    let lines = WaitingLines()
+    let encodings = EncodingSettings()
     let percentiles = Locked(Percentile.standard)
     private let baseline = StatisticsBaseline()
     private let pace = ServerPace(since: SystemClock().monotonic)
@@ -193,7 +195,7 @@ final class Administration: Sendable {
             uptime: clock.monotonic.elapsed(since: startedAt), process: .current,
             server: server, rates: rates, channelCount: channels.channels(matching: nil).count,
             patternCount: channels.patternCount, tracking: trackedKeys.statistics,
-            scriptCount: facilities.scripts.count, store: store,
+            scriptCount: facilities.scripts.count, blockedClientCount: lines.count, store: store,
             keySpaces: KeySpace.all.map(node.replica.store.usage),
             expiringCounts: KeySpace.all.map(KeyCensus(of: node.replica.store).expiringCount),
             memoryLimitInBytes: node.replica.store.memoryLimitInBytes,

@@ -1,9 +1,10 @@
+import GridCommands
 import GridDeterminism
 import GridDriver
 import GridNode
 import GridRuntime
 
-/// Wakes a client whose command is blocked, whenever one of its keys may have changed and when its time is over.
+/// Wakes a client whose command is blocked, when its turn in the ``WaitingLines`` has come and when its time is over.
 ///
 /// Confined to the thread of its loop.
 final class KeyVigil: @unchecked Sendable {
@@ -16,32 +17,34 @@ final class KeyVigil: @unchecked Sendable {
     private(set) var isAsleep = false
     /// A key may have changed between the attempt that failed and the beginning of the vigil, too.
     private var hasNews = true
-    private var isCounted = false
     private var waits: [KeyWaits.Wait] = []
     private var wake: (() -> Void)?
+    private let id: Int64
     private let replica: Replica
+    private let lines: WaitingLines
     private let timer: LoopTimer
-    private let counters: ServerCounters
 
     init(
-        over keys: [[UInt8]], of replica: Replica, on loop: EventLoop, counters: ServerCounters,
+        of id: Int64, for awaited: Awaited, in administration: Administration, on loop: EventLoop,
         wake: @escaping () -> Void
     ) {
-        self.replica = replica
-        self.counters = counters
+        self.id = id
         self.wake = wake
+        replica = administration.node.replica
+        lines = administration.lines
         timer = LoopTimer(on: loop)
         timer.onFire = { [unowned self] in hear() }
-        waits = keys.map { key in
-            replica.waits.add(for: key, tags: []) { [self] _ in loop.submit { self.hear() } }
+        waits = awaited.each.map { [lines] line in
+            replica.waits.add(for: line.keys[0], tags: []) { _ in lines.stir(id, in: line) }
         }
+        lines.join(id, for: awaited) { [self] in loop.submit { self.hear() } }
     }
 
     /// Returns `false`, and does not sleep, if the command has to try again at once.
     func sleep(until end: WallTime?) -> Bool {
         guard !exchange(&hasNews, with: false) else { return false }
         isAsleep = true
-        if !exchange(&isCounted, with: true) { counters.countBlockedClients(1) }
+        lines.rest(id)
         let rest = end.map { $0.elapsed(since: replica.wall) } ?? Self.longestSleep
         timer.arm(at: SystemClock().monotonic + max(.milliseconds(1), min(rest, Self.longestSleep)))
         return true
@@ -49,15 +52,13 @@ final class KeyVigil: @unchecked Sendable {
 
     func end() {
         for wait in exchange(&waits, with: []) { replica.waits.remove(wait) }
-        if exchange(&isCounted, with: false) { counters.countBlockedClients(-1) }
-        isAsleep = false
-        (wake, timer.onFire) = (nil, nil)
+        lines.leave(id)
+        (isAsleep, wake, timer.onFire) = (false, nil, nil)
         timer.close()
     }
 
     private func hear() {
-        guard isAsleep else { return hasNews = true }
-        isAsleep = false
+        guard exchange(&isAsleep, with: false) else { return hasNews = true }
         timer.disarm()
         wake?()
     }

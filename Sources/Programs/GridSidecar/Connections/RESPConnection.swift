@@ -211,7 +211,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
                 isMonitoring = true
                 feeds.monitor()
             case .administer(let request): administer(request)
-            case .block(let keys, let end): block(on: keys, until: end)
+            case .block(let awaited, let end): block(for: awaited, until: end)
             case .postpone(let end):
                 roster.resumeAll(after: min(end.elapsed(since: now), Self.maximumPause))
                 needsNothing = true
@@ -225,7 +225,9 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         if tracking != nil, !session.isWithinCommand { pushInvalidations() }
         isAdvancing = false
         guard !endsAfterReply else { return end() }
-        if !session.gathersOutput { deliverOutput() }
+        if !session.gathersOutput, !administration.lines.isStirring || !awaitsBlockedClients() {
+            deliverOutput()
+        }
         adjustReading()
         countCommands()
     }
@@ -309,16 +311,26 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         tracking?.note(request, answer, under: session.tracking)
     }
 
-    private func block(on keys: [[UInt8]], until end: WallTime?) {
+    private func block(for awaited: Awaited, until end: WallTime?) {
         if session.hasJustBlocked { vigil.take()?.end() }
         let vigil =
             vigil
-            ?? KeyVigil(over: keys, of: replica, on: plane.loop, counters: counters) { [self] in
+            ?? KeyVigil(of: id, for: awaited, in: administration, on: plane.loop) { [self] in
                 session.resume(at: replica.wall)
                 advance()
+                // A client that has replies to read first holds up nobody else.
+                if isAwaitingDrain { administration.lines.rest(id) }
             }
         self.vigil = vigil
         if !vigil.sleep(until: end) { session.resume(at: replica.wall) }
+    }
+
+    /// Holds the replies back until those whom the latest command has woken are served; returns whether it does.
+    private func awaitsBlockedClients() -> Bool {
+        guard vigil == nil, !session.isWithinCommand, session.mayHaveFed else { return false }
+        return administration.lines.whenAtRest { [self, loop = plane.loop] in
+            loop.submit { if !self.isClosed, !self.isAdvancing { self.deliverOutput() } }
+        }
     }
 
     /// Ends a command that is blocked; returns whether there was one.

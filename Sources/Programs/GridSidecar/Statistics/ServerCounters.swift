@@ -5,8 +5,6 @@ private import Synchronization
 package struct ServerStatistics: Hashable, Sendable {
     /// Clients that are connected.
     package var connectedClientCount = 0
-    /// Clients whose command waits for a list or a sorted set.
-    package var blockedClientCount = 0
     /// Clients that were ever accepted.
     package var acceptedClientCount: UInt64 = 0
     /// Clients that were turned away, because too many were connected.
@@ -25,7 +23,6 @@ package struct ServerStatistics: Hashable, Sendable {
 final class ServerCounters: Sendable {
     private let maximum: Atomic<Int>
     private let connected = Atomic<Int>(0)
-    private let blocked = Atomic<Int>(0)
     private let accepted = Atomic<UInt64>(0)
     /// Clients that are being turned away.
     private let turnedAway = Atomic<Int>(0)
@@ -40,8 +37,6 @@ final class ServerCounters: Sendable {
         get { maximum.load(ordering: .relaxed) }
         set { maximum.store(newValue, ordering: .relaxed) }
     }
-
-    func countBlockedClients(_ change: Int) { blocked.wrappingAdd(change, ordering: .relaxed) }
 
     /// Counts a client in, unless as many as permitted are connected.
     ///
@@ -85,7 +80,6 @@ final class ServerCounters: Sendable {
 
     var statistics: ServerStatistics {
         var statistics = ServerStatistics()
-        statistics.blockedClientCount = blocked.load(ordering: .relaxed)
         statistics.connectedClientCount = connected.load(ordering: .relaxed)
         statistics.acceptedClientCount = accepted.load(ordering: .relaxed)
         statistics.rejectedClientCount = rejected.load(ordering: .relaxed)

@@ -86,7 +86,7 @@ struct ServerReport {
         [
             ("connected_clients", snapshot.server.connectedClientCount),
             ("maxclients", snapshot.maximumClientCount),
-            ("blocked_clients", snapshot.server.blockedClientCount),
+            ("blocked_clients", snapshot.blockedClientCount),
             ("tracking_clients", snapshot.tracking.clientCount),
         ]
     }

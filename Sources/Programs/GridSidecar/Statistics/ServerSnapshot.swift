@@ -26,6 +26,7 @@ struct ServerSnapshot: Sendable {
     var patternCount = 0
     var tracking = TrackingStatistics()
     var scriptCount = 0
+    var blockedClientCount = 0
     var store: StoreStatistics
     /// By their numbers.
     var keySpaces: [KeySpaceUsage] = []
