@@ -65,7 +65,9 @@ extension World {
         case .overloaded: marks.reach(.overloadAnswered)
         case .outdated: marks.reach(.outdatedAnswered)
         case .stalenessUnproven: marks.reach(.stalenessUnproven)
-        case .invalidKey, .valueTooLarge, .clockTooFarAhead, .shuttingDown, .notReady, .needsUpgrade: break
+        case .invalidKey, .valueTooLarge, .clockTooFarAhead, .shuttingDown, .notReady, .needsUpgrade,
+            .notAString:
+            break
         }
     }
 

@@ -200,6 +200,7 @@ extension OperationFailure {
         case .shuttingDown: "shutting down"
         case .notReady: "not ready"
         case .needsUpgrade: "needs upgrade"
+        case .notAString: "not a string"
         }
     }
 }
