@@ -97,6 +97,8 @@ extension Violation.Rule {
             0
         // Only scenarios with loaders have these.
         case .singleFlight, .overtakenLoad, .changes: 0
+        // Only scenarios with collections have these.
+        case .collectionOrder, .collectionMerge, .collectionTraffic, .transfers, .locks: 0
         }
     }
 }

@@ -49,6 +49,11 @@ package struct Violation: Hashable, Sendable {
         case singleFlight = "one caller at a time loads a key"
         case overtakenLoad = "no value from before an acknowledged invalidation is served"
         case changes = "a watcher is told of every change, in order, or of a gap"
+        case collectionOrder = "the replies about a collection are those of one order of its changes"
+        case collectionMerge = "the latest change of each member of a collection wins"
+        case collectionTraffic = "a change of a large collection is sent without the collection"
+        case transfers = "transfers between keys of different primaries keep their sum"
+        case locks = "a coordinator that has ended blocks no key for longer than the write timeout"
     }
 
     package let rule: Rule

@@ -29,6 +29,8 @@ final class ModelChecker {
     private var models: [KeyModel]
     private let freshness: KeyEvent.Freshness
     private var tick = 0
+    /// What further clients judge once the cluster has come to rest.
+    var finalChecks: [(World) -> Void] = []
 
     /// `keys`: those of all clients, by number.
     init(_ scenario: Scenario, keys: [[UInt8]]) {

@@ -3,6 +3,8 @@ import GridDeterminism
 /// The ways between members: which are open, and how they behave.
 struct Network {
     var conditions: NetworkConditions
+    /// Sees all bytes that arrive on connections.
+    var tap: (([UInt8]) -> Void)?
     /// Every connection that has not ended on both sides.
     private(set) var connections: [Connection] = []
     private let memberCount: Int

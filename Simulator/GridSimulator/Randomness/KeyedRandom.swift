@@ -34,6 +34,7 @@ package struct KeyedRandom: Sendable {
         case token
         case sequence
         case loading
+        case collections
     }
 
     package let seed: UInt64

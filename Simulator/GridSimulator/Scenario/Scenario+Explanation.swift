@@ -16,6 +16,7 @@ extension Scenario {
             ("Clients", workload.accountLines(until: workload.end ?? duration)),
             ("Sequences", workload.sequences?.accountLines ?? []),
             ("Loaders", workload.loaders?.accountLines ?? []),
+            ("Collections", workload.collections?.accountLines ?? []),
             ("Timeline", timelineLines),
             ("Expectations", expectations.sentences),
         ].filter { !$0.1.isEmpty }

@@ -84,6 +84,11 @@ extension Workload {
             "Further clients that load values under leases, delete them, invalidate their tags and watch their changes."
         ),
         Field(
+            optionalMap: "collections", \.collections, CollectionWorkload.fields,
+            standard: CollectionWorkload(),
+            "Further clients that use hashes, sets, sorted sets and lists, and transfer between keys of different primaries."
+        ),
+        Field(
             "trace", \.trace, .trace,
             "File of recorded requests to replay instead; the path is relative to the working directory."),
         Field(

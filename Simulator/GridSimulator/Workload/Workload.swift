@@ -44,6 +44,8 @@ package struct Workload: Hashable, Sendable {
     package var sequences: Sequences?
     /// Further clients, which load values under leases, invalidate them and watch them.
     package var loaders: Loaders?
+    /// Further clients, which use collections and transfer between keys of different primaries.
+    package var collections: CollectionWorkload?
     /// Requests that were recorded, in place of those that the seed chooses.
     package var trace: RequestTrace?
     /// Which requests are issued; `nil` for all.

@@ -163,6 +163,7 @@ extension World {
             switch item {
             case .bytes(let bytes):
                 recorder?.arrived(byteCount: bytes.count, on: connection, stream: index, at: now)
+                network.tap?(bytes)
                 // A byte counts as sent when it is received, as if there were no buffers on the way.
                 let writer = connection[side.other]
                 if let life = writer.life, let link = writer.link {

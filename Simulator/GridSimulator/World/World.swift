@@ -127,6 +127,7 @@ package final class World {
         let end = now + Self.longestExtension
         while !inspector.hasFailed, !inspector.repairs.isJudged, now < end { advance(to: now + .seconds(1)) }
         inspector.settled(in: self)
+        for check in model.finalChecks where !inspector.hasFailed { check(self) }
     }
 
     private func prepare() {
@@ -142,6 +143,7 @@ package final class World {
         for client in clients { scheduleNextRequest(of: client) }
         sequences.start(in: self)
         scenario.workload.loaders?.start(in: self)
+        scenario.workload.collections?.start(in: self)
         queue.schedule(.observe, at: now + Self.observationInterval)
     }
 

@@ -11,8 +11,9 @@ extension ProgramDescription {
             "Runs the production cluster code in virtual time, injects faults and checks invariants. The same "
                 + "scenario and seed always produce the same run.",
             "SCENARIO is a YAML or JSON file, the name of a shipped scenario, 'random' (the seed chooses the "
-                + "cluster, network, workload and faults), 'brief' (a short random scenario for comparing digests) "
-                + "or 'loading' (a random scenario with loaders, tags and watchers).",
+                + "cluster, network, workload and faults), 'brief' (a short random scenario for comparing digests), "
+                + "'loading' (a random scenario with loaders, tags and watchers) or 'collections' (one with "
+                + "collections and transfers).",
         ]
         program.commands = CommandName.allCases.map(\.description)
         program.options = [
@@ -35,7 +36,7 @@ extension CommandName {
             described(
                 .scenario(), [.seed, .configuration, .key] + CommandOption.ofOutput,
                 "Run one seed of a scenario and print a summary. SCENARIO is a YAML or JSON file, the name of a "
-                    + "shipped scenario (see 'gridsim list'), 'random', 'brief' or 'loading'.")
+                    + "shipped scenario (see 'gridsim list'), 'random', 'brief', 'loading' or 'collections'.")
         case .swarm:
             described(
                 .scenario(isRequired: false), CommandOption.ofSeeds + [.collect, .junit],
@@ -113,7 +114,9 @@ extension CommandOperand {
 
     fileprivate static func scenario(isRequired: Bool = true) -> CommandOperand {
         let names =
-            ShippedScenario.all.map(\.name) + [Scenario.randomName, Scenario.briefName, Scenario.loadingName]
+            ShippedScenario.all.map(\.name) + [
+                Scenario.randomName, Scenario.briefName, Scenario.loadingName, Scenario.collectionsName,
+            ]
         return CommandOperand(
             placeholder: "SCENARIO", isRequired: isRequired, completion: Completion.file.adding(names))
     }

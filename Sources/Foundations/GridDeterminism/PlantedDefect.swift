@@ -54,6 +54,14 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case hastyInvalidation = "hasty-invalidation"
     /// Watchers are not told that an owner has gone or is silent.
     case silentGap = "silent-gap"
+    /// A join of two collections keeps only the newer one.
+    case newerSideOnly = "newer-side-only"
+    /// Every change of a large collection sends all of it.
+    case wholeCollection = "whole-collection"
+    /// A change of a single key takes no notice of locks.
+    case ignoredLock = "ignored-lock"
+    /// A lock lasts until it is released.
+    case endlessLock = "endless-lock"
 
     #if GRID_PLANTED_DEFECTS
         /// The defect of this task and its children.

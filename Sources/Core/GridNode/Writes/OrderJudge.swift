@@ -47,7 +47,7 @@ struct OrderJudge: Sendable {
 
     init(replica: Replica, writeTimeout: Duration = DataPlaneConfiguration().writeTimeout) {
         self.replica = replica
-        lockTime = writeTimeout * 2 / 3
+        lockTime = PlantedDefect.endlessLock.isPlanted ? .seconds(3_600) : writeTimeout * 2 / 3
     }
 
     /// Decides an order if this node is sure of its copy, or has just polled the witnesses.
@@ -141,6 +141,7 @@ struct OrderJudge: Sendable {
             return .refused(.again)
         }
         if !replica.locks.isEmpty, order.decision.isUpdate || order.decision.isTransaction,
+            order.decision.isTransaction || !PlantedDefect.ignoredLock.isPlanted,
             replica.locks.holdsAny(
                 of: order.decision.keys, against: order.decision.locking?.holder ?? 0, at: now.instant)
         {

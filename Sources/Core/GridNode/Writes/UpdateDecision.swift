@@ -77,7 +77,7 @@ package struct UpdateDecision {
                     .collection(
                         CollectionResult(.wrongKind, number: Int64(live.collectionKind?.rawValue ?? 0))))
             }
-            delta = .ofCollection(since: live.version)
+            if !PlantedDefect.wholeCollection.isPlanted { delta = .ofCollection(since: live.version) }
         }
         return .operate(CollectionChange(version: rule.isRead ? nil : stamp(), expiry: expiry))
     }

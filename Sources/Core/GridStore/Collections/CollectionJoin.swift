@@ -27,6 +27,7 @@ struct CollectionJoin {
     var needsOlderElements: Bool {
         older.collectionKind == newer.collectionKind && newer.collectionKind?.mergesElements == true
             && older.expiry.map { $0 > newer.version.timestamp.wall } ?? true
+            && !PlantedDefect.newerSideOnly.isPlanted
     }
 
     /// Merges an older state whose elements do not matter.

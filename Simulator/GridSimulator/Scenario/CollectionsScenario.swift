@@ -1,0 +1,53 @@
+import GridConfiguration
+import GridDeterminism
+
+/// A random scenario whose clients use collections and make transfers, in the cluster of a ``HealthyScenario``.
+///
+/// Half of them get random faults after a few healthy seconds.
+extension Scenario {
+    /// The name by which a person asks for such a scenario.
+    package static let collectionsName = "collections"
+
+    /// The one that `seed` chooses; see ``random(seed:hasLimits:)``.
+    package static func collections(seed: UInt64, hasLimits: Bool = true) -> Scenario {
+        let random = KeyedRandom(seed: seed)
+        var chance = random.stream(.collections)
+        let hasFaults = chance.next(below: 2) == 0
+        // Little can be said of a merge where memory is full.
+        let mayFillMemory = hasLimits && (!hasFaults || chance.next(below: 4) == 0)
+        var scenario = HealthyScenario(random.stream(.scenario), hasLimits: mayFillMemory).scenario
+        scenario.name = collectionsName
+        scenario.summary = "Collections and transfers in a cluster chosen by the seed."
+        scenario.duration = .seconds(22)
+        scenario.workload.sequences = nil
+        // The other clients are there to fill the memory.
+        scenario.workload.operationsPerSecond = scenario.workload.isCacheAside ? 150 : 20
+        if scenario.workload.isCacheAside { scenario.workload.clientCount = scenario.nodeCount }
+        var workload = CollectionWorkload()
+        workload.clientCount = 2 + chance.next(below: 7)
+        workload.keyCount = [3, 12, 48][chance.next(below: 3)]
+        workload.transferClientCount = 2 + chance.next(below: 3)
+        workload.accountCount = 2 + chance.next(below: 6)
+        workload.pause = .milliseconds(10) * workload.clientCount
+        scenario.workload.collections = workload
+        if hasFaults { scenario.chooseFaults(&chance, random) }
+        return scenario
+    }
+
+    /// Replaces the joins and leaves by faults between the ninth and the twenty-first second.
+    private mutating func chooseFaults(_ chance: inout RandomStream, _ random: KeyedRandom) {
+        var faults = RandomFaults()
+        faults.interval = chance.duration(in: .seconds(2) ... .seconds(6))
+        faults.end = .seconds(12)
+        faults.kinds = [.partition] + RandomFaults.Kind.allCases.filter { _ in chance.next(below: 3) == 0 }
+        lateNodes = []
+        timeline = faults.timeline(of: self, random: random).map {
+            TimedFault(at: $0.at + .seconds(9), $0.fault)
+        }
+        // In the other half no later change covers up what a merge has lost.
+        if chance.next(below: 2) == 0 { workload.end = .seconds(14 + chance.next(below: 7)) }
+        duration = .seconds(30)
+        workload.end = workload.end ?? .seconds(23)
+        settleTime = .seconds(60)
+    }
+}
