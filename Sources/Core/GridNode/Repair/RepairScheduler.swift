@@ -224,7 +224,10 @@ struct RepairScheduler: Sendable {
         let (store, cutoff) = (replica.store, comparison.cutoff)
         let outcomes = comparison.slots.receive(
             answers, ownEvictedStamp: store.evictedStamp(in:),
-            ownVersions: { store.keyVersions(of: $0, asOf: cutoff, limit: Self.maximumVersionCount) })
+            ownVersions: { store.keyVersions(of: $0, asOf: cutoff, limit: Self.maximumVersionCount) },
+            // An owner merges the newer collection into its own; whoever gives the slot up has to send what is to be merged.
+            sendsOlder: { [replica] in replica.collections.isUsed && (replica.isLeaving || !replica.owns($0))
+            })
         for outcome in outcomes {
             let difference = outcome.difference
             if mayDiscard, difference.doubtful != .nothing, comparison.missed.contains(outcome.slot) {

@@ -9,11 +9,17 @@ package final class CollectionGate: Sendable {
     private let isClosed = Atomic(false)
     private let woken = Locked<[Outbox]>([])
     private let hasWoken = Atomic(false)
+    private let hasSeenUse = Atomic(false)
 
     package var isOpen: Bool { !isClosed.load(ordering: .relaxed) }
 
     /// Why collections and locks cannot be used now, if that is so.
     package var refusal: OperationFailure? { isOpen ? nil : .needsUpgrade(members: older.withLock { $0 }) }
+
+    /// Whether this node has met a collection.
+    var isUsed: Bool { hasSeenUse.load(ordering: .relaxed) }
+
+    func noteUse() { if !isUsed { hasSeenUse.store(true, ordering: .relaxed) } }
 
     /// These live members know neither.
     func note(olderMembers: [NodeID]) {

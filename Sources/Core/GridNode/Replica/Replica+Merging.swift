@@ -47,6 +47,7 @@ extension Replica {
         guard key.count > 0 else { return .refusedEntries }
         guard observe(metadata.version.timestamp, at: wall) else { return .clockTooFarAhead }
         let slot = slot ?? KeySlot(of: key)
+        if _slowPath(metadata.isCollection) { collections.noteUse() }
         do throws(StoreError) {
             let outcome = try store.merge(
                 stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,

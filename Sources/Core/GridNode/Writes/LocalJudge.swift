@@ -193,6 +193,7 @@ package struct LocalJudge: Sendable {
         let (store, wall, isRead, head) = (
             replica.store, decision.wall, decision.rule.isRead, OperationHead(operand)
         )
+        replica.collections.noteUse()
         var isMade = false
         do throws(StoreError) {
             let report = try CollectionEntries(of: store).update(

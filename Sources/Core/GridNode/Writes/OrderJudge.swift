@@ -231,6 +231,7 @@ struct OrderJudge: Sendable {
         _ transaction: SlotTransaction, at wall: WallTime, maximumAnswerByteCount: Int,
         if isPermitted: Permission = { _ in true }
     ) -> Ruling? {
+        if Decision.transaction(transaction).needsCollections { replica.collections.noteUse() }
         var course = TransactionCourse(
             transaction, watching: replica.watchedAbsences, at: wall,
             maximumValueByteCount: store.configuration.maximumValueByteCount,

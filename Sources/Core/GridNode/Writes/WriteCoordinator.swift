@@ -78,7 +78,10 @@ struct WriteCoordinator: ~Copyable {
         let ownership = replica.ownership
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
         try check(order.decision, under: ownership)
-        if let refusal = replica.collections.refusal, order.decision.needsCollections { throw refusal }
+        if order.decision.needsCollections {
+            if let refusal = replica.collections.refusal { throw refusal }
+            replica.collections.noteUse()
+        }
         guard case .update(let update) = order.decision, update.isBlind, update.labelling == .none,
             isImmediate(order, ownership, over: rpc, at: now)
         else {

@@ -103,9 +103,12 @@ package struct ReplicaComparison: Sendable {
 
     /// Takes the answers to the latest questions, in their order; returns the slots that are done.
     ///
-    /// Answers that do not fit the questions are worth nothing: the slots are done without a difference.
+    /// Answers that do not fit the questions are worth nothing: the slots are done without a difference. `sendsOlder` tells of
+    /// which slots the other owner also gets the versions that are older than its own.
     package mutating func receive(
-        _ answers: [SlotAnswer], ownEvictedStamp: (KeySlot) -> UInt64, ownVersions: (KeySlot) -> [KeyVersion]?
+        _ answers: [SlotAnswer], ownEvictedStamp: (KeySlot) -> UInt64,
+        ownVersions: (KeySlot) -> [KeyVersion]?,
+        sendsOlder: (KeySlot) -> Bool = { _ in false }
     ) -> [Outcome] {
         var answered: [SlotComparison] = []
         swap(&answered, &asked)
@@ -114,6 +117,7 @@ package struct ReplicaComparison: Sendable {
         for (index, comparison) in answered.enumerated() {
             var comparison = comparison
             let slot = comparison.slot
+            comparison.sendsOlder = sendsOlder(slot)
             let difference =
                 answers.count == answered.count
                 ? comparison.receive(

@@ -38,6 +38,8 @@ package struct SlotComparison: Sendable {
     package let isHandOver: Bool
     /// That something later was evicted is not believed; as a packed stamp.
     private let greatestEvictedStamp: UInt64
+    /// Whether versions are sent of which the other one holds a newer one, because collections merge with what is older.
+    var sendsOlder = false
     private var stage: Stage
     private var askedSymbolCount = 0
     /// What this node holds, once it had to be listed.
@@ -157,7 +159,9 @@ package struct SlotComparison: Sendable {
     ) -> SlotDifference {
         var difference = SlotDifference(
             toSend: SlotSelection(
-                Self.news(in: mine, to: theirs, floor: min(evictedStamp, greatestEvictedStamp))),
+                Self.news(
+                    in: mine, to: theirs, floor: min(evictedStamp, greatestEvictedStamp),
+                    withOlder: sendsOlder)),
             toRequest: SlotSelection(Self.news(in: theirs, to: mine, floor: ownEvictedStamp)))
         let held = mine.map(\.keyHash).sorted()
         difference.doubtful = SlotSelection(
@@ -166,8 +170,9 @@ package struct SlotComparison: Sendable {
     }
 
     /// The versions that the holder of `known` wants: newer ones of the same keys, and other keys above `floor`.
-    private static func news(in versions: [KeyVersion], to known: [KeyVersion], floor: UInt64) -> [KeyVersion]
-    {
+    private static func news(
+        in versions: [KeyVersion], to known: [KeyVersion], floor: UInt64, withOlder: Bool = false
+    ) -> [KeyVersion] {
         let byKey = known.sorted { ($0.keyHash, $0) < ($1.keyHash, $1) }
         return versions.filter { version in
             var range = byKey.indices
@@ -179,7 +184,7 @@ package struct SlotComparison: Sendable {
             guard range.lowerBound < byKey.count, byKey[range.lowerBound].keyHash == version.keyHash else {
                 return version.timestamp > floor
             }
-            return byKey[range.lowerBound] < version
+            return withOlder || byKey[range.lowerBound] < version
         }
     }
 }
