@@ -55,8 +55,12 @@ struct Departure: Sendable {
 
     /// Returns what is to be done now; `nil` when that is to wait until ``nextLookAt``.
     ///
-    /// `answeredBy`: until when overdue requests of users may still be under way.
-    mutating func nextStep(sendingThrough outboxes: [Outbox], answeredBy: Instant = .zero, at now: Instant)
+    /// `answeredBy`: until when overdue requests of users may still be under way. `closeLocks` is called when only locks keep the
+    /// node from resigning, and tells whether they are all released.
+    mutating func nextStep(
+        sendingThrough outboxes: [Outbox], answeredBy: Instant = .zero, at now: Instant,
+        closeLocks: () -> Bool = { true }
+    )
         -> Step?
     {
         looksAt = min(now + Self.interval, patienceEndsAt)
@@ -76,6 +80,7 @@ struct Departure: Sendable {
                 undelivered(of: outboxes).isEmpty && answeredBy <= now
                 || now + Self.answerTime >= patienceEndsAt
             guard !mayWait || since + Self.answerTime <= now && isHandedOver else { return nil }
+            guard !mayWait || closeLocks() || now + Self.answerTime >= patienceEndsAt else { return nil }
             phase = .resigned(since: now)
             return .resign
         case .resigned(let since):

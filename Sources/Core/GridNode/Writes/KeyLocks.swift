@@ -25,8 +25,8 @@ package final class KeyLocks: Sendable {
     private static var patience: Duration { .milliseconds(10) }
 
     private let locks = FilteredTable<Lock>()
-    /// Makes taking several locks one step.
-    private let turn = Locked(())
+    /// Whether the node is about to resign; it also makes taking several locks one step.
+    private let isClosed = Locked(false)
     private let origin: OriginTag
     private let holderCount = Atomic<UInt32>(0)
 
@@ -62,7 +62,10 @@ package final class KeyLocks: Sendable {
         at now: Instant
     ) -> Bool {
         let hashes = keys.map { HotCache.hash(of: $0.span) }
-        return turn.withLock { _ in
+        return isClosed.withLock { isClosed in
+            guard !isClosed || locks.values.contains(where: { $0.holder == holder && now < $0.end }) else {
+                return false
+            }
             for case let lock? in hashes.map({ locks[$0] }) where lock.holder != holder || lock.end <= now {
                 if now < lock.end || now < lock.claim.end && lock.claim.since < start { return false }
             }
@@ -73,6 +76,14 @@ package final class KeyLocks: Sendable {
                 }
             }
             return true
+        }
+    }
+
+    /// Admits no further holders, and returns whether the last one is done: locks do not move to the next primary.
+    func close(at now: Instant) -> Bool {
+        isClosed.withLock { isClosed in
+            isClosed = true
+            return locks.values.allSatisfy { $0.end <= now }
         }
     }
 

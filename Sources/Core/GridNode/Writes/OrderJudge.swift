@@ -57,6 +57,7 @@ struct OrderJudge: Sendable {
         guard case .transaction(let transaction) = order.decision, let locking = transaction.locking else {
             return try judgeUnlessLocked(order, after: findings, at: now)
         }
+        guard !primacy.hasResigned else { return .refused(.notPrimary) }
         let (locks, keys) = (replica.locks, transaction.keys + locking.keys)
         var verdict = Verdict.made(
             Ruling(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
