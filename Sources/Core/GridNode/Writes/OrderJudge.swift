@@ -47,7 +47,7 @@ struct OrderJudge: Sendable {
 
     init(replica: Replica, writeTimeout: Duration = DataPlaneConfiguration().writeTimeout) {
         self.replica = replica
-        lockTime = writeTimeout * 2 / 3
+        lockTime = PlantedDefect.endlessLock.isPlanted ? .seconds(3_600) : writeTimeout * 2 / 3
     }
 
     /// Decides an order if this node is sure of its copy, or has just polled the witnesses.
@@ -57,6 +57,7 @@ struct OrderJudge: Sendable {
         guard case .transaction(let transaction) = order.decision, let locking = transaction.locking else {
             return try judgeUnlessLocked(order, after: findings, at: now)
         }
+        guard !primacy.hasResigned else { return .refused(.notPrimary) }
         let (locks, keys) = (replica.locks, transaction.keys + locking.keys)
         var verdict = Verdict.made(
             Ruling(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
@@ -141,6 +142,7 @@ struct OrderJudge: Sendable {
             return .refused(.again)
         }
         if !replica.locks.isEmpty, order.decision.isUpdate || order.decision.isTransaction,
+            order.decision.isTransaction || !PlantedDefect.ignoredLock.isPlanted,
             replica.locks.holdsAny(
                 of: order.decision.keys, against: order.decision.locking?.holder ?? 0, at: now.instant)
         {
@@ -230,6 +232,7 @@ struct OrderJudge: Sendable {
         _ transaction: SlotTransaction, at wall: WallTime, maximumAnswerByteCount: Int,
         if isPermitted: Permission = { _ in true }
     ) -> Ruling? {
+        if Decision.transaction(transaction).needsCollections { replica.collections.noteUse() }
         var course = TransactionCourse(
             transaction, watching: replica.watchedAbsences, at: wall,
             maximumValueByteCount: store.configuration.maximumValueByteCount,
