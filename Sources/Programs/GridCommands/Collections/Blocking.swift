@@ -1,5 +1,5 @@
 import GridDeterminism
-package import GridStore
+import GridStore
 
 /// What a blocked command waits for: an element under one of these keys.
 package struct Awaited: Hashable, Sendable {

@@ -271,7 +271,7 @@ package struct RESPWriter: Sendable {
         return unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 32) { room in
             // It writes at most so many bytes, and says how many.
             let count = unsafe cgrid_spell_number(number, room.baseAddress, room.count)
-            return unsafe String(decoding: room.prefix(count), as: UTF8.self)
+            return unsafe String(decoding: room.prefix(Int(count)), as: UTF8.self)
         }
     }
 
