@@ -303,7 +303,7 @@ def check(options: argparse.Namespace) -> list[str]:
         try:
             with (
                 sandbox.network(NAMES) as network,
-                Cluster(2, SMALL_MEMORY if name == "full" else ()) as cluster,
+                Cluster(2, ["--insecure", *(SMALL_MEMORY if name == "full" else ())]) as cluster,
             ):
                 stage = Stage(cluster, network, options.binaries.resolve(), options.operations)
                 for member in NAMES[:4]:

@@ -88,9 +88,12 @@ package final class KeyLocks: Sendable {
     }
 
     /// Somebody who began at `start` has found one of the keys locked.
+    ///
+    /// It claims nothing above the lowest locked slot: the holder of that may be waiting for a higher one.
     func noteWaiter(for keys: [[UInt8]], since start: Instant, at now: Instant) {
         guard start + Self.patience <= now else { return }
-        for key in keys {
+        let obstacle = keys.filter { holdsAny(of: [$0], at: now) }.map { KeySlot(of: $0.span) }.min()
+        for key in keys where obstacle.map({ KeySlot(of: key.span) <= $0 }) ?? true {
             locks.update(HotCache.hash(of: key.span)) { lock in
                 var claimed = lock ?? Lock()
                 if claimed.claim.end <= now || start <= claimed.claim.since {

@@ -93,9 +93,18 @@ struct SetAlgebra: Sendable {
     private func combine(_ answers: [CacheAnswer]) throws(CommandError) -> Members {
         var (members, places) = (Members(), [[UInt8]: (index: Int, count: Int)]())
         let step = answers.count / keys.count
-        for number in keys.indices {
-            for (member, given) in try Self.members(in: answers[number * step..<(number + 1) * step]) {
-                let score = (given * weights[number]).zeroIfUndefined
+        var sources = try keys.indices.map { number throws(CommandError) in
+            (
+                members: try Self.members(in: answers[number * step..<(number + 1) * step]),
+                weight: weights[number]
+            )
+        }
+        // Sums depend on the order, and Redis begins with the smallest key.
+        if rule != .difference { sources.sort { $0.members.count < $1.members.count } }
+        for (number, source) in sources.enumerated() {
+            for (member, given) in source.members {
+                let product = given * source.weight
+                let score = number == 0 || rule == .union ? product.zeroIfUndefined : product
                 guard let place = places[member] else {
                     guard number == 0 || rule == .union else { continue }
                     places[member] = (members.count, 1)
@@ -118,8 +127,8 @@ struct SetAlgebra: Sendable {
     private func merged(_ left: Double, _ right: Double) -> Double {
         switch aggregate {
         case .sum: (left + right).zeroIfUndefined
-        case .minimum: min(left, right)
-        case .maximum: max(left, right)
+        case .minimum: right < left ? right : left
+        case .maximum: right > left ? right : left
         }
     }
 
