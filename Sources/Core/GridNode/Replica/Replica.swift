@@ -119,6 +119,7 @@ package final class Replica: Sendable {
         // Before it takes part, a node does not know what time it is for others.
         let wall = ownership.localIndex == nil ? now.wall : followClock(at: now)
         locks.expire(at: now.instant)
+        primacy.covered.expire(at: now.instant)
         store.awaitOffers(!slots.isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed))
         let result = store.sweep(budget: budget, at: wall)
         if result.didCompleteRound {

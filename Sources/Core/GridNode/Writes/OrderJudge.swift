@@ -44,9 +44,11 @@ struct OrderJudge: Sendable {
 
     /// How long a lock lasts: so much shorter than the write timeout that a change which waits for it still succeeds.
     private let lockTime: Duration
+    private let writeTimeout: Duration
 
     init(replica: Replica, writeTimeout: Duration = DataPlaneConfiguration().writeTimeout) {
         self.replica = replica
+        self.writeTimeout = writeTimeout
         lockTime = PlantedDefect.endlessLock.isPlanted ? .seconds(3_600) : writeTimeout * 2 / 3
     }
 
@@ -94,6 +96,7 @@ struct OrderJudge: Sendable {
         var obstacle = obstacle(to: order, after: findings, lacksEntry: false, at: now)
         if obstacle == nil, mayHaveBeenMade(order) { obstacle = .refused(.inDoubt) }
         if let obstacle { return obstacle }
+        if findings != nil, order.decision.isUpdate { noteCovered(order.decision.keys, at: now) }
         let order = copy order
         func isPermitted(lacksEntry: Bool) -> Bool {
             obstacle = self.obstacle(to: order, after: findings, lacksEntry: lacksEntry, at: now)
@@ -166,10 +169,20 @@ struct OrderJudge: Sendable {
         let known = replica.ownership.table.members.map(\.id) + replica.completeness.absentees
         let hasLeft = !known.contains { OriginTag(of: $0) == doubt.suspect }
         return order.decision.keys.contains { key in
-            guard let held = store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version else {
-                return false
+            let held = store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version
+            return [held, primacy.covered.version(ofKey: key.span)].contains { version in
+                version.map { (hasLeft || $0.origin == doubt.suspect) && $0.timestamp > doubt.since } ?? false
             }
-            return (hasLeft || held.origin == doubt.suspect) && held.timestamp > doubt.since
+        }
+    }
+
+    /// The keys are about to be changed; what another member has just written may be the first attempt of an order that is yet to come.
+    private func noteCovered(_ keys: [[UInt8]], at now: Moment) {
+        for key in keys {
+            guard let held = store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version,
+                held.origin != replica.origin, now.wall < held.timestamp.wall + writeTimeout * 2
+            else { continue }
+            primacy.covered.note(held, ofKey: key.span, until: now.instant + writeTimeout)
         }
     }
 

@@ -21,6 +21,7 @@ final class Primacy: Sendable {
     }
 
     let confirmed = AtomicSlotSet()
+    let covered = CoveredVersions()
 
     private let state = Locked(State())
 
