@@ -37,6 +37,11 @@ struct Relay {
         ownership.localIndex != nil && !(isAgreed && ownership.owns(slot))
     }
 
+    /// Whether the sender is an owner that knows all others, and so sends them what it holds.
+    func comesFromOwner(of slot: KeySlot) -> Bool {
+        isAgreed && senderIndex.map { ownership.table.owns($0, slot) } == true
+    }
+
     /// Whether the sender is no owner, and holds the entry all the same: it passes on what another member has stamped.
     func comesFromLeftover(_ version: Version, in slot: KeySlot) -> Bool {
         guard version.origin != senderOrigin, let senderIndex else { return false }

@@ -58,10 +58,11 @@ struct ReplicationReceiver: ~Copyable {
                 // The next change of the key has to reach that copy, too.
                 replica.primacy.doubt(slot, at: replica.clock.latest)
             }
-            let isRelayed = relay.isNeeded(for: slot)
+            var isRelayed = relay.isNeeded(for: slot)
             if isRelayed, metadata.isCollection, CollectionExtent.isPatch(stored) {
-                receipt = .lacksBase
-                return
+                // A patch cannot be passed on. One from an owner only keeps the copy of a former owner current.
+                guard relay.comesFromOwner(of: slot) else { return receipt = .lacksBase }
+                isRelayed = false
             }
             let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
             let outcome = replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)

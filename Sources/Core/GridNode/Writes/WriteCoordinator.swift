@@ -300,8 +300,11 @@ struct WriteCoordinator: ~Copyable {
         for made in ruling.writes {
             for holder in findings?.holders ?? [] where holder.key == made.key {
                 guard let outbox = findings?.ownership.outboxes[Int(holder.node)] else { continue }
+                let delta = made.write.delta?.isOfCollection == true ? made.write.delta : nil
                 rpc.effects.wake(
-                    outbox, after: outbox.enqueue(made.key, in: made.write.slot, version: made.write.version))
+                    outbox,
+                    after: outbox.enqueue(
+                        made.key, in: made.write.slot, version: made.write.version, delta: delta))
             }
             if made.write.needsConfirmation(for: order.concern) {
                 unconfirmed.append(made)
