@@ -217,3 +217,15 @@ runs:
   - scenario: Simulator/regressions/random-195584.json
     seed: 195584
     cause: an owner forgot an expired write of a node that had started apart, before a former owner had offered its older copy
+  - scenario: Simulator/regressions/collections-12.json
+    seed: 12
+    cause: a node that owned a slot only during a partition dropped its older copy of a collection unmerged
+  - scenario: Simulator/regressions/collections-127.json
+    seed: 127
+    cause: both owners of one side of a partition dropped their older copies of a collection unmerged
+  - scenario: Simulator/regressions/collections-19.json
+    seed: 19
+    cause: a primary that left took its locks with it, and an audit saw half of a transfer
+  - scenario: Simulator/regressions/collections-27.json
+    seed: 27
+    cause: a stand-in repeated a push, because another change had covered the version of the first attempt

@@ -17,6 +17,7 @@ struct CollectionMerge {
 
     private(set) var verdicts: [Verdict] = []
     private let key: CollectionKey
+    private let hasHadFault: Bool
     private let calls: [CollectionCall]
     /// The acknowledged changes that no crash can have taken, the latest first.
     private let durable: [(call: CollectionCall, stamp: HybridTimestamp)]
@@ -24,6 +25,7 @@ struct CollectionMerge {
     init(_ index: Int, of history: CollectionHistory, in world: World) {
         let (watch, key, horizon) = (history.watch, history.keys[index], world.inspector.horizon(world))
         self.key = key
+        hasHadFault = world.model.windows.hasHadFault
         calls = history.calls[index].filter { $0.version != nil || $0.isInDoubt }
         durable = calls.compactMap { call in
             call.version.flatMap {
@@ -73,6 +75,10 @@ struct CollectionMerge {
             call.mayFollow(latest?.stamp ?? .zero)
                 && [.puts(value), .puts(nil)].contains(effect(of: call, on: member))
         }
+        // A side of a partition that expires leaves neither its elements nor its removals, and the other side's stay.
+        if !isExplained, hasHadFault, let latest, mayExpire(after: latest.call) {
+            return Verdict(.collectionMerge, .excused)
+        }
         let finding = "member \(member) is there with \(value) after \(latest?.call.account ?? "no call")"
         return Verdict(.collectionMerge, finding: isExplained ? nil : finding)
     }
@@ -82,10 +88,9 @@ struct CollectionMerge {
         let added = durable.first { if case .puts = effect(of: $0.call, on: member) { true } else { false } }
         guard let (addition, stamp) = added else { return Verdict(.collectionMerge, finding: nil) }
         let isTaken = calls.contains { call in
-            if case .expire(let time?) = call.action { return time >= addition.span.earliestWall }
-            return call.mayFollow(stamp) && [.removes, .mayRemove].contains(effect(of: call, on: member))
+            call.mayFollow(stamp) && [.removes, .mayRemove].contains(effect(of: call, on: member))
         }
-        guard !isTaken else { return Verdict(.collectionMerge, finding: nil) }
+        guard !isTaken, !mayExpire(after: addition) else { return Verdict(.collectionMerge, finding: nil) }
         // Refilling an emptied collection forgets more than a page of removals, and with them older additions elsewhere.
         if key.size == .large, calls.contains(where: { $0.mayFollow(stamp) && mayRefill($0) }),
             calls.contains(where: { $0.mayFollow(stamp) && mayEmpty($0) })
@@ -93,6 +98,12 @@ struct CollectionMerge {
             return Verdict(.collectionMerge, .excused)
         }
         return Verdict(.collectionMerge, finding: "member \(member) is missing after \(addition.account)")
+    }
+
+    private func mayExpire(after change: CollectionCall) -> Bool {
+        calls.contains {
+            if case .expire(let time?) = $0.action { time >= change.span.earliestWall } else { false }
+        }
     }
 
     private func mayRefill(_ call: CollectionCall) -> Bool {

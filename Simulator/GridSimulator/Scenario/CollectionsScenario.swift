@@ -29,6 +29,10 @@ extension Scenario {
         workload.transferClientCount = 2 + chance.next(below: 3)
         workload.accountCount = 2 + chance.next(below: 6)
         workload.pause = .milliseconds(10) * workload.clientCount
+        // Under faults most of them wait for a timeout.
+        if hasFaults {
+            (workload.clientCount, workload.pause) = (workload.clientCount * 8, workload.pause * 8)
+        }
         scenario.workload.collections = workload
         if hasFaults { scenario.chooseFaults(&chance, random) }
         return scenario
@@ -44,10 +48,19 @@ extension Scenario {
         timeline = faults.timeline(of: self, random: random).map {
             TimedFault(at: $0.at + .seconds(9), $0.fault)
         }
-        // In the other half no later change covers up what a merge has lost.
-        if chance.next(below: 2) == 0 { workload.end = .seconds(14 + chance.next(below: 7)) }
+        let healing = chance.duration(in: .seconds(15) ... .seconds(21))
+        if chance.next(below: 2) == 0 {
+            // Long enough for both sides to place all slots on their own members.
+            let first = chance.next(below: nodeCount)
+            let side = (first...first + chance.next(below: nodeCount - 1)).map { $0 % nodeCount }
+            let split = Fault.partition([side, (0..<nodeCount).filter { !side.contains($0) }])
+            let others = chance.next(below: 2) == 0 ? timeline : []
+            timeline =
+                (others + [TimedFault(at: .seconds(9), split), TimedFault(at: healing, .heal)]).sortedByTime
+        }
+        // If the clients stop early, no later change covers up what a merge has lost.
+        workload.end = healing + .seconds(chance.next(below: 2) * 2)
         duration = .seconds(30)
-        workload.end = workload.end ?? .seconds(23)
         settleTime = .seconds(60)
     }
 }
