@@ -79,6 +79,7 @@ def main() -> list[str]:
     options = parser.parse_args()
     gridcached = [
         str(options.binaries / "gridcached"),
+        "--local-node-id=a",
         "--local-address",
         "127.0.0.1:0",
         "--http-bind-addr",

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
+from decimal import Decimal
 
 from resp import Argument, CheckError, Command
 
@@ -29,6 +30,10 @@ class DifferenceError(Exception):
     def __init__(self, command: Command, expected: object, actual: object) -> None:
         super().__init__(f"Redis: {str(expected)[:300]}\n    here:  {str(actual)[:300]}")
         self.command = command
+
+
+class RoundingError(Exception):
+    """Redis has rounded a sum that GridCache keeps exact, so their values differ from here on."""
 
 
 def _leaves(value: Value) -> list[bytes]:
@@ -113,8 +118,14 @@ class Comparison:
             left, right = int(expected.text), int(actual.text)
             if min(left, right) > 0 and abs(left - right) <= TOLERANCES[name]:
                 return
-        if expected != actual:
-            raise DifferenceError(command, expected, actual)
+        if expected == actual:
+            return
+        if name.endswith("INCRBYFLOAT") and expected.marker == actual.marker == "$":
+            rounded, exact = Decimal(expected.text.decode()), Decimal(actual.text.decode())
+            # Redis's long double has 64 significant bits.
+            if 0 < abs(rounded - exact) <= abs(exact) / 2**63:
+                raise RoundingError
+        raise DifferenceError(command, expected, actual)
 
     def _check_random(self, command: Command) -> Value:
         """Requires the reference's shape, and elements of the key: distinct unless the count is negative."""

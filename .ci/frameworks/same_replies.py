@@ -18,7 +18,7 @@ from resp import CheckError, Command
 import references
 from command_dice import CommandDice
 from command_forms import DUMPS
-from comparison import NOT_QUEUED, Comparison, DifferenceError
+from comparison import NOT_QUEUED, Comparison, DifferenceError, RoundingError
 from typed_replies import TypedClient
 
 TRANSACTION_SHARE = 0.04
@@ -74,13 +74,16 @@ def compare(title: str, ports: tuple[int, int], options: argparse.Namespace) -> 
                     comparison.check(["PEXPIRETIME", key])
                     if dump := DUMPS.get(comparison.check(["TYPE", key]).text.decode()):
                         comparison.check([dump[0], key, *dump[1:]])
+            except RoundingError:
+                counts["rounded"] += 1
             except DifferenceError as difference:
                 counts["differences"] += 1
                 finding = f"{title}, seed {seed}: {account(difference, comparison.history, dice.keys)}"
                 findings.setdefault(str(difference.command[0]), finding)
             counts["commands"] += len(comparison.history)
     print(
-        f"{title}: {counts['differences']} of {options.sequences} sequences differ;",
+        f"{title}: {counts['differences']} of {options.sequences} sequences differ,",
+        f"{counts['rounded']} end where Redis rounds a sum;",
         f"{counts['commands']} commands, {counts['errors']} of them answered with errors",
         flush=True,
     )
