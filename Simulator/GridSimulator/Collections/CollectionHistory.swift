@@ -23,7 +23,7 @@ final class CollectionHistory {
         }
         calls = keys.map { _ in [] }
         lists = keys.map { _ in [:] }
-        world.network.tap = meter.see
+        world.network.tap = { [meter, unowned world] in meter.see($0, in: world) }
     }
 
     /// Elements of a list that no other call has.
@@ -56,14 +56,13 @@ final class CollectionHistory {
             world.inspector.report(.service, finding, in: world)
         }
         if keys[key].size == .bulky {
-            meter.note(call, isFilling: index == 0)
+            meter.note(call, isFilling: index == 0, in: world)
         }
         return call.reply
     }
 
     /// Checks that all copies of a list under one version are equal: lists are never mixed.
     func look(in world: World) {
-        meter.look(in: world)
         for (index, key) in keys.enumerated() where key.kind == .list {
             for life in world.members.compactMap(\.life) {
                 guard let held = life.replica.store.metadata(forKey: key.bytes.span, in: key.slot),

@@ -9,21 +9,19 @@ final class CopyMeter {
     /// One change in so many may cost a whole copy for each owner.
     private static let changesPerCopy = 20
 
-    private var isCounting = false
     private var elementCount = 0
     private var changeCount = 0
     private var fillCount = 0
 
-    func look(in world: World) {
+    private func isCounting(in world: World) -> Bool {
         let windows = world.model.windows
-        isCounting =
-            !windows.hasHadFault && windows.reshapingUntil <= world.now
+        return !windows.hasHadFault && windows.reshapingUntil <= world.now
             && !world.inspector.lives.contains(where: \.hasLackedRoom)
     }
 
     /// Bytes arrive on a connection.
-    func see(_ bytes: [UInt8]) {
-        guard isCounting else { return }
+    func see(_ bytes: [UInt8], in world: World) {
+        guard isCounting(in: world) else { return }
         let padding = CollectionKey.ballastPadding[0]
         var run = 0
         for byte in bytes {
@@ -33,8 +31,12 @@ final class CopyMeter {
     }
 
     /// A call about a bulky collection has ended.
-    func note(_ call: CollectionCall, isFilling: Bool) {
-        if isFilling { fillCount += 1 } else if isCounting, call.version != nil { changeCount += 1 }
+    func note(_ call: CollectionCall, isFilling: Bool, in world: World) {
+        if isFilling {
+            fillCount += 1
+        } else if isCounting(in: world), call.version != nil {
+            changeCount += 1
+        }
     }
 
     func finding(in scenario: Scenario) -> String? {
