@@ -120,7 +120,7 @@ final class TransferClient {
         perform(requests, at: life, in: world) { self.rest(in: $1) }
     }
 
-    /// The outcome is `nil` when the process has ended. A transaction limits its own rounds.
+    /// Drives a transaction, which limits its own rounds; the outcome is `nil` when the process has ended.
     private func carryOut(
         _ transaction: CrossSlotTransaction, at life: MemberLife, in world: World,
         _ completion: @escaping (CrossSlotTransaction.Outcome?, World) -> Void
