@@ -69,7 +69,7 @@ final class SessionClient {
                     _ = session.resume(with: completed.answer, for: Int(completed.operation.rawValue))
                 }
             case .perform, .performAll, .survey, .resubscribe, .track, .monitor, .administer, .postpone,
-                .deliverOutput, .close, .abort:
+                .block, .deliverOutput, .close, .abort:
                 throw CommandProblem(message: "a request took the slow path")
             }
         }

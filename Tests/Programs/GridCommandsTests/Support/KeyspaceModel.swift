@@ -2,6 +2,7 @@ import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridReplication
+import GridStore
 import GridVersioning
 
 /// What a cache of one node does with requests, in the simplest possible way: a sorted array.
@@ -166,6 +167,9 @@ extension ValueEdit {
         case .overwrite(let bytes, let offset):
             guard !bytes.isEmpty else { return (nil, .number(Int64(byteCount))) }
             return Self.put(bytes, at: offset, of: value, maximumByteCount)
+        case .operate:
+            // The model holds only strings.
+            return (nil, value == nil ? .collection(CollectionResult()) : .wrongKind)
         }
     }
 
