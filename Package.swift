@@ -353,8 +353,8 @@ let testing: [Target] = [
     tests(
         "Programs", "GridCommands",
         [
-            "GridCollections", "GridCommands", "GridDeterminism", "GridIdentity", "GridNode", "GridPlacement",
-            "GridReplication", "GridStore", "GridVersioning",
+            "GridCollections", "GridCommands", "GridDeterminism", "GridIdentity", "GridLink", "GridNode",
+            "GridPlacement", "GridReplication", "GridStore", "GridVersioning",
         ]),
     tests(
         "Programs", "GridSidecar",
@@ -381,14 +381,14 @@ let testing: [Target] = [
     tests(
         "Programs", "gridctl",
         [
-            "GridCommandLine", "GridDeterminism", "GridDocument", "GridIdentity", "GridTLS", "GridYAML",
-            "gridctl",
+            "GridCommandLine", "GridDeterminism", "GridDocument", "GridIdentity", "GridSnapshot", "GridStore",
+            "GridTLS", "GridVersioning", "GridYAML", "gridctl",
         ]),
     .testTarget(
         name: "GridCacheTests",
         dependencies: [
             "GridCache", "GridCollections", "GridDriver", "GridIdentity", "GridLink", "GridNode",
-            "GridPlacement", "GridRuntime",
+            "GridPlacement", "GridReplication", "GridRuntime", "GridStore",
         ],
         path: "Tests/GridCacheTests", exclude: ["Fixtures"],
         swiftSettings: strict),

@@ -12,11 +12,17 @@ final class ClientHost {
     private var configuration = SessionConfiguration()
     /// The lines of a users file.
     private let users: String?
+    /// What decides the requests, unless their answers are made up.
+    private var plane: DataPlane?
 
-    init(_ dialect: ClientDialect, users: String? = nil) {
+    init(_ dialect: ClientDialect, users: String? = nil, keepsEntries: Bool = false) {
         tally = CommandTally(for: dialect)
         configuration.dialect = dialect
         self.users = users
+        guard keepsEntries else { return }
+        var effects = DataPlaneEffects()
+        plane = DataPlane(local: Founder.identity, replica: replica, configuration: DataPlaneConfiguration())
+        plane?.ownershipChanged(to: replica.ownership, at: Founder.now, into: &effects)
     }
 
     /// Has a session answer a client that sends `bytes` and nothing else, and forgets what it has stored.
@@ -29,10 +35,10 @@ final class ClientHost {
         // A directory remembers wrong passwords, so each client gets its own. The lines are valid.
         let facilities = ClientFacilities(
             users: users.flatMap { try? UserDirectory($0) },
-            replica: configuration.dialect == .memcached ? replica : nil)
+            replica: configuration.dialect == .memcached || plane != nil ? replica : nil)
         var session = CommandSession(
             connection: connection, configuration: configuration, facilities: facilities, tally: tally)
-        defer { if replica.store.liveEntryCount > 0 { replica.store.removeAll() } }
+        defer { if !replica.store.isEmpty { replica.store.removeAll() } }
         if session.receive(bytes, at: now, using: replica) { return session.takeOutput() }
         while true {
             switch session.next(at: now, using: replica) {
@@ -43,14 +49,27 @@ final class ClientHost {
             case .administer: session.resume(with: AdministrativeAnswer.done)
             case .resubscribe, .track, .monitor: break
             case .deliverOutput: _ = session.takeOutput()
-            case .postpone, .needsInput, .close, .abort: return session.takeOutput()
+            case .block, .postpone, .needsInput, .close, .abort: return session.takeOutput()
             }
+        }
+    }
+
+    private func answer(_ request: CacheRequest) -> CacheAnswer {
+        var effects = DataPlaneEffects()
+        switch plane?.begin(request, at: Founder.now, into: &effects) {
+        case nil: return inventAnswer(request)
+        case .answered(let answer): return answer
+        case .pending:
+            guard let answer = effects.completed.last?.answer else {
+                preconditionFailure("a node that is alone waits with \(request)")
+            }
+            return answer
         }
     }
 }
 
 /// Answers like a cache that holds an entry under every key whose first byte is odd, and makes every change.
-private func answer(_ request: CacheRequest) -> CacheAnswer {
+private func inventAnswer(_ request: CacheRequest) -> CacheAnswer {
     switch request {
     case .read(let key, _, _), .boundedRead(let key, _), .orderedRead(let key, _): find(key)
     case .update(let update, _): apply(update)
@@ -75,5 +94,6 @@ private func find(_ key: [UInt8]) -> CacheAnswer {
 private func apply(_ update: EntryUpdate) -> CacheAnswer {
     var result = UpdateResult(version: version)
     if update.reportsPrevious, case .found(let entry) = find(update.key) { result.previous = entry }
+    if update.rule.operates { result.edit = .collection(CollectionResult()) }
     return .updated(result)
 }

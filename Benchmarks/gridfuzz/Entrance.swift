@@ -19,10 +19,16 @@ enum Entrance: String, CaseIterable {
     case data
     /// Entries on their way into a store, compressed ones among them.
     case entries
+    /// An operation on a collection of each kind, small and large.
+    case operation
+    /// The flat form of a collection, or a patch, on its way into a store that holds the key.
+    case collection
     /// The manifest of a snapshot, and a block of its entries.
     case snapshot
     /// What clients of Redis ask, scripts among it.
     case redis
+    /// Commands on collections, which are made of the words that they know.
+    case commands
     /// The text of a script.
     case lua
     /// What clients of memcached ask.
@@ -57,6 +63,15 @@ enum Entrance: String, CaseIterable {
         case .entries:
             let store = ShardedStore(Founder.storeConfiguration)
             return { merge($0, into: store) }
+        case .operation:
+            let shelf = CollectionShelf()
+            return { shelf.operate($0) }
+        case .collection:
+            let shelf = CollectionShelf()
+            return { shelf.merge($0) }
+        case .commands:
+            let host = ClientHost(.redis, keepsEntries: true)
+            return { serveCollectionCommands($0, at: host) }
         case .snapshot:
             let store = ShardedStore(Founder.storeConfiguration)
             return { restore($0, into: store) }

@@ -1,4 +1,5 @@
 import Foundation
+import GridStore
 import Testing
 
 @testable import GridCache
@@ -54,6 +55,25 @@ final class SnapshotTests: Sendable {
         #expect(second.map(\.snapshots.restoredEntryCount).reduce(0, +) == 200)
         try await second[0].invalidate(tag: "t1")
         #expect(try await second[1].get(["key 1", "key 2"]) == [nil, Array("2".utf8)])
+        await stop(second)
+    }
+
+    @Test("Small and large collections are saved and restored", arguments: [3, 100])
+    func collections(count: Int) async throws {
+        let first = try await start()
+        var saved: [[[UInt8]]] = []
+        for kind in CollectionKind.allCases {
+            await first[0].fill(kind.typeName, as: kind, count: count)
+            saved.append(await first[0].items(of: kind.typeName, as: kind))
+        }
+        await stop(first)
+
+        let second = try await start()
+
+        #expect(second[0].snapshots.restoredEntryCount == 4 && saved.allSatisfy { $0.count >= count })
+        for (kind, items) in zip(CollectionKind.allCases, saved) {
+            #expect(await second[0].items(of: kind.typeName, as: kind) == items)
+        }
         await stop(second)
     }
 

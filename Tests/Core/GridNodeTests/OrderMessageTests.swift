@@ -46,6 +46,9 @@ struct OrderMessageTests {
                 SlotTransaction(
                     requiring: [.init(key: [9], version: nil, absentSince: version.timestamp)],
                     steps: [.read(key: [9])])),
+            .update(EntryUpdate(key: [1], CollectionOperation(.count, of: .set))),
+            .transaction(
+                SlotTransaction(steps: [.read(key: [9])], locking: .init(.commit, holder: 5, keys: [[9]]))),
         ])
     func order(decision: Decision) {
         let terms = OrderTerms(
@@ -80,7 +83,8 @@ struct OrderMessageTests {
         arguments: [Testimony.Primary.undisputed, .witness(isConfirmed: true), .other(identity(1).node)])
     func inquiry(primary: Testimony.Primary) {
         let inquiry = Inquiry(
-            key: [1], wantsEntry: true, known: Self.version, wantsWatermark: true, isOfStandIn: true)
+            key: [1], wantsEntry: true, known: Self.version, wantsWatermark: true, isOfStandIn: true,
+            isOfCommit: true)
         let testimony = Testimony(
             primary: primary, holdsKey: true, entry: Self.form, marks: [3], isSettled: true,
             leftovers: .elsewhere, watermark: Watermark.none)

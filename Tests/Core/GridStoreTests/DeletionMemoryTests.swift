@@ -108,4 +108,24 @@ struct DeletionMemoryTests {
 
         #expect(store.get(key, at: start) == bytes("v"))
     }
+
+    @Test("While offers are awaited, neither a tombstone nor an expired entry below the horizon is forgotten")
+    func awaitedOffers() throws {
+        let (store, expired, late) = (makeStore(), bytes("expired"), bytes("late"))
+        try store.delete(key, version(5))
+        try store.put(bytes("v"), expired, version(5), expiry: later(10))
+        store.awaitOffers(true)
+        store.forgetDeletions(upTo: stamp(50))
+
+        try store.merge(
+            bytes("v"), late, EntryMetadata(version: version(5), expiry: later(10)), at: later(99))
+        for _ in 0..<2 { _ = store.sweep(budget: .max, at: later(100)) }
+
+        for name in [key, expired, late] {
+            #expect(try store.put(bytes("older"), name, version(1), at: later(100)) == .superseded)
+        }
+        store.awaitOffers(false)
+        _ = store.sweep(budget: .max, at: later(100))
+        #expect(store.isEmpty)
+    }
 }

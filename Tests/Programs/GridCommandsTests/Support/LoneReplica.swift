@@ -7,11 +7,12 @@ import Testing
 @testable import GridNode
 
 /// What the sessions of a node share that is alone and owns all keys.
-func makeLoneReplica() throws -> Replica {
+func makeLoneReplica(maximumValueByteCount: Int = 1_024) throws -> Replica {
     let node = NodeID(name: "solo", epoch: 1)
     let address = try #require(NodeAddress(host: "10.0.0.1", port: 7_000))
     let store = StoreConfiguration(
-        shardCount: 1, memoryLimitInBytes: 16 << 20, maximumValueByteCount: 1_024, hashSeed: 7)
+        shardCount: 1, memoryLimitInBytes: 16 << 20, maximumValueByteCount: maximumValueByteCount, hashSeed: 7
+    )
     let replica = Replica(
         node: node, store: ShardedStore(store),
         clock: HybridLogicalClock(maximumOffset: .milliseconds(500)))

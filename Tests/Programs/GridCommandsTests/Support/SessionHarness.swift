@@ -15,6 +15,8 @@ final class SessionHarness {
     /// Where the session reads by itself what it finds there.
     var replica: Replica?
     var keyspace = KeyspaceModel()
+    /// What answers in place of the model.
+    var node: LoneNode?
     var now = SessionHarness.start
     /// Every request to the cache, in order.
     private(set) var requests: [CacheRequest] = []
@@ -35,6 +37,8 @@ final class SessionHarness {
     /// Whether what is dispatched waits for ``answerDispatched(at:)``.
     var holdsAnswers = false
     private(set) var dispatched: [(request: CacheRequest, ticket: Int)] = []
+    /// What the command that is blocked waits for.
+    private(set) var blocking: (keys: [[UInt8]], end: WallTime?)?
 
     init(
         configuration: SessionConfiguration = SessionConfiguration(),
@@ -94,6 +98,13 @@ final class SessionHarness {
         return String(decoding: run(), as: UTF8.self)
     }
 
+    /// Lets the command that is blocked look again; returns everything that the session answers.
+    func wake(after duration: Duration = .zero, by interruption: Interruption? = nil) -> String {
+        (now, blocking) = (now + duration, nil)
+        session.resume(at: now, after: interruption)
+        return String(decoding: run(), as: UTF8.self)
+    }
+
     private func run() -> [UInt8] {
         var output: [UInt8] = []
         while true {
@@ -111,7 +122,8 @@ final class SessionHarness {
             case .survey(let survey):
                 surveys.append(survey)
                 session.resume(
-                    with: surveyFailure.map { .failure($0) } ?? .success(keyspace.findings(survey, at: now)))
+                    with: surveyFailure.map { .failure($0) } ?? node?.findings(survey, at: now)
+                        ?? .success(keyspace.findings(survey, at: now)))
             case .resubscribe(let changes):
                 subscriptionChanges += changes
             case .track(let keys):
@@ -123,6 +135,9 @@ final class SessionHarness {
                 session.resume(with: answer(request))
             case .deliverOutput:
                 output += session.takeOutput()
+            case .block(let awaited, let end):
+                blocking = (awaited.keys, end)
+                return output + session.takeOutput()
             case .postpone, .needsInput:
                 return output + session.takeOutput()
             case .abort:
@@ -140,7 +155,7 @@ final class SessionHarness {
         if let failure = failures.first(where: { Array($0.key.utf8) == request.key })?.failure {
             return .failed(failure)
         }
-        return keyspace.answer(request, at: now)
+        return node?.answer(request, at: now) ?? keyspace.answer(request, at: now)
     }
 
     private func answer(_ request: AdministrativeRequest) -> AdministrativeAnswer {
@@ -157,7 +172,7 @@ final class SessionHarness {
         case .changeSettings, .resetStatistics, .resumeClients, .changeTracking: return .done
         case .listStatistics: return .settings([.init(name: "curr_items", value: "3")])
         case .listClients: return .text("")
-        case .endClients: return .count(0)
+        case .endClients, .unblockClient: return .count(0)
         case .describe(let sections):
             return .text("# \(sections.joined(separator: "+"))\r\n")
         case .listSettings(let patterns):

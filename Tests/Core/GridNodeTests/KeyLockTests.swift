@@ -1,0 +1,141 @@
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridVersioning
+import Testing
+
+@testable import GridNode
+
+@Suite("Locks on keys")
+struct KeyLockTests {
+    private let locks = KeyLocks(origin: OriginTag(rawValue: 2))
+    private let a = bytes("a")
+    private let b = bytes("b")
+
+    private func time(_ milliseconds: UInt64) -> Instant { Instant(nanoseconds: milliseconds * 1_000_000) }
+
+    /// Tries to lock keys for 100 milliseconds.
+    private func take(_ keys: [[UInt8]], for holder: UInt64, since start: UInt64? = nil, at now: UInt64)
+        -> Bool
+    {
+        locks.take(keys, for: holder, waitingSince: time(start ?? now), until: time(now + 100), at: time(now))
+    }
+
+    @Test("All keys are locked or none, and only the holder releases them")
+    func allOrNone() {
+        #expect(take([a], for: 1, at: 1) && take([a], for: 1, at: 2))
+        #expect(!take([b, a], for: 2, at: 3) && !locks.holdsAny(of: [b], at: time(3)))
+
+        locks.release([a], of: 2, at: time(4))
+        #expect(locks.holdsAll(of: [a], for: 1, at: time(4)))
+        locks.release([a], of: 1, at: time(5))
+        #expect(locks.isEmpty)
+    }
+
+    @Test("A lock times out, and is then forgotten")
+    func timeout() {
+        #expect(take([a, b], for: 1, at: 1) && !take([a], for: 2, at: 100))
+
+        #expect(!locks.holdsAll(of: [a, b], for: 1, at: time(101)) && take([a], for: 2, at: 101))
+        locks.expire(at: time(201))
+        #expect(locks.isEmpty)
+    }
+
+    @Test("The oldest waiter that has claimed a key goes first")
+    func claim() {
+        #expect(take([a], for: 1, at: 1))
+        for start in [5, 2, 7] as [UInt64] { locks.noteWaiter(for: [a], since: time(start), at: time(20)) }
+        locks.release([a], of: 1, at: time(21))
+
+        #expect(!take([a], for: 3, at: 22) && !take([a], for: 4, since: 5, at: 22))
+        #expect(take([a], for: 2, since: 2, at: 23))
+    }
+
+    @Test(
+        "A waiter claims nothing at first, and its claim ends unless it comes back",
+        arguments: [(19, 22), (2, 30)] as [(UInt64, UInt64)])
+    func noClaim(start: UInt64, now: UInt64) {
+        #expect(take([a], for: 1, at: 1))
+        locks.noteWaiter(for: [a], since: time(start), at: time(20))
+        locks.release([a], of: 1, at: time(21))
+
+        #expect(take([a], for: 3, at: now))
+    }
+}
+
+@Suite("Data planes: transactions over several primaries")
+struct CrossSlotTests {
+    private let cluster = PlaneCluster()
+    private let keys: [[UInt8]]
+
+    init() {
+        keys = [cluster.key(ownedBy: [0, 1]), cluster.key(ownedBy: [1, 2])]
+        cluster.warmUp()
+    }
+
+    /// Stores `value` under both keys, if they are absent.
+    private func storing(_ value: String, at entry: Int) -> CrossSlotTransaction {
+        CrossSlotTransaction(
+            requiring: keys.map { .init(key: $0, version: nil) },
+            steps: keys.map { .update(EntryUpdate(key: $0, value: .store(bytes(value)))) },
+            holder: cluster.replicas[entry].locks.makeHolder(), concern: .one)
+    }
+
+    private func answers(to progress: CrossSlotTransaction.Progress, at entry: Int) -> [CacheAnswer] {
+        guard case .ask(let requests) = progress else { return [] }
+        return requests.compactMap { cluster.wait(for: $0, at: entry)?.answer }
+    }
+
+    private func finish(
+        _ transaction: inout CrossSlotTransaction, from first: CrossSlotTransaction.Progress, at entry: Int
+    ) -> CrossSlotTransaction.Outcome? {
+        var progress = first
+        for _ in 0..<10 {
+            if case .ended(let outcome) = progress { return outcome }
+            progress = transaction.receive(answers(to: progress, at: entry))
+        }
+        return nil
+    }
+
+    @Test(
+        "Both keys change, through any node, and no lock is left; a second try is declined", arguments: 0..<3)
+    func commit(entry: Int) {
+        var (first, second) = (storing("1", at: entry), storing("2", at: entry))
+
+        let outcomes = [
+            finish(&first, from: first.begin(), at: entry), finish(&second, from: second.begin(), at: entry),
+        ]
+
+        #expect(outcomes[0] != nil && outcomes[0] != .decided(nil) && outcomes[1] == .decided(nil))
+        #expect(keys.map { cluster.read($0, at: entry) } == ["1", "1"])
+        #expect(cluster.replicas.allSatisfy { $0.locks.isEmpty })
+    }
+
+    @Test("A change of a locked key waits for the commit, and comes after it", arguments: 0..<3)
+    func isolation(entry: Int) {
+        var transaction = storing("1", at: 2)
+        let commit = transaction.receive(answers(to: transaction.begin(), at: 2))
+
+        let increment = cluster.begin(incrementing(keys[0]), at: entry)
+        cluster.wire.advance(by: .milliseconds(50))
+        #expect(cluster.answer(to: increment, at: entry) == nil && cluster.held(keys[0], at: 0) == nil)
+        _ = finish(&transaction, from: commit, at: 2)
+        cluster.wire.advance(by: .milliseconds(50))
+
+        #expect(cluster.answer(to: increment, at: entry) == applied && cluster.held(keys[0], at: 0) == "2")
+    }
+
+    @Test(
+        "A coordinator that stops holds up no change until its timeout, and is told of the tear when it goes on",
+        arguments: 0..<3)
+    func abandoned(entry: Int) {
+        var transaction = storing("1", at: 2)
+        let commit = transaction.receive(answers(to: transaction.begin(), at: 2))
+
+        let change = cluster.wait(for: setting(keys[0], to: "other"), at: entry)
+
+        #expect(change?.answer == applied && (600..<1_000).contains(change?.milliseconds ?? 0))
+        #expect(finish(&transaction, from: commit, at: 2) == .torn(nil))
+        #expect(cluster.held(keys[0], at: 0) == "other")
+    }
+}

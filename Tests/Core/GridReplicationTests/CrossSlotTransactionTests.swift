@@ -1,0 +1,130 @@
+import GridReplication
+import GridVersioning
+import Testing
+
+@Suite("The course of a transaction over several primaries")
+struct CrossSlotTransactionTests {
+    private let granted = CacheAnswer.decided([.missing])
+    private let declined = CacheAnswer.decided(nil)
+    private let busy = SlotTransaction.busyAnswer
+    private let failure = OperationFailure.shuttingDown
+
+    /// It writes to these keys, and only requires something of the others; the slots of b, c and a rise in this order.
+    private func transaction(writing written: String = "abc") -> CrossSlotTransaction {
+        CrossSlotTransaction(
+            requiring: "abc".map { .init(key: bytes("\($0)"), version: nil) },
+            steps: written.map { .update(EntryUpdate(key: bytes("\($0)"), value: .store([1]))) }, holder: 7,
+            concern: .all)
+    }
+
+    private func made(_ number: UInt64) -> CacheAnswer { .updated(UpdateResult(version: version(number))) }
+
+    /// What is asked, each request as its act and its first key.
+    private func acts(_ progress: CrossSlotTransaction.Progress) -> [String] {
+        guard case .ask(let requests) = progress else { return [] }
+        return requests.map { request in
+            guard case .transaction(let part, let concern) = request, let locking = part.locking,
+                locking.holder == 7, concern == (locking.act == .commit ? .all : .one)
+            else { return "\(request)" }
+            return "\(locking.act) \(String(decoding: request.key, as: UTF8.self))"
+        }
+    }
+
+    @Test("All slots are locked in their order before any commits, and results are in the order of the steps")
+    func order() {
+        var transaction = transaction()
+
+        #expect(acts(transaction.begin()) == ["attempt b", "attempt c", "attempt a"])
+        #expect(
+            acts(transaction.receive([granted, granted, granted])) == ["commit b", "commit c", "commit a"])
+        let end = transaction.receive([2, 3, 1].map { .decided([made($0)]) })
+
+        #expect(end == .ended(.decided([made(1), made(2), made(3)])))
+    }
+
+    @Test("A slot in which nothing changes is only released")
+    func onlyRequired() {
+        var transaction = transaction(writing: "c")
+        _ = transaction.begin()
+
+        #expect(
+            acts(transaction.receive([granted, granted, granted])) == ["release b", "commit c", "release a"])
+        #expect(
+            transaction.receive([.failed(failure), .decided([made(1)]), granted])
+                == .ended(.decided([made(1)])))
+    }
+
+    @Test("Nobody waits for a busy slot while it holds a higher one")
+    func waiting() {
+        var transaction = transaction()
+        _ = transaction.begin()
+
+        #expect(acts(transaction.receive([granted, busy, granted])) == ["wait c", "release a"])
+        #expect(acts(transaction.receive([granted, granted])) == ["attempt b", "attempt c", "attempt a"])
+    }
+
+    @Test("A transaction that always finds a slot busy gives up, and releases all")
+    func alwaysBusy() {
+        var transaction = transaction()
+        var progress = transaction.begin()
+
+        for _ in 0..<200 where acts(progress).first != "release b" {
+            progress = transaction.receive(acts(progress).count == 3 ? [granted, granted, busy] : [granted])
+        }
+
+        #expect(acts(progress) == ["release b", "release c", "release a"])
+        #expect(
+            transaction.receive([granted, granted, granted])
+                == .ended(.refused(.overloaded(pending: 68, maximum: 67))))
+    }
+
+    @Test(
+        "When one primary declines or fails to lock, all are released and nothing is done",
+        arguments: [false, true])
+    func obstacle(fails: Bool) {
+        var transaction = transaction()
+        _ = transaction.begin()
+
+        let next = transaction.receive([busy, granted, fails ? .failed(failure) : declined])
+
+        #expect(acts(next) == ["release b", "release c", "release a"])
+        #expect(
+            transaction.receive([granted, granted, granted])
+                == .ended(fails ? .refused(failure) : .decided(nil)))
+    }
+
+    @Test("When one of several commits fails or declines, the transaction is torn", arguments: [false, true])
+    func torn(fails: Bool) {
+        var transaction = transaction()
+        _ = transaction.begin()
+        _ = transaction.receive([granted, granted, granted])
+
+        let end = transaction.receive([
+            .decided([made(1)]), fails ? .failed(failure) : declined, .decided([made(2)]),
+        ])
+
+        #expect(end == .ended(.torn(fails ? failure : nil)))
+    }
+
+    @Test("When the only commit declines, nothing was done")
+    func soleCommit() {
+        var transaction = transaction(writing: "c")
+        _ = transaction.begin()
+        _ = transaction.receive([granted, granted, granted])
+
+        #expect(acts(transaction.receive([granted, declined, granted])).count == 3)
+        #expect(transaction.receive([granted, granted, granted]) == .ended(.decided(nil)))
+    }
+
+    @Test("Reading under locks keeps them until they are abandoned")
+    func reading() {
+        var transaction = CrossSlotTransaction(
+            requiring: [], steps: [.read(key: bytes("a")), .read(key: bytes("b"))], holder: 7, concern: .one,
+            aim: .read)
+        _ = transaction.begin()
+
+        #expect(acts(transaction.receive([granted, granted])) == ["use b", "use a"])
+        #expect(transaction.receive([granted, granted]) == .ended(.decided([.missing, .missing])))
+        #expect(acts(transaction.abandon()) == ["release b", "release a"])
+    }
+}

@@ -1,0 +1,59 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import Testing
+
+@testable import GridCommands
+@testable import GridNode
+
+/// The store and the data plane of a node that is alone; unlike the model, it holds collections.
+final class LoneNode {
+    let replica: Replica
+    let facilities: ClientFacilities
+    private var plane: DataPlane
+
+    init() throws {
+        replica = try makeLoneReplica(maximumValueByteCount: 65_536)
+        facilities = ClientFacilities(replica: replica)
+        let identity = LinkIdentity(
+            cluster: try #require(ClusterName("grid")), node: NodeID(name: "solo", epoch: 1),
+            address: replica.ownership.addresses[0],
+            settings: SharedSettings(PlacementConfiguration(replicaCount: 1), replica.store.configuration))
+        plane = DataPlane(local: identity, replica: replica, configuration: DataPlaneConfiguration())
+        var effects = DataPlaneEffects()
+        plane.ownershipChanged(to: replica.ownership, at: Self.moment(SessionHarness.start), into: &effects)
+    }
+
+    /// A new client; one that `isDirect` has its session use the store wherever it can.
+    func connect(isDirect: Bool = false, dialect: ClientDialect = .redis) -> SessionHarness {
+        var configuration = SessionConfiguration()
+        configuration.dialect = dialect
+        let harness = SessionHarness(configuration: configuration, facilities: facilities)
+        (harness.node, harness.replica) = (self, isDirect ? replica : nil)
+        return harness
+    }
+
+    func answer(_ request: CacheRequest, at now: WallTime) -> CacheAnswer {
+        var effects = DataPlaneEffects()
+        let answer: CacheAnswer =
+            switch plane.begin(request, at: Self.moment(now), into: &effects) {
+            case .answered(let answer): answer
+            case .pending: effects.completed.last?.answer ?? .failed(.notReady)
+            }
+        facilities.keyEvents.note(request, answer)
+        return answer
+    }
+
+    func findings(_ survey: ClusterSurvey, at now: WallTime) -> Result<SurveyFindings, OperationFailure> {
+        var effects = DataPlaneEffects()
+        _ = plane.begin(survey, at: Self.moment(now), into: &effects)
+        return effects.surveyed.last?.result ?? .failure(.notReady)
+    }
+
+    private static func moment(_ wall: WallTime) -> Moment {
+        Moment(instant: Instant(nanoseconds: wall.milliseconds * 1_000_000), wall: wall)
+    }
+}
