@@ -399,7 +399,7 @@ resp:
 
   # Keyspace notifications to publish, as in Redis's notify-keyspace-events; use the same on all
   # nodes.
-  # Allowed: some of the letters KEAg$xenm, such as 'Ex'.
+  # Allowed: some of the letters KEAg$lshzxenm, such as 'Ex'.
   key_events: ""
 
   # Report slot ownership to Redis Cluster clients, so they send requests directly to an owner.
