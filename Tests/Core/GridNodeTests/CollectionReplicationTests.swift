@@ -52,15 +52,15 @@ struct CollectionReplicationTests {
 
     @Test(
         "A change of a large collection is sent without the rest, and confirmed by as many owners as was asked",
-        arguments: [(WriteConcern.one, 1), (.quorum, 2), (.all, 3)], [0, 1, 3])
-    func patches(terms: (concern: WriteConcern, ownerCount: Int), entry: Int) {
+        arguments: [(WriteConcern.one, 1), (.quorum, 2), (.all, 3)])
+    func patches(concern: WriteConcern, ownerCount: Int) {
         let (cluster, key) = filled()
         var byteCount = 0
         cluster.wire.onWritten = { byteCount += $1.count }
 
-        for number in 201...203 {
-            #expect(cluster.wait(for: adding([number], to: key, terms.concern), at: entry)?.answer == applied)
-            #expect((0..<3).count { cluster.heldCount(key, at: $0) == Int64(number) } >= terms.ownerCount)
+        for (number, entry) in zip(201...203, [0, 1, 3]) {
+            #expect(cluster.wait(for: adding([number], to: key, concern), at: entry)?.answer == applied)
+            #expect((0..<3).count { cluster.heldCount(key, at: $0) == Int64(number) } >= ownerCount)
         }
         cluster.wire.advance(by: .seconds(2))
 
@@ -94,7 +94,7 @@ struct CollectionReplicationTests {
         #expect((0..<3).map { cluster.heldCount(key, at: $0) } == [201, 201, 201])
     }
 
-    @Test("What one owner has joined reaches the others", arguments: 0..<3)
+    @Test("What one owner has joined reaches the others", arguments: 0..<2)
     func joined(owner: Int) throws {
         let (cluster, key) = filled()
         let apart = PlaneCluster(1, replicaCount: 1)

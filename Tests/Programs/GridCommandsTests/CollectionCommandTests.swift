@@ -128,6 +128,14 @@ struct CollectionCommandTests {
         #expect(other.command("HGET h m1") == "$2\r\n51\r\n")
     }
 
+    @Test("A script within a transaction hears only the replies to its own calls")
+    func scriptInTransaction() {
+        for command in ["MULTI", "SADD s a b"] { client.command(command) }
+        client.evaluate("return redis.call('scard', 's') + 1", "s")
+
+        #expect(client.command("EXEC") == "*2\r\n:2\r\n:3\r\n")
+    }
+
     @Test("A change of a watched collection aborts the transaction", arguments: sizes)
     func watch(count: Int) {
         client.fill(count: count)
@@ -213,7 +221,7 @@ struct CollectionCommandTests {
             ("HSET h a 1", "hset"), ("HINCRBY h m1 1", "hincrby"), ("HDEL h m0 m1 m2", "hdel del"),
             ("SADD s a", "sadd"), ("SREM s x", ""), ("SPOP s", "spop"), ("ZINCRBY z 1 m0", "zincr"),
             ("ZREMRANGEBYSCORE z 0 1", "zremrangebyscore"), ("ZPOPMAX z", "zpopmax"), ("LPUSH l a", "lpush"),
-            ("LTRIM l 1 0", "ltrim del"), ("RPOPLPUSH l l", "rpop lpush"), ("LRANGE l 0 -1", ""),
+            ("LTRIM l 1 0", "ltrim del"), ("RPOPLPUSH l l", "lpush rpop"), ("LRANGE l 0 -1", ""),
         ])
     func events(command: String, words: String) throws {
         client.fill(count: 3)

@@ -60,7 +60,8 @@ struct CommandSessionTests {
             if ["QUIT", "CLIENT REPLY", "CLIENT PAUSE"].contains(where: line.uppercased().hasPrefix) {
                 continue
             }
-            let reply = harness.command(line)
+            var reply = harness.command(line)
+            if harness.blocking != nil { reply += harness.wake(by: .timeout) }
             #expect(reply.hasSuffix("\r\n"), "seed \(seed): \(line)")
         }
     }

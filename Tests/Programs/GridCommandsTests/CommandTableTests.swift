@@ -231,7 +231,8 @@ private let recordedSpecifications = [
     "zrangebylex -4 [readonly] 1 1 1 [@read @sortedset @slow]",
     "zrangebyscore -4 [readonly] 1 1 1 [@read @sortedset @slow]",
     "zrangestore -5 [write denyoom] 1 2 1 [@write @sortedset @slow]",
-    "zrank 3 [readonly fast] 1 1 1 [@read @sortedset @fast]",
+    // Redis 7.2 has added WITHSCORE to ZRANK and ZREVRANK.
+    "zrank -3 [readonly fast] 1 1 1 [@read @sortedset @fast]",
     "zrem -3 [write fast] 1 1 1 [@write @sortedset @fast]",
     "zremrangebylex 4 [write] 1 1 1 [@write @sortedset @slow]",
     "zremrangebyrank 4 [write] 1 1 1 [@write @sortedset @slow]",
@@ -239,7 +240,7 @@ private let recordedSpecifications = [
     "zrevrange -4 [readonly] 1 1 1 [@read @sortedset @slow]",
     "zrevrangebylex -4 [readonly] 1 1 1 [@read @sortedset @slow]",
     "zrevrangebyscore -4 [readonly] 1 1 1 [@read @sortedset @slow]",
-    "zrevrank 3 [readonly fast] 1 1 1 [@read @sortedset @fast]",
+    "zrevrank -3 [readonly fast] 1 1 1 [@read @sortedset @fast]",
     "zscan -3 [readonly] 1 1 1 [@read @sortedset @slow]",
     "zscore 3 [readonly fast] 1 1 1 [@read @sortedset @fast]",
     "zunion -3 [readonly movablekeys] 0 0 0 [@read @sortedset @slow]",

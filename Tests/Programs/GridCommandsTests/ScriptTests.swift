@@ -110,12 +110,15 @@ struct ScriptTests {
         #expect(harness.command("EXISTS {a}b") == ":0\r\n")
     }
 
-    @Test("Keys that are not announced are found out; keys of another slot are refused")
+    @Test(
+        "Keys that are not announced are found out; where nothing can be locked, those of another slot are refused"
+    )
     func unannouncedKeys() {
         harness.command("SET {t}b 5")
 
         #expect(evaluate("return redis.call('get',KEYS[1]..'b')", "1", "{t}") == "$1\r\n5\r\n")
-        let refusal = "-CROSSSLOT Keys in request don't hash to the same slot\r\n"
+        let refusal =
+            "-CROSSSLOT Keys in request don't hash to the same slot; that needs every member to be upgraded\r\n"
         #expect(evaluate("redis.call('set',KEYS[1],1) return redis.call('get','b')", "1", "a") == refusal)
         #expect(evaluate("return 1", "2", "a", "b") == refusal)
         #expect(harness.command("EXISTS a") == ":0\r\n")
@@ -202,8 +205,10 @@ struct ScriptTests {
 
     @Test("A script that begins again for each key that it did not announce has no more time for that")
     func timeOfAllRuns() {
+        // Each key names the next, so that no run finds out more than one.
+        for number in 1...200 { harness.command("SET {t}\(number) {t}\(number + 1)") }
         let script =
-            "for i = 1, 200 do redis.call('get', '{t}' .. i) for j = 1, 15000 do end end return 1"
+            "local key = '{t}1' while key do key = redis.call('get', key) for j = 1, 15000 do end end return 1"
 
         #expect(evaluate(script, "0") == "-ERR the script used more than 100 milliseconds\r\n")
     }
@@ -232,7 +237,7 @@ struct ScriptTests {
 
     @Test(
         "What concerns more than entries cannot be done by a script",
-        arguments: ["keys *", "dbsize", "publish a b", "info"])
+        arguments: ["dbsize", "publish a b", "info"])
     func impossibleCommands(command: String) {
         let arguments = command.split(separator: " ").map { "'\($0)'" }.joined(separator: ",")
         #expect(

@@ -11,10 +11,13 @@ struct ExportedLineTests {
     @Test(
         "A collection is exported with its type and its elements",
         arguments: [
-            (CollectionKind.hash, #""type":"hash","elements":[{"field":"a","value_percent_encoded":"%FF"}]"#),
-            (.set, #""type":"set","elements":[{"member":"a"}]"#),
-            (.sortedSet, #""type":"zset","elements":[{"member":"a","score":"1.5"}]"#),
-            (.list, #""type":"list","elements":[{"value":"a"},{"value_percent_encoded":"%FF"}]"#),
+            (
+                CollectionKind.hash,
+                #""type": "hash", "elements": [{"field": "a", "value_percent_encoded": "%FF"}]"#
+            ),
+            (.set, #""type": "set", "elements": [{"member": "a"}]"#),
+            (.sortedSet, #""type": "zset", "elements": [{"member": "a", "score": "1.5"}]"#),
+            (.list, #""type": "list", "elements": [{"value": "a"}, {"value_percent_encoded": "%FF"}]"#),
         ])
     func collection(kind: CollectionKind, fields: String) {
         let (now, key) = (WallTime(milliseconds: 1_700_000_000_000), Array("k".utf8))
@@ -35,6 +38,6 @@ struct ExportedLineTests {
         let line = lines.line(
             forKey: key.span, EntryMetadata(version: version, encoding: .collection(kind)), flat.span)
 
-        #expect(line?.hasPrefix(#"{"key":"k",\#(fields),"database":0,"#) == true, "\(line ?? "")")
+        #expect(line?.hasPrefix(#"{"key": "k", \#(fields), "database": 0, "#) == true, "\(line ?? "")")
     }
 }
