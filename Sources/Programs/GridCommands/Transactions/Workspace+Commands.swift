@@ -60,10 +60,17 @@ extension Workspace {
 
     /// Carries out a rehearsal as a part of this one; if it fails, it has changed nothing.
     private mutating func perform(_ rehearsal: Rehearsal, _ client: inout ClientState) -> Course {
-        let (before, byteCount) = (self, client.reply.byteCount)
+        let before = self
+        // A script takes whatever has been written for the reply to its first call.
+        var earlier = RESPWriter(version: client.reply.version)
+        swap(&client.reply, &earlier)
+        defer {
+            earlier.append(client.reply)
+            swap(&client.reply, &earlier)
+        }
         do throws(CommandError) {
             try rehearsal.perform(&self, &client)
-            if client.reply.byteCount == byteCount { rehearsal.withoutReply?.writeNothing(to: &client.reply) }
+            if client.reply.byteCount == 0 { rehearsal.withoutReply?.writeNothing(to: &client.reply) }
         } catch {
             revert(to: before)
             client.reply.writeError(error.message)
