@@ -123,6 +123,14 @@ extension CommandTable {
         if client.canTransact(pairs.map(\.key)) {
             let request = client.decide(
                 SlotTransaction(requiring: requirements, steps: updates.map { .update($0) }))
+            guard !client.canDecideTogether(pairs.map(\.key)) else {
+                return .proceed([request]) { answers, client throws(CommandError) in
+                    let results = answers[0].steps
+                    if let error = CommandError(failuresOf: results ?? [], isUpdate: true) { throw error }
+                    client.reply.writeInteger(results == nil ? 0 : 1)
+                    return .replied
+                }
+            }
             return .rehearse(
                 Rehearsal(of: pairs.map(\.key)) { workspace, client throws(CommandError) in
                     client.reply.writeInteger(try workspace.require(request).steps == nil ? 0 : 1)
