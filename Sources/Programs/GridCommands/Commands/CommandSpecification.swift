@@ -133,15 +133,15 @@ struct CommandFlags: OptionSet, Sendable {
     static let administers = CommandFlags(rawValue: 1 << 3)
     static let ofChannels = CommandFlags(rawValue: 1 << 4)
     static let notInScripts = CommandFlags(rawValue: 1 << 5)
-    static let whileLoading = CommandFlags(rawValue: 1 << 6)
-    static let whileStale = CommandFlags(rawValue: 1 << 7)
-    static let isNotLogged = CommandFlags(rawValue: 1 << 8)
-    static let isFast = CommandFlags(rawValue: 1 << 9)
-    static let withoutAuthentication = CommandFlags(rawValue: 1 << 10)
-    static let whileBusy = CommandFlags(rawValue: 1 << 11)
+    static let blocks = CommandFlags(rawValue: 1 << 6)
+    static let whileLoading = CommandFlags(rawValue: 1 << 7)
+    static let whileStale = CommandFlags(rawValue: 1 << 8)
+    static let isNotLogged = CommandFlags(rawValue: 1 << 9)
+    static let isFast = CommandFlags(rawValue: 1 << 10)
+    static let withoutAuthentication = CommandFlags(rawValue: 1 << 11)
+    static let whileBusy = CommandFlags(rawValue: 1 << 12)
     /// Which arguments are keys depends on others.
-    static let hasMovingKeys = CommandFlags(rawValue: 1 << 12)
-    static let blocks = CommandFlags(rawValue: 1 << 13)
+    static let hasMovingKeys = CommandFlags(rawValue: 1 << 13)
     /// A client that listens to channels may use it in version 2 of the protocol, where messages and replies look alike.
     static let isForListeners = CommandFlags(rawValue: 1 << 14)
     /// Between `MULTI` and `EXEC` it is carried out at once; the protocol has no name for that.
@@ -154,10 +154,8 @@ struct CommandFlags: OptionSet, Sendable {
 
     /// The names in the protocol, in the order of the bits.
     private static let allNames = [
-        "write", "readonly", "denyoom", "admin", "pubsub", "noscript", "loading", "stale", "skip_slowlog",
-        "fast",
-        "no_auth",
-        "allow_busy", "movablekeys", "blocking",
+        "write", "readonly", "denyoom", "admin", "pubsub", "noscript", "blocking", "loading", "stale",
+        "skip_slowlog", "fast", "no_auth", "allow_busy", "movablekeys",
     ]
 
     /// The names in the protocol.
