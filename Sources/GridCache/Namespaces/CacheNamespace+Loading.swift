@@ -84,6 +84,7 @@ extension CacheNamespace {
                 return try await entries.entry(named: name)
             } catch {
                 if case .invalidKey = error { throw error }
+                if case .notAString = error { throw error }
                 // The cache is not needed for a value.
                 return nil
             }
