@@ -73,6 +73,8 @@ struct SpeakerTests {
                 $0.write(stamp.packed)
             }
             cluster.wire.advance(by: .seconds(5))
+            // A cluster that has just formed keeps every deletion, whatever was agreed.
+            store.awaitOffers(false)
             _ = store.sweep(budget: 1_000, at: cluster.wire.moment(of: 1).wall)
             return store.statistics.tombstoneCount
         }
