@@ -107,14 +107,16 @@ extension Shard {
 }
 
 extension Entry {
-    /// The collection that the entry holds; a paged one is not copied, and the shard must stay locked while it is used.
+    /// The collection that the entry holds; a live one is not copied, and the shard must stay locked while it is used.
     func collectionBody() -> CollectionBody? {
         guard let kind = collectionKind else { return nil }
         // The lock keeps the bytes in place, and everybody else away from them.
         let bytes = unsafe UnsafeMutableRawBufferPointer(mutating: UnsafeRawBufferPointer(storedBytes))
         let view = unsafe ByteView(bytes.baseAddress, count: bytes.count)
-        guard CollectionForm(of: view) == .paged else { return CollectionBody(kind, flat: view) }
-        return unsafe CollectionBody(kind, paged: ImageMemory(borrowing: bytes))
+        guard !isTombstone else { return CollectionBody(kind, flat: view) }
+        let memory = unsafe ImageMemory(borrowing: bytes)
+        return CollectionForm(of: view) == .paged
+            ? CollectionBody(kind, paged: memory) : CollectionBody(kind, flat: memory)
     }
 
     /// Calls `body` with a collection as it travels; its shard must be locked.

@@ -4,7 +4,7 @@ import GridVersioning
 
 /// The entry of one key in a locked shard, as a collection that is worked on and stored again.
 ///
-/// A large collection is changed where it lies. Readers without the lock look only at its key and flags, which stay.
+/// A collection is changed where it lies. Readers without the lock look only at its key and flags, which stay.
 struct HeldCollection {
     let fingerprint: KeyFingerprint
     let now: WallTime
@@ -42,13 +42,13 @@ struct HeldCollection {
             run.head.code == .replace ? fresh(run.head.kind, stamp) : body(run.head.kind, stamp: stamp),
             stamp: stamp,
             notesEffects: false)
-        let isPaged = editor.body.memory.isBorrowed
-        if hasJournal, isPaged, !run.head.isRead { editor.effects = [] }
+        let isInPlace = editor.body.memory.isBorrowed
+        if hasJournal, editor.body.header.journal.capacity > 0, !run.head.isRead { editor.effects = [] }
         let result = run.carryOut(with: &editor)
         guard let version, editor.hasChanged || run.head.code == .apply && result.status == .done else {
             location?.entry.noteUse()
             // A trial has moved records about.
-            if isPaged, let held, run.head.code == .trial {
+            if isInPlace, let held, run.head.code == .trial {
                 try store(&editor.body, held.version, held.expiry, in: &shard)
             }
             return CollectionReport(result: result)
@@ -135,7 +135,7 @@ struct HeldCollection {
         guard let entry = location?.entry, !entry.isExpired(at: now), var body = entry.collectionBody() else {
             return .superseded
         }
-        let (version, isPaged) = (entry.version, body.memory.isBorrowed)
+        let (version, isInPlace) = (entry.version, body.memory.isBorrowed)
         var join = CollectionJoin(newer: entry.metadata, older: older)
         if join.needsOlderElements, let other = consume other {
             join.merge(other, into: &body)
@@ -143,7 +143,7 @@ struct HeldCollection {
             join.mergeStamp(into: &body)
         }
         // Dropping a mere removal has changed the pages, too.
-        if join.hasChanged || isPaged {
+        if join.hasChanged || isInPlace {
             try store(&body, join.version, join.expiry, in: &shard)
         }
         return join.version == version ? .superseded : .joined

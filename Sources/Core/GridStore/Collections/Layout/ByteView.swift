@@ -33,7 +33,7 @@ private import GridCollections
     @inline(__always)
     func part(from offset: Int, count length: Int) -> ByteView {
         precondition(offset >= 0 && length >= 0 && length <= count &- offset, "a part outside of a view")
-        return unsafe ByteView(start?.advanced(by: offset), count: length)
+        return unsafe ByteView(UnsafeRawPointer(bitPattern: Int(bitPattern: start) &+ offset), count: length)
     }
 
     @inline(__always)

@@ -35,6 +35,8 @@ struct CollectionBody: ~Copyable {
     let kind: CollectionKind
     var header: Header
     var memory: ImageMemory
+    /// Whether ``memory`` began as the flat form.
+    private(set) var beganFlat = false
 
     /// An empty collection.
     init(_ kind: CollectionKind, base: UInt64, floor: UInt64, reserving byteCount: Int = 0) {
@@ -49,6 +51,26 @@ struct CollectionBody: ~Copyable {
         header = memory.load(at: 0)
         memory.end = header.end
         self.memory = memory
+    }
+
+    /// The collection whose flat form, which is sound and has at most one page of records, lies in `memory`; it is changed there while it
+    /// does not grow.
+    init(_ kind: CollectionKind, flat memory: consuming ImageMemory) {
+        let (bytes, start) = (memory.view(at: 0, count: memory.capacity), CollectionForm.flatHeaderByteCount)
+        var (offset, count, removalCount) = (start, 0, 0)
+        while let record = ElementRecord(in: bytes, at: offset) {
+            offset &+= record.byteCount
+            count &+= 1
+            removalCount &+= record.isRemoved ? 1 : 0
+        }
+        let page = PageTable.Page(bytes: start..<bytes.count, liveCount: count &- removalCount)
+        header = Header(
+            base: bytes.word(at: 1), floor: bytes.word(at: 9), removalCount: removalCount,
+            elements: RecordRun(kind == .list ? .index : .hash, sole: page))
+        memory.end = memory.capacity
+        self.kind = kind
+        self.memory = memory
+        beganFlat = true
     }
 
     var count: Int { header.elements.liveCount }

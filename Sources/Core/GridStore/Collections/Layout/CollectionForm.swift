@@ -37,8 +37,10 @@ extension CollectionBody {
         }
         self.init(kind, base: bytes.word(at: 1), floor: bytes.word(at: 9), reserving: 2 * records.count)
         guard records.count > RecordRun.pageByteCount else {
-            header.elements = RecordRun(
-                header.elements.order, records: records, liveCount: liveCount, in: &memory)
+            var page = PageTable.Page(capacity: records.count + 128, in: &memory)
+            (page.used, page.liveCount, offset) = (records.count, liveCount, page.offset)
+            memory.write(records, at: &offset)
+            header.elements = RecordRun(header.elements.order, sole: page)
             header.removalCount = removalCount
             return
         }
@@ -54,14 +56,23 @@ extension CollectionBody {
     }
 
     var flatForm: [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(CollectionForm.flatHeaderByteCount + header.elements.byteCount)
-        bytes.append(CollectionForm.flat.rawValue)
-        bytes.append(word: header.base)
-        bytes.append(word: header.floor)
+        let byteCount = CollectionForm.flatHeaderByteCount + header.elements.byteCount
+        // All of the bytes are written.
+        return unsafe [UInt8](unsafeUninitializedCapacity: byteCount) { bytes, count in
+            writeFlatForm(to: unsafe ImageMemory(borrowing: UnsafeMutableRawBufferPointer(bytes)))
+            count = byteCount
+        }
+    }
+
+    private func writeFlatForm(to target: borrowing ImageMemory) {
+        target.store(CollectionForm.flat.rawValue, at: 0)
+        target.store(header.base.littleEndian, at: 1)
+        target.store(header.floor.littleEndian, at: 9)
+        var offset = CollectionForm.flatHeaderByteCount
         let pages = header.elements.pages
-        for index in 0..<pages.count { bytes.append(pages.page(index, in: memory).bytes(in: memory)) }
-        return bytes
+        for index in 0..<pages.count {
+            target.write(pages.page(index, in: memory).bytes(in: memory), at: &offset)
+        }
     }
 
     /// The changes since `base` as a patch; `nil` when the journal does not have them all.
@@ -72,9 +83,14 @@ extension CollectionBody {
         return bytes
     }
 
-    /// Writes the header back if the paged form in which the collection was changed still suits it; returns whether it does.
+    /// Writes the header back if the form in which the collection was changed still suits it; returns whether it does.
     mutating func saveInPlace(hasJournal: Bool) -> Bool {
-        guard memory.isBorrowed, count > 0, byteCount > memory.capacity / 4,
+        guard memory.isBorrowed, count > 0 else { return false }
+        if beganFlat {
+            memory.store(header.floor.littleEndian, at: 9)
+            return CollectionForm.flatHeaderByteCount + header.elements.byteCount == memory.capacity
+        }
+        guard byteCount > memory.capacity / 4,
             header.elements.byteCount > RecordRun.pageByteCount / 2,
             !hasJournal || header.journal.capacity > 0
         else { return false }

@@ -19,6 +19,14 @@ struct ElementRecord {
     /// Reads the record at `offset`; `nil` when there is none.
     @inline(__always)
     init?(in bytes: ByteView, at offset: Int) {
+        if let (memberCount, restField) = bytes.shortCounts(at: offset) {
+            byteCount = 2 &+ memberCount &+ restField >> 1
+            guard byteCount <= bytes.count &- offset else { return nil }
+            member = bytes.part(from: offset &+ 2, count: memberCount)
+            rest = bytes.part(from: offset &+ 2 &+ memberCount, count: restField >> 1)
+            isRemoved = restField & 1 == 1
+            return
+        }
         var cursor = ByteCursor(bytes, at: offset)
         guard let memberCount = cursor.readCount(), let restCount = cursor.readCount(),
             let member = cursor.read(memberCount), let rest = cursor.read(restCount >> 1)
@@ -27,6 +35,23 @@ struct ElementRecord {
         self.rest = rest
         isRemoved = restCount & 1 == 1
         byteCount = cursor.offset &- offset
+    }
+
+    /// Skips short records whose members differ from `member` in their length or their last eight bytes; returns where it stopped.
+    @inline(__always)
+    static func skipOthers(than member: ByteView, in bytes: ByteView, from start: Int) -> Int {
+        guard !member.isEmpty else { return start }
+        let (count, last) = (member.count, member[member.count &- 1])
+        let tail = count >= 8 ? member.word(at: count &- 8) : 0
+        var offset = start
+        while let (memberCount, restField) = bytes.shortCounts(at: offset) {
+            let end = offset &+ 2 &+ memberCount
+            if memberCount == count, count >= 8 ? bytes.word(at: end &- 8) == tail : bytes[end &- 1] == last {
+                break
+            }
+            offset = end &+ restField >> 1
+        }
+        return offset
     }
 
     /// The rest as a stamp and a value; `nil` when it is not that.
@@ -50,6 +75,16 @@ struct ElementRecord {
         var last: UInt64 = 1
         for index in offset..<member.count { last = last << 8 | UInt64(member[index]) }
         return StableHash.mix(state &* 0x9E37_79B9_7F4A_7C15 ^ last) >> 16
+    }
+}
+
+extension ByteView {
+    /// The two counts of the record at `offset`, if each takes one byte.
+    @inline(__always)
+    fileprivate func shortCounts(at offset: Int) -> (Int, Int)? {
+        guard offset >= 0, offset < count &- 1 else { return nil }
+        let (first, second) = (self[offset], self[offset &+ 1])
+        return first | second < 0x80 ? (Int(first), Int(second)) : nil
     }
 }
 

@@ -1,4 +1,4 @@
-/// The pages of a ``RecordRun`` in their order, as an array in an ``ImageMemory``.
+/// The pages of a ``RecordRun`` in their order, as an array in an ``ImageMemory``; a single one needs no array.
 struct PageTable: BitwiseCopyable {
     struct Page: BitwiseCopyable {
         /// The least hash that belongs into the page, or the first score in it.
@@ -29,6 +29,12 @@ struct PageTable: BitwiseCopyable {
             self.capacity = capacity
         }
 
+        /// A page that these bytes fill.
+        init(bytes: Range<Int>, liveCount: Int) {
+            (offset, used, capacity) = (bytes.lowerBound, bytes.count, bytes.count)
+            self.liveCount = liveCount
+        }
+
         func bytes(in memory: borrowing ImageMemory) -> ByteView { memory.view(at: offset, count: used) }
     }
 
@@ -37,8 +43,12 @@ struct PageTable: BitwiseCopyable {
     private var offset = 0
     private var capacity = 0
     private(set) var count = 0
+    /// The page, while there is no array.
+    private var sole = Page(bytes: 0..<0, liveCount: 0)
 
     init() {}
+
+    init(sole: Page) { (self.sole, count) = (sole, 1) }
 
     init(capacity: Int, in memory: inout ImageMemory) {
         offset = memory.allocate(capacity * Self.stride)
@@ -48,15 +58,22 @@ struct PageTable: BitwiseCopyable {
     @inline(__always)
     func page(_ index: Int, in memory: borrowing ImageMemory) -> Page {
         precondition(index < count, "a page outside of its table")
-        return memory.load(at: offset &+ index &* Self.stride)
+        return capacity == 0 ? sole : memory.load(at: offset &+ index &* Self.stride)
     }
 
     @inline(__always)
-    func set(_ page: Page, at index: Int, in memory: borrowing ImageMemory) {
+    mutating func set(_ page: Page, at index: Int, in memory: borrowing ImageMemory) {
+        guard capacity > 0 else { return sole = page }
         memory.store(page, at: offset &+ index &* Self.stride)
     }
 
     mutating func insert(_ page: Page, at index: Int, in memory: inout ImageMemory) {
+        if capacity == 0 {
+            guard count > 0 else { return self = PageTable(sole: page) }
+            capacity = 2
+            offset = memory.allocate(capacity * Self.stride)
+            set(sole, at: 0, in: memory)
+        }
         if count == capacity {
             capacity += 1 + capacity / 2
             let larger = memory.allocate(capacity * Self.stride)

@@ -27,15 +27,10 @@ struct RecordRun: BitwiseCopyable {
 
     init(_ order: Order) { self.order = order }
 
-    /// A run of one page with these records, of which `liveCount` are no removals.
-    init(_ order: Order, records: ByteView, liveCount: Int, in memory: inout ImageMemory) {
+    init(_ order: Order, sole page: PageTable.Page) {
         self.order = order
-        var page = PageTable.Page(capacity: records.count + 128, in: &memory)
-        var offset = page.offset
-        memory.write(records, at: &offset)
-        (page.used, page.liveCount) = (records.count, liveCount)
-        pages.insert(page, at: 0, in: &memory)
-        (self.liveCount, byteCount) = (liveCount, records.count)
+        pages = PageTable(sole: page)
+        (liveCount, byteCount) = (page.liveCount, page.used)
     }
 
     // MARK: Finding
@@ -58,7 +53,9 @@ struct RecordRun: BitwiseCopyable {
         guard pages.count > 0 else { return (Position(), nil) }
         var position = Position(page: page(ofHash: ElementRecord.hash(of: member), in: memory))
         let bytes = pages.page(position.page, in: memory).bytes(in: memory)
-        while let record = ElementRecord(in: bytes, at: position.offset) {
+        while position.offset < bytes.count {
+            position.offset = ElementRecord.skipOthers(than: member, in: bytes, from: position.offset)
+            guard let record = ElementRecord(in: bytes, at: position.offset) else { break }
             if record.member.equals(member) { return (position, record) }
             position.offset &+= record.byteCount
         }

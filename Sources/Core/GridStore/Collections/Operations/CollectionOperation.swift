@@ -89,18 +89,21 @@ package struct CollectionOperation: Hashable, Sendable {
         case highest = 3
     }
 
-    package private(set) var bytes: [UInt8] = []
+    package private(set) var bytes: [UInt8]
 
     package init(
         _ code: Code, of kind: CollectionKind, _ options: Options = [], first: Int64 = 0, second: Int64 = 0,
         reserving byteCount: Int = 0
     ) {
-        bytes.reserveCapacity(byteCount + 16)
-        bytes.append(code.rawValue)
-        bytes.append(kind.rawValue)
-        bytes.append(number: UInt64(options.rawValue))
-        bytes.append(number: UInt64(bitPattern: first << 1 ^ first >> 63))
-        bytes.append(number: UInt64(bitPattern: second << 1 ^ second >> 63))
+        // The memory checks each write against the capacity, and the count is that of the bytes written.
+        bytes = unsafe [UInt8](unsafeUninitializedCapacity: byteCount + 32) { room, count in
+            let memory = unsafe ImageMemory(borrowing: UnsafeMutableRawBufferPointer(room))
+            memory.write(number: UInt64(code.rawValue), at: &count)
+            memory.write(number: UInt64(kind.rawValue), at: &count)
+            memory.write(number: UInt64(options.rawValue), at: &count)
+            memory.write(number: UInt64(bitPattern: first << 1 ^ first >> 63), at: &count)
+            memory.write(number: UInt64(bitPattern: second << 1 ^ second >> 63), at: &count)
+        }
     }
 
     package mutating func append(_ item: Span<UInt8>) {
