@@ -51,6 +51,15 @@ struct KeyLockTests {
         #expect(take([a], for: 2, since: 2, at: 23))
     }
 
+    @Test("A waiter for several slots does not hold up the holder that it waits for")
+    func claimsInSlotOrder() {
+        #expect(KeySlot(of: b.span) < KeySlot(of: a.span))
+        #expect(take([b], for: 1, at: 1))
+        locks.noteWaiter(for: [a, b], since: time(2), at: time(20))
+
+        #expect(take([a], for: 1, at: 21))
+    }
+
     @Test(
         "A waiter claims nothing at first, and its claim ends unless it comes back",
         arguments: [(19, 22), (2, 30)] as [(UInt64, UInt64)])

@@ -165,13 +165,17 @@ struct OrderJudge: Sendable {
     /// Whether the member that an earlier attempt went to has written one of the keys since.
     private func mayHaveBeenMade(_ order: borrowing Order) -> Bool {
         guard let doubt = order.history.doubt(inheriting: order.terms) else { return false }
-        // One that has left may have passed the order on to any other.
-        let known = replica.ownership.table.members.map(\.id) + replica.completeness.absentees
-        let hasLeft = !known.contains { OriginTag(of: $0) == doubt.suspect }
+        // One that has left, or is a member but not the primary here, may have passed the order on to any other.
+        let ownership = replica.ownership
+        let mayHavePassedOn =
+            ownership.table.members.firstIndex { OriginTag(of: $0.id) == doubt.suspect }
+            .map { UInt16($0) != ownership.ordering.primary(of: order.slot) }
+            ?? !replica.completeness.absentees.contains { OriginTag(of: $0) == doubt.suspect }
         return order.decision.keys.contains { key in
             let held = store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version
             return [held, primacy.covered.version(ofKey: key.span)].contains { version in
-                version.map { (hasLeft || $0.origin == doubt.suspect) && $0.timestamp > doubt.since } ?? false
+                version.map { (mayHavePassedOn || $0.origin == doubt.suspect) && $0.timestamp > doubt.since }
+                    ?? false
             }
         }
     }
