@@ -5,7 +5,7 @@ import Testing
 struct CollectionScenarioTests {
     @Test("Some clusters stay healthy, some are partitioned, and all have more nodes than copies")
     func variety() {
-        let scenarios = (0..<100).map { Scenario.collections(seed: $0) }
+        let scenarios = (0..<100).map { CollectionsScenario.make(seed: $0) }
 
         let partitionedCount = scenarios.count { scenario in
             scenario.timeline.contains { if case .partition = $0.fault { true } else { false } }

@@ -36,7 +36,7 @@ extension Scenario {
         case randomName: { random(seed: $0, hasLimits: $1) }
         case briefName: { brief(seed: $0, hasLimits: $1) }
         case loadingName: { loading(seed: $0, hasLimits: $1) }
-        case collectionsName: { collections(seed: $0, hasLimits: $1) }
+        case CollectionsScenario.name: { CollectionsScenario.make(seed: $0, hasLimits: $1) }
         default: nil
         }
     }

@@ -4,19 +4,19 @@ import GridDeterminism
 /// A random scenario whose clients use collections and make transfers, in the cluster of a ``HealthyScenario``.
 ///
 /// Half of them get random faults after a few healthy seconds.
-extension Scenario {
+package enum CollectionsScenario {
     /// The name by which a person asks for such a scenario.
-    package static let collectionsName = "collections"
+    package static let name = "collections"
 
-    /// The one that `seed` chooses; see ``random(seed:hasLimits:)``.
-    package static func collections(seed: UInt64, hasLimits: Bool = true) -> Scenario {
+    /// The one that `seed` chooses; see ``Scenario/random(seed:hasLimits:)``.
+    package static func make(seed: UInt64, hasLimits: Bool = true) -> Scenario {
         let random = KeyedRandom(seed: seed)
         var chance = random.stream(.collections)
         let hasFaults = chance.next(below: 2) == 0
         // Little can be said of a merge where memory is full.
         let mayFillMemory = hasLimits && (!hasFaults || chance.next(below: 4) == 0)
         var scenario = HealthyScenario(random.stream(.scenario), hasLimits: mayFillMemory).scenario
-        scenario.name = collectionsName
+        scenario.name = name
         scenario.summary = "Collections and transfers in a cluster chosen by the seed."
         scenario.duration = .seconds(22)
         scenario.workload.sequences = nil
@@ -34,33 +34,37 @@ extension Scenario {
             (workload.clientCount, workload.pause) = (workload.clientCount * 8, workload.pause * 8)
         }
         scenario.workload.collections = workload
-        if hasFaults { scenario.chooseFaults(&chance, random) }
+        if hasFaults { chooseFaults(for: &scenario, &chance, random) }
         return scenario
     }
 
     /// Replaces the joins and leaves by faults between the ninth and the twenty-first second.
-    private mutating func chooseFaults(_ chance: inout RandomStream, _ random: KeyedRandom) {
+    private static func chooseFaults(
+        for scenario: inout Scenario, _ chance: inout RandomStream, _ random: KeyedRandom
+    ) {
         var faults = RandomFaults()
         faults.interval = chance.duration(in: .seconds(2) ... .seconds(6))
         faults.end = .seconds(12)
         faults.kinds = [.partition] + RandomFaults.Kind.allCases.filter { _ in chance.next(below: 3) == 0 }
-        lateNodes = []
-        timeline = faults.timeline(of: self, random: random).map {
+        scenario.lateNodes = []
+        scenario.timeline = faults.timeline(of: scenario, random: random).map {
             TimedFault(at: $0.at + .seconds(9), $0.fault)
         }
         let healing = chance.duration(in: .seconds(15) ... .seconds(21))
         if chance.next(below: 2) == 0 {
             // Long enough for both sides to place all slots on their own members.
-            let first = chance.next(below: nodeCount)
-            let side = (first...first + chance.next(below: nodeCount - 1)).map { $0 % nodeCount }
-            let split = Fault.partition([side, (0..<nodeCount).filter { !side.contains($0) }])
-            let others = chance.next(below: 2) == 0 ? timeline : []
-            timeline =
+            let first = chance.next(below: scenario.nodeCount)
+            let side = (first...first + chance.next(below: scenario.nodeCount - 1)).map {
+                $0 % scenario.nodeCount
+            }
+            let split = Fault.partition([side, (0..<scenario.nodeCount).filter { !side.contains($0) }])
+            let others = chance.next(below: 2) == 0 ? scenario.timeline : []
+            scenario.timeline =
                 (others + [TimedFault(at: .seconds(9), split), TimedFault(at: healing, .heal)]).sortedByTime
         }
         // If the clients stop early, no later change covers up what a merge has lost.
-        workload.end = healing + .seconds(chance.next(below: 2) * 2)
-        duration = .seconds(30)
-        settleTime = .seconds(60)
+        scenario.workload.end = healing + .seconds(chance.next(below: 2) * 2)
+        scenario.duration = .seconds(30)
+        scenario.settleTime = .seconds(60)
     }
 }

@@ -115,7 +115,7 @@ extension CommandOperand {
     fileprivate static func scenario(isRequired: Bool = true) -> CommandOperand {
         let names =
             ShippedScenario.all.map(\.name) + [
-                Scenario.randomName, Scenario.briefName, Scenario.loadingName, Scenario.collectionsName,
+                Scenario.randomName, Scenario.briefName, Scenario.loadingName, CollectionsScenario.name,
             ]
         return CommandOperand(
             placeholder: "SCENARIO", isRequired: isRequired, completion: Completion.file.adding(names))

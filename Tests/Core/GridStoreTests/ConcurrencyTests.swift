@@ -139,7 +139,7 @@ struct ConcurrencyTests {
                 group.addTask {
                     // Some begin with the key that others end with.
                     let updates = (worker % 2 == 0 ? keys : keys.reversed()).map {
-                        ShardedStore.PlannedUpdate(key: $0)
+                        PlannedUpdate(key: $0)
                     }
                     var mixtureCount = 0
                     for _ in 0..<2_000 {

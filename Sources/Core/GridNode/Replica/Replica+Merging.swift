@@ -1,7 +1,5 @@
-import GridCollections
 package import GridDeterminism
 package import GridIdentity
-import GridPlacement
 package import GridReplication
 package import GridStore
 package import GridVersioning
@@ -53,7 +51,7 @@ extension Replica {
                 stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,
                 at: wall)
             guard outcome != .lacksBase else { return .lacksBase }
-            if outcome == .joined { spreadJoin(ofKey: key, in: slot, at: wall) }
+            if outcome == .joined { CollectionCopies(self).spreadJoin(ofKey: key, in: slot, at: wall) }
             let isNews = outcome == .applied || outcome == .joined
             counters.count(isNews ? .applied : .superseded)
             if isNews { noteChange(ofKey: key, in: slot, to: metadata.version) }
@@ -62,32 +60,6 @@ extension Replica {
             counters.count(.entryRefused)
             return .refusedEntries
         }
-    }
-
-    /// Two copies of a collection have become one that no other owner has.
-    @inline(never)
-    private func spreadJoin(ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) {
-        guard let version = store.metadata(forKey: key, in: slot)?.version else { return }
-        _ = observe(version.timestamp, at: wall)
-        let (ownership, name) = (ownership, [UInt8](copying: key))
-        collections.wakeLater(
-            tellCopyHolders(ofKey: key, version: version)
-                + ownership.table.owners(of: slot).compactMap { ownership.outboxes[Int($0)] }.filter {
-                    $0.enqueue(name, in: slot, version: version, isRepetition: true) == .wakesFlusher
-                })
-    }
-
-    /// Merges the copies that are patches of collections; returns `false` when one does not follow what is held here.
-    func mergePatches(among copies: [OrderedCopy], of order: borrowing Order, at wall: WallTime) -> Bool {
-        for copy in copies where copy.metadata.isCollection && owns(order.slot) {
-            guard let bytes = copy.bytes, CollectionExtent.isPatch(bytes.span),
-                let key = order.decision.update(atStep: copy.step)?.key
-            else { continue }
-            if merge(key: key.span, metadata: copy.metadata, stored: bytes.span, at: wall) == .lacksBase {
-                return false
-            }
-        }
-        return true
     }
 
     /// Lets every reader at this node see what its user is about to be told of an order; returns that.
@@ -102,10 +74,7 @@ extension Replica {
         switch answer {
         case .decided(let decided, let copies):
             // A blocked client must not be woken by its own attempt that has found nothing.
-            let isInVain =
-                if case .updated(let result) = decided { result.collection != nil && !result.isApplied } else
-                { false }
-            if !isDecidedHere, order.decision.labelling != .leasing, !isInVain {
+            if !isDecidedHere, order.decision.labelling != .leasing, !decided.leavesCollectionUnchanged {
                 waits.noteChange(ofKeysOf: order.decision)
             }
             guard !isDecidedHere, !PlantedDefect.unappliedOwnWrite.isPlanted else { return decided }

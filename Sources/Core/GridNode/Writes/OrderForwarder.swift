@@ -180,7 +180,8 @@ struct OrderForwarder: ~Copyable {
             let lacksCopies =
                 order.terms.wantsCopies
                 ? sent.isLegacy
-                    || order.isForUser && !replica.mergePatches(among: copies, of: order, at: now.wall)
+                    || order.isForUser
+                        && !CollectionCopies(replica).mergePatches(among: copies, of: order, at: now.wall)
                 : replica.owns(order.slot)
             guard lacksCopies, order.decision.isUpdate, order.isForUser else {
                 return .answer(order, answer)

@@ -257,7 +257,7 @@ struct OrderJudge: Sendable {
         // Once a step has been taken it is too late to find that a later one lacks its entry.
         let mayLack = transaction.slots.contains(where: store.hasEvicted)
         let looks = (mayLack ? Decision.transaction(transaction).consultedKeys : []).map {
-            ShardedStore.PlannedUpdate(key: $0, readsValue: false)
+            PlannedUpdate(key: $0, readsValue: false)
         }
         var isAllowed: Bool?
         let failures = store.updateTogether(looks + course.plannedUpdates, at: wall) {

@@ -35,8 +35,8 @@ struct TransactionCourse {
     }
 
     /// What the store is asked about: first the requirements, then the steps.
-    var plannedUpdates: [ShardedStore.PlannedUpdate] {
-        transaction.requirements.map { ShardedStore.PlannedUpdate(key: $0.key, readsValue: false) }
+    var plannedUpdates: [PlannedUpdate] {
+        transaction.requirements.map { PlannedUpdate(key: $0.key, readsValue: false) }
             + (transaction.locking?.takesSteps == false ? [] : transaction.steps.map(\.plannedUpdate))
     }
 
@@ -117,12 +117,12 @@ struct TransactionCourse {
 }
 
 extension SlotTransaction.Step {
-    fileprivate var plannedUpdate: ShardedStore.PlannedUpdate {
+    fileprivate var plannedUpdate: PlannedUpdate {
         switch self {
         case .read(let key):
-            ShardedStore.PlannedUpdate(key: key, labelUse: .reads)
+            PlannedUpdate(key: key, labelUse: .reads)
         case .update(let update):
-            ShardedStore.PlannedUpdate(
+            PlannedUpdate(
                 key: update.key, newValue: update.operand, readsValue: readsValue, isBlind: update.isBlind,
                 labelUse: update.rule.operates ? .operates : update.labelling == .none ? .none : .stores)
         }

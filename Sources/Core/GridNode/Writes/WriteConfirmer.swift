@@ -205,7 +205,7 @@ struct WriteConfirmer: ~Copyable {
             part.write.delta = nil
             guard replica.ownership.table.ownerCount > 0, let form = form(of: part) else { return nil }
             for request in exchange(&part.requests, with: []) { rpc.take(request) }
-            part.write = replica.renewed(part.write, form, key: part.key)
+            part.write = part.write.renewed(by: replica, form, key: part.key)
             part.copies = WriteOperation(part.write, part.copies.concern)
             nodes = part.copies.waitingNodes
         }
@@ -296,15 +296,15 @@ extension WriteOperation {
     }
 }
 
-extension Replica {
+extension Replica.AcceptedWrite {
     /// The same write under the present ownership: held here only if this node is an owner now.
-    fileprivate func renewed(_ write: AcceptedWrite, _ form: StoredForm, key: [UInt8]) -> AcceptedWrite {
-        let ownership = ownership
-        let isHeldLocally = ownership.owns(write.slot)
-        if isHeldLocally { keepCarried(form, forKey: key) }
-        return AcceptedWrite(
-            slot: write.slot, version: write.version, ownership: ownership,
-            owners: ownership.table.owners(of: write.slot),
+    fileprivate func renewed(by replica: Replica, _ form: StoredForm, key: [UInt8]) -> Self {
+        let ownership = replica.ownership
+        let isHeldLocally = ownership.owns(slot)
+        if isHeldLocally { replica.keepCarried(form, forKey: key) }
+        return Self(
+            slot: slot, version: version, ownership: ownership,
+            owners: ownership.table.owners(of: slot),
             isHeldLocally: isHeldLocally, carried: isHeldLocally ? nil : form, wokenByNews: [])
     }
 }

@@ -48,20 +48,20 @@ final class ClientPause: Sendable {
     }
 }
 
-extension CommandSession {
-    /// Until when the request that the parser holds has to wait; `nil` when it has not.
+extension ClientState {
+    /// Until when a request has to wait; `nil` when it has not.
     ///
     /// Requests about the connection never wait, so an operator can end the pause.
-    func pauseEnd(at now: WallTime) -> WallTime? {
-        guard client.facilities.pause.mayHold, parser.request.refusal == nil,
-            let command = table.specification(of: parser.request),
+    func pauseEnd(of request: RESPRequest, in table: CommandTable, at now: WallTime) -> WallTime? {
+        guard facilities.pause.mayHold, request.refusal == nil,
+            let command = table.specification(of: request),
             !command.topics.contains(.connection)
         else { return nil }
         let isWrite =
             command.mayWrite
             || command.name == "exec"
-                && client.transaction.queue.contains { table.specification(of: $0)?.mayWrite ?? false }
-        return client.facilities.pause.end(forWrite: isWrite, at: now)
+                && transaction.queue.contains { table.specification(of: $0)?.mayWrite ?? false }
+        return facilities.pause.end(forWrite: isWrite, at: now)
     }
 }
 

@@ -32,24 +32,10 @@ package import GridStore
 /// ``ScriptGroup``; any other waits for those before it, and is then in progress alone. While a command waits for its
 /// answers, bytes may still be received; ``bufferedByteCount`` tells when to stop that.
 package struct CommandSession: ~Copyable {
-    private enum Phase {
-        case ready
-        case awaitingAnswer(PendingReply)
-        case awaitingAnswers(CombinedReply, count: Int)
-        /// Without `isUpdate` the continuation hears of failures.
-        case awaitingFollowUp(CommandContinuation, isUpdate: Bool?)
-        case blocked(Blocking)
-        case awaitingScripts
-        case awaitingSurvey(SurveyContinuation)
-        case awaitingAdministration
-        case closing
-        case aborted
-    }
-
     let table: CommandTable
     var parser: RESPParser
     var client: ClientState
-    private var phase: Phase = .ready
+    private var phase: SessionPhase = .ready
     var pipeline = Pipeline()
     private var lookAhead = LookAhead()
     private var scripts = ScriptGroup()
@@ -112,14 +98,7 @@ package struct CommandSession: ~Copyable {
     package var bufferedByteCount: Int { parser.bufferedByteCount }
 
     /// Whether a command waits to be resumed; until then ``next(at:)`` must not be called.
-    package var isAwaitingAnswer: Bool {
-        switch phase {
-        case .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingScripts, .awaitingSurvey,
-            .awaitingAdministration, .blocked:
-            true
-        case .ready, .closing, .aborted: false
-        }
-    }
+    package var isAwaitingAnswer: Bool { phase.awaitsAnswer }
 
     /// Whether a command has begun whose last reply is not written.
     package var isWithinCommand: Bool {
@@ -220,7 +199,9 @@ package struct CommandSession: ~Copyable {
                 parser.holdRequest()
                 return .needsInput
             }
-            if let end = pauseEnd(at: now) ?? client.throttleEnd(of: parser.request, in: table, at: now) {
+            if let end = client.pauseEnd(of: parser.request, in: table, at: now)
+                ?? client.throttleEnd(of: parser.request, in: table, at: now)
+            {
                 parser.holdRequest()
                 return .postpone(until: end)
             }
@@ -447,15 +428,7 @@ package struct CommandSession: ~Copyable {
     }
 
     /// What the command in progress needs of the values that it reads.
-    package var awaitedPart: ValuePart {
-        switch phase {
-        case .awaitingAnswer(let reply): reply.part
-        case .awaitingAnswers(let reply, _): reply.part
-        case .ready, .awaitingFollowUp, .awaitingScripts, .awaitingSurvey, .awaitingAdministration, .closing,
-            .aborted, .blocked:
-            .whole
-        }
-    }
+    package var awaitedPart: ValuePart { phase.awaitedPart }
 
     /// Writes the reply of the command in progress, or goes on with it.
     ///

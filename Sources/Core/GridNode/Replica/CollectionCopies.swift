@@ -1,0 +1,48 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// What a replica does with copies of collections beyond what it does with any entry.
+struct CollectionCopies {
+    private let replica: Replica
+
+    init(_ replica: Replica) { self.replica = replica }
+
+    /// Two copies of a collection have become one that no other owner has.
+    @inline(never)
+    func spreadJoin(ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) {
+        guard let version = replica.store.metadata(forKey: key, in: slot)?.version else { return }
+        _ = replica.observe(version.timestamp, at: wall)
+        let (ownership, name) = (replica.ownership, [UInt8](copying: key))
+        replica.collections.wakeLater(
+            replica.tellCopyHolders(ofKey: key, version: version)
+                + ownership.table.owners(of: slot).compactMap { ownership.outboxes[Int($0)] }.filter {
+                    $0.enqueue(name, in: slot, version: version, isRepetition: true) == .wakesFlusher
+                })
+    }
+
+    /// Merges the copies that are patches of collections; returns `false` when one does not follow what is held here.
+    func mergePatches(among copies: [OrderedCopy], of order: borrowing Order, at wall: WallTime) -> Bool {
+        for copy in copies where copy.metadata.isCollection && replica.owns(order.slot) {
+            guard let bytes = copy.bytes, CollectionExtent.isPatch(bytes.span),
+                let key = order.decision.update(atStep: copy.step)?.key
+            else { continue }
+            if replica.merge(key: key.span, metadata: copy.metadata, stored: bytes.span, at: wall)
+                == .lacksBase
+            {
+                return false
+            }
+        }
+        return true
+    }
+}
+
+extension CacheAnswer {
+    var leavesCollectionUnchanged: Bool {
+        if case .updated(let result) = self { result.collection != nil && !result.isApplied } else { false }
+    }
+}

@@ -1,0 +1,42 @@
+package import GridIdentity
+
+/// A change of one entry among several.
+package struct PlannedUpdate: Sendable {
+    /// What it has to do with an ``EntryLabel``.
+    package enum LabelUse: Sendable {
+        case none
+        /// The decision is given the label, if there is one, in front of the value.
+        case reads
+        /// The new value begins with a label.
+        case stores
+        /// The new value is a ``CollectionOperation``.
+        case operates
+    }
+
+    package let key: [UInt8]
+    package let slot: KeySlot
+    /// What is stored when the decision is ``EntryChange/store(version:expiry:)``.
+    package let newValue: [UInt8]
+    /// Whether the decision depends on the value that is held.
+    package let readsValue: Bool
+    /// Whether the decision depends on nothing that is held.
+    package let isBlind: Bool
+    package let labelUse: LabelUse
+
+    package init(
+        key: [UInt8], newValue: [UInt8] = [], readsValue: Bool = true, isBlind: Bool = false,
+        labelUse: LabelUse = .none
+    ) {
+        self.key = key
+        slot = KeySlot(of: key.span)
+        self.newValue = newValue
+        self.readsValue = readsValue
+        self.isBlind = isBlind
+        self.labelUse = labelUse
+    }
+
+    /// How much of the new value is a label; `nil` when there should be one and is none.
+    var labelByteCount: Int? {
+        labelUse == .stores && !newValue.isEmpty ? EntryLabel.byteCount(beginning: newValue.span) : 0
+    }
+}
