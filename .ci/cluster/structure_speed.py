@@ -1,6 +1,6 @@
 """Measures collections on one node beside Valkey: server CPU for a command, and memory for a hash.
 
-redis-benchmark sends commands on one collection of a given size, 16 at a
+redis-benchmark sends commands on one collection of a given size, `--depth` at a
 time on each of 8 connections; the sizes stay the same. The servers take turns, and each figure is the median
 of three runs. Memory is the growth of the resident set, with fields of 10 bytes and values of 20.
 """
@@ -42,14 +42,14 @@ def cpu_seconds(server: Server) -> float:
     return sum(int(task.read_text().split()[0]) for task in tasks) / 1e9
 
 
-def microseconds(server: Server, load: list[str], size: int, count: int) -> float:
+def microseconds(server: Server, load: list[str], size: int, count: int, depth: int) -> float:
     """Pushes are each followed by a pop at the other end, which counts as a command."""
     before = cpu_seconds(server)
     with closing(server.client()) as client:
         if load[0] == "LPUSH":
-            client.pipeline(([load, ["RPOP", "list"]][number % 2] for number in range(count // 4)), depth=16)
+            client.pipeline(([load, ["RPOP", "list"]][number % 2] for number in range(count // 4)), depth=depth)
             return (cpu_seconds(server) - before) * 4e6 / count
-    options = ["-p", str(server.port), "-n", str(count), "-r", str(size), "-c", "8", "-P", "16", "-q"]
+    options = ["-p", str(server.port), "-n", str(count), "-r", str(size), "-c", "8", "-P", str(depth), "-q"]
     subprocess.run(["redis-benchmark", *options, *load], check=True, capture_output=True, timeout=600)
     return (cpu_seconds(server) - before) * 1e6 / count
 
@@ -76,6 +76,7 @@ def main() -> list[str]:
     parser = program.options(__doc__, 400_000, "commands in a run")
     parser.add_argument("--valkey", type=Path, required=True, help="the program valkey-server")
     parser.add_argument("--without-memory", action="store_true", help="measure only CPU")
+    parser.add_argument("--depth", type=program.positive, default=16, help="default: %(default)s")
     options = parser.parse_args()
     gridcached = [
         str(options.binaries / "gridcached"),
@@ -107,7 +108,7 @@ def main() -> list[str]:
                     fill(stack.enter_context(closing(server.client())), size)
                 for name, load in LOADS.items():
                     runs = [
-                        [microseconds(s, load, size, options.operations) for s in servers]
+                        [microseconds(s, load, size, options.operations, options.depth) for s in servers]
                         for _ in range(RUN_COUNT)
                     ]
                     ours, theirs = (statistics.median(figures) for figures in zip(*runs, strict=True))

@@ -1,4 +1,3 @@
-private import GridCollections
 package import GridDeterminism
 import GridIdentity
 
@@ -68,7 +67,9 @@ extension ShardedStore {
                         readsValue: update.readsValue, at: now
                     ) { decide(index, $0, $1) }
                     if saved == nil, change != .none {
-                        saved = save(updates, after: index, at: now) { prepared[$0].0 }
+                        saved = SavedEntry.copies(for: updates, after: index, in: self, at: now) {
+                            prepared[$0].0
+                        }
                     }
                     try lockedShards.withShard(shard(of: update.slot).number) { (shard) throws(StoreError) in
                         if case .operate(let terms) = change {
@@ -92,28 +93,5 @@ extension ShardedStore {
         }
         for update in updates { trim(afterWriting: update.key.span, at: now) }
         return failures
-    }
-
-    private typealias SavedEntry = (metadata: EntryMetadata, stored: [UInt8])
-
-    /// Copies the live entries on which the updates after `first` depend, by the first of these updates for each key; empty if
-    /// none depends on any.
-    private func save(
-        _ updates: [PlannedUpdate], after first: Int, at now: WallTime, fingerprint: (Int) -> KeyFingerprint
-    ) -> [SavedEntry?] {
-        guard updates[(first + 1)...].contains(where: { !$0.isBlind }) else { return [] }
-        var saved = [SavedEntry?](repeating: nil, count: updates.count)
-        var seen = OrderedKeyMap<Bool>()
-        seen.updateValue(true, forKey: updates[first].key)
-        for index in updates.indices.dropFirst(first + 1) {
-            let update = updates[index]
-            guard seen.updateValue(true, forKey: update.key) == nil, !update.isBlind,
-                let entry = heldEntry(update.key.span, fingerprint(index)), entry.isLive(at: now),
-                // While there is room, an edit of a large value does not pay for a copy.
-                entry.byteCount < Entry.largeByteCount || hasEvicted(near: update.slot) && !entry.isCollection
-            else { continue }
-            saved[index] = (entry.metadata, [UInt8](copying: unsafe entry.storedBytes.span))
-        }
-        return saved
     }
 }

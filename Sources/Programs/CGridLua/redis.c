@@ -50,6 +50,26 @@ static const char *push_reply(lua_State *lua, const char *reply) {
         }
         lua_pushlstring(lua, next, (size_t)number);
         return next + number + 2;
+    case '_':
+        lua_pushnil(lua);
+        return next;
+    case '#':
+        lua_pushboolean(lua, reply[1] == 't');
+        return next;
+    case ',':
+        lua_pushnumber(lua, strtod(reply + 1, NULL));
+        push_field(lua, "double");
+        return next;
+    case '%':
+    case '~':
+        lua_createtable(lua, 0, (int)number);
+        for (int index = 0; index < number; index++) {
+            next = push_reply(lua, next);
+            if (reply[0] == '%') next = push_reply(lua, next); else lua_pushboolean(lua, 1);
+            lua_rawset(lua, -3);
+        }
+        push_field(lua, reply[0] == '%' ? "map" : "set");
+        return next;
     default:
         if (number < 0) {
             push_absence(lua);
@@ -89,7 +109,7 @@ static int call(lua_State *lua, int raises) {
     cgrid_lua_buffer *answer = &run->answer;
     answer->count = 0;
     // The reply ends with a zero, so that its lines can be searched.
-    int goes_on = run->task->command(run->task->context, arguments, (size_t)count, answer)
+    int goes_on = run->task->command(run->task->context, arguments, (size_t)count, run->speaks_three, answer)
         && cgrid_lua_append(answer, "", 1);
     if (!goes_on) return end_script(lua, CGRID_LUA_ENDED);
     push_reply(lua, (const char *)answer->bytes);

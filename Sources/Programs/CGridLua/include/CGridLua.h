@@ -24,9 +24,10 @@ int cgrid_lua_append(cgrid_lua_buffer *buffer, const void *bytes, size_t count);
 
 void cgrid_lua_free(cgrid_lua_buffer *buffer);
 
-// Carries a command out and appends its reply, in version 2 of the protocol. Returns 0 to end the script at once.
+// Carries a command out and appends its reply, in version 2 of the protocol unless `speaks_three`. Returns 0 to end the
+// script at once.
 typedef int (*cgrid_lua_command)(
-    void *context, const cgrid_lua_text *arguments, size_t count, cgrid_lua_buffer *reply);
+    void *context, const cgrid_lua_text *arguments, size_t count, int speaks_three, cgrid_lua_buffer *reply);
 
 typedef struct {
     cgrid_lua_text script;

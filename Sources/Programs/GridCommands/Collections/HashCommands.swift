@@ -29,7 +29,7 @@ struct HashCommands {
 
     private static func set(then reply: CollectionReply) -> KeyedHandler {
         { request, client throws(CommandError) in
-            guard request.count.isMultiple(of: 2) else {
+            guard request.count & 1 == 0 else {
                 throw .wrongArgumentCount(of: request.text(at: 0).lowercased())
             }
             return .operate(CollectionOperation(.put, of: .hash, items: request), client, then: reply)

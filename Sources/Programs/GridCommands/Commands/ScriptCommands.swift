@@ -107,10 +107,11 @@ extension ScriptCall {
         let named = client.keySpace == .zero ? keys : keys.map(client.keySpace.name)
         let rehearsal = Rehearsal(of: named) { workspace, client throws(CommandError) in
             var trial = client
-            (trial.reply.version, trial.isScripted) = (.two, true)
+            trial.isScripted = true
             let monitor = client.facilities.monitor
             var (monitored, byteCount) = ([RESPRequest](), 0)
-            let outcome = run(for: &client) { request, reply in
+            let outcome = run(for: &client) { request, speaksThree, reply in
+                trial.reply.version = speaksThree ? .three : .two
                 byteCount += request.byteCount
                 if monitor.isWatched, byteCount <= CommandMonitor.maximumScriptedByteCount {
                     monitored.append(request)

@@ -18,8 +18,8 @@ struct ScriptCall: Sendable {
         case refused([UInt8])
     }
 
-    /// Carries out one command and hands its reply over, in version 2 of the protocol; `false` interrupts the script.
-    typealias Command = (RESPRequest, _ reply: (Span<UInt8>) -> Bool) -> Bool
+    /// Carries out one command and hands its reply over, in the version that the script has chosen; `false` interrupts the script.
+    typealias Command = (RESPRequest, _ speaksThree: Bool, _ reply: (Span<UInt8>) -> Bool) -> Bool
 
     /// Runs the script for `client`.
     func run(for client: inout ClientState, command: Command) -> Outcome {
@@ -51,11 +51,12 @@ struct ScriptCall: Sendable {
                     key_count: keys.count, arguments: texts.baseAddress?.advanced(by: 1 + keys.count),
                     argument_count: arguments.count, protocol_version: Int32(client.reply.version.rawValue),
                     redis_version: redisVersion,
-                    command: { context, arguments, count, reply in
+                    command: { context, arguments, count, speaksThree, reply in
                         guard let context = unsafe context, let reply = unsafe reply else { return 0 }
                         let caller = unsafe Unmanaged<Caller>.fromOpaque(context).takeUnretainedValue()
                         let texts = unsafe UnsafeBufferPointer(start: arguments, count: count)
-                        let isAnswered = caller.command(unsafe RESPRequest(texts)) { bytes in
+                        let isAnswered = caller.command(unsafe RESPRequest(texts), speaksThree != 0) {
+                            bytes in
                             unsafe bytes.withUnsafeBytes {
                                 unsafe cgrid_lua_append(reply, $0.baseAddress, $0.count) != 0
                             }

@@ -258,7 +258,7 @@ package struct CommandSession: ~Copyable {
             if case .itemTooLong(let line) = parser.request.refusal {
                 return carryOut(try client.refuseItem(RESPRequest(arguments: line)))
             }
-            let handler = try handler()
+            let handler = try client.handler(of: parser.request, in: table)
             guard !client.isListeningOnly || table.isForListeners(parser.request) else {
                 throw .onlyForListeners(parser.request)
             }
@@ -286,24 +286,6 @@ package struct CommandSession: ~Copyable {
             client.write(error)
             if callBeganAt == nil { countErrors(isRejected: true) }
             return nil
-        }
-    }
-
-    /// Finds what the client asks for; a transaction with a command that does not exist, or that the client may not use, cannot be
-    /// carried out.
-    private mutating func handler() throws(CommandError) -> CommandHandler {
-        do throws(CommandError) {
-            if let refusal = parser.request.refusal { throw CommandError(refusal) }
-            if client.configuration.dialect == .memcached {
-                return try memcachedHandler(of: parser.request, for: &client)
-            }
-            guard client.isRestricted else {
-                return try table.handler(of: parser.request, noting: &client.latestCommand)
-            }
-            return try table.handler(of: parser.request, for: &client)
-        } catch {
-            if client.transaction.isQueueing { client.transaction.spoil() }
-            throw error
         }
     }
 

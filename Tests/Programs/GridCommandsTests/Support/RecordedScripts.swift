@@ -33,6 +33,9 @@ let recordedScripts: [RecordedConversation] = [
                 "EVAL redis.setresp(3)·return·{true,false} 0", "*2\r\n:1\r\n:0\r\n", "*2\r\n#t\r\n#f\r\n"),
             Exchange("EVAL redis.setresp(3)·return·type(redis.call('get','missing')) 0", "$3\r\nnil\r\n"),
             Exchange(
+                "EVAL redis.setresp(3)·local·c=redis.call·c('hset','h3','a','x')·c('sadd','s3','m')·c('zadd','z3',1.5,'m')·local·r={c('hgetall','h3').map.a,tostring(c('smembers','s3').set.m),c('zscore','z3','m').double*2}·c('del','h3','s3','z3')·return·r 0",
+                "*3\r\n$1\r\nx\r\n$4\r\ntrue\r\n:3\r\n"),
+            Exchange(
                 "EVAL return·redis.setresp(4) 0",
                 "-ERR RESP version must be 2 or 3. script: 921c0a48021d97dfd5884aeea41875972c7804d9, on @user_script:1.\r\n"
             ),

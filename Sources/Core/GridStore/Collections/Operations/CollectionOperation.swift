@@ -61,6 +61,9 @@ package struct CollectionOperation: Hashable, Sendable {
 
         package init(rawValue: UInt16) { self.rawValue = rawValue }
 
+        /// The standard library's version is not specialized for other modules.
+        package init(arrayLiteral options: Options...) { rawValue = options.reduce(0) { $0 | $1.rawValue } }
+
         package static var withValues: Options { Options(rawValue: 1) }
         /// What is told is removed.
         package static var removes: Options { Options(rawValue: 2) }
