@@ -47,7 +47,9 @@ def microseconds(server: Server, load: list[str], size: int, count: int, depth: 
     before = cpu_seconds(server)
     with closing(server.client()) as client:
         if load[0] == "LPUSH":
-            client.pipeline(([load, ["RPOP", "list"]][number % 2] for number in range(count // 4)), depth=depth)
+            client.pipeline(
+                ([load, ["RPOP", "list"]][number % 2] for number in range(count // 4)), depth=depth
+            )
             return (cpu_seconds(server) - before) * 4e6 / count
     options = ["-p", str(server.port), "-n", str(count), "-r", str(size), "-c", "8", "-P", str(depth), "-q"]
     subprocess.run(["redis-benchmark", *options, *load], check=True, capture_output=True, timeout=600)

@@ -33,7 +33,8 @@ final class DeletionHorizon: Sendable {
     /// The latest stamp, packed, whose deletion is old enough at `now` to be forgotten.
     func forgottenStamp(at now: WallTime) -> UInt64 {
         isAwaitingOffers.load(ordering: .relaxed)
-            ? stamp(agreed: 0, orOlderThan: 5 * gracePeriodInMilliseconds, at: now) : everForgottenStamp(at: now)
+            ? stamp(agreed: 0, orOlderThan: 5 * gracePeriodInMilliseconds, at: now)
+            : everForgottenStamp(at: now)
     }
 
     /// The same, or what may have been forgotten before offers were awaited.
