@@ -33,7 +33,7 @@ let recordedScripts: [RecordedConversation] = [
                 "EVAL redis.setresp(3)·return·{true,false} 0", "*2\r\n:1\r\n:0\r\n", "*2\r\n#t\r\n#f\r\n"),
             Exchange("EVAL redis.setresp(3)·return·type(redis.call('get','missing')) 0", "$3\r\nnil\r\n"),
             Exchange(
-                "EVAL redis.setresp(3)·local·c=redis.call·c('hset','h3','a','x')·c('sadd','s3','m')·c('zadd','z3',1.5,'m')·local·r={c('hgetall','h3').map.a,tostring(c('smembers','s3').set.m),c('zscore','z3','m').double*2}·c('del','h3','s3','z3')·return·r 0",
+                "EVAL redis.setresp(3)·local·c=redis.call·c('hset','{3}h','a','x')·c('sadd','{3}s','m')·c('zadd','{3}z',1.5,'m')·local·r={c('hgetall','{3}h').map.a,tostring(c('smembers','{3}s').set.m),c('zscore','{3}z','m').double*2}·c('del','{3}h','{3}s','{3}z')·return·r 0",
                 "*3\r\n$1\r\nx\r\n$4\r\ntrue\r\n:3\r\n"),
             Exchange(
                 "EVAL return·redis.setresp(4) 0",

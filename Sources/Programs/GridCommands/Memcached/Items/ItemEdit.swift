@@ -37,9 +37,12 @@ struct ItemEdit: Sendable {
         _ finish: @escaping ItemContinuation
     ) -> CommandOutcome {
         .proceed([look(client)]) { answers, client throws(CommandError) in
-            let entry = try self.entry(in: answers[0], client)
+            let found = try self.entry(in: answers[0], client)
+            let entry = found?.kind == nil ? found : nil
             let decision = try decide(entry, replaced, client)
             if case .leave(let outcome) = decision { return try finish(outcome, &client) }
+            // A collection counts as absent, but no edit of an absent item could replace it.
+            guard found?.kind == nil else { throw .wrongType }
             let update = update(for: decision, of: entry, client)
             return .proceed([client.change(update)]) { answers, client throws(CommandError) in
                 if let version = answers[0].update.version {
