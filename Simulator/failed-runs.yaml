@@ -229,3 +229,6 @@ runs:
   - scenario: Simulator/regressions/collections-27.json
     seed: 27
     cause: a stand-in repeated a push, because another change had covered the version of the first attempt
+  - scenario: Simulator/regressions/collections-322.json
+    seed: 322
+    cause: a push ran twice, because the member in doubt had passed its first attempt on to another
