@@ -346,7 +346,7 @@ struct Evictor {
         for judgedCount in 0..<Self.judgedCount {
             guard let newcomer = probation.popFirst() else { return judgedCount }
             guard let (entry, fingerprint) = entry(of: newcomer, &table) else { continue }
-            if entry.marks.contains(.used) || entry.isLastingSet, !entry.isExpired(at: now) {
+            if entry.marks.contains(.used) || table.isSparedSet(entry), !entry.isExpired(at: now) {
                 entry.remove(.used)
                 table.establish(entry, at: newcomer.reference)
                 continue

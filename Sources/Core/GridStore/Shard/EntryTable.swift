@@ -473,8 +473,12 @@ struct EntryTable: ~Copyable {
     /// Cache frameworks list the keys of a tag in such a set. If it went before them, invalidating the tag would miss them.
     @inline(__always)
     func spares(_ entry: Entry, at now: WallTime) -> Bool {
-        entry.isLeased(at: now)
-            || entry.isLastingSet && sums.lastingSetByteCount <= budget.reachableLimitInBytes / 4
+        entry.isLeased(at: now) || isSparedSet(entry)
+    }
+
+    @inline(__always)
+    func isSparedSet(_ entry: Entry) -> Bool {
+        entry.isLastingSet && sums.lastingSetByteCount <= budget.reachableLimitInBytes / 4
     }
 
     /// A larger entry is not kept twice while it is replaced.

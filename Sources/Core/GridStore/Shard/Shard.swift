@@ -346,7 +346,7 @@ struct Shard: ~Copyable {
             guard entry.keySpace == space, !entry.isTombstone else { continue }
             mayKeepSome = true
             guard !entry.hasKey(key) else { continue }
-            if isGentle, entry.marks.contains(.used) || entry.isLastingSet, !entry.isExpired(at: now) {
+            if isGentle, entry.marks.contains(.used) || table.isSparedSet(entry), !entry.isExpired(at: now) {
                 entry.remove(.used)
                 continue
             }
