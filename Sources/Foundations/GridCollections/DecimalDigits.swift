@@ -10,6 +10,14 @@ package struct DecimalDigits: Sendable {
         var (rest, first) = (number.magnitude, bytes.count)
         var digits = bytes.mutableSpan
         // A magnitude has at most nineteen digits, which leaves room for the sign.
+        while rest >= 100 {
+            let pair = UInt32(truncatingIfNeeded: rest % 100)
+            let tens = (pair &* 103) >> 10
+            first &-= 2
+            unsafe digits[unchecked: first] = UInt8(truncatingIfNeeded: 48 &+ tens)
+            unsafe digits[unchecked: first &+ 1] = UInt8(truncatingIfNeeded: 48 &+ pair &- 10 &* tens)
+            rest /= 100
+        }
         repeat {
             first &-= 1
             unsafe digits[unchecked: first] = UInt8(ascii: "0") &+ UInt8(truncatingIfNeeded: rest % 10)

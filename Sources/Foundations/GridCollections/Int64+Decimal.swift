@@ -12,7 +12,7 @@ extension Int64 {
             let digit = text[index] &- UInt8(ascii: "0")
             guard digit < 10 else { return nil }
             // 19 digits are below 2^64.
-            magnitude = magnitude * 10 + UInt64(digit)
+            magnitude = magnitude &* 10 &+ UInt64(digit)
         }
         if isNegative {
             guard magnitude <= Int64.min.magnitude else { return nil }

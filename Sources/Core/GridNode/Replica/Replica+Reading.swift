@@ -86,9 +86,12 @@ extension Replica {
         let isSettled = isSettled(slot)
         // The handoff may bring an older value before the one that this node has written meanwhile.
         guard _fastPath(isSettled) || hasPassed(recentWrites.end(of: slot)) else { return .elsewhere }
-        let found = lookUp()
+        switch lookUp() {
+        case .found: return .visited
         // Whoever is asked next says that a collection has no value.
-        guard found == .missing else { return found == .found ? .visited : .elsewhere }
+        case .collection: return .elsewhere
+        case .missing: break
+        }
         // An invalid key is no miss; whoever is asked next says what is wrong with it.
         guard Self.isValid(keyByteCount: key.count) else { return .elsewhere }
         if isSettled, snapshots.hold != .restoring { return .missing }
