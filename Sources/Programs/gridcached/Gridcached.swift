@@ -13,6 +13,7 @@ import GridYAML
     static func main() async {
         // Whoever reads the log may go away; that must not end the node.
         _ = signal(SIGPIPE, SIG_IGN)
+        limitHeapRetention()
         exit(await run().rawValue)
     }
 

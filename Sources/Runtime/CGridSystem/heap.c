@@ -12,6 +12,15 @@ void cgrid_heap_trim(void) {
 #endif
 }
 
+void cgrid_heap_limit_retention(int bytes) {
+#ifdef __GLIBC__
+    (void)mallopt(M_MMAP_THRESHOLD, bytes / 2);
+    (void)mallopt(M_TRIM_THRESHOLD, bytes);
+#else
+    (void)bytes;
+#endif
+}
+
 // The runtime exports it without promising to; a program still links and runs where it is missing.
 extern void _swift_stdlib_immortalize(void *object) __attribute__((weak));
 

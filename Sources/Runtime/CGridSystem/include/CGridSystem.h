@@ -167,6 +167,11 @@ int64_t cgrid_coarse_seconds(void);
 /// A shim because only glibc has malloc_trim, and Swift's Glibc module does not declare it.
 void cgrid_heap_trim(void);
 
+/// Has the allocator keep at most so many free bytes at the end of each arena, and none of a block above half of that.
+///
+/// A shim because only glibc has these settings.
+void cgrid_heap_limit_retention(int bytes);
+
 /// Ends the reference counting of a Swift object, which is then never freed; does nothing where the runtime cannot.
 ///
 /// A shim because Swift cannot declare a weak symbol.
