@@ -14,7 +14,7 @@ struct CollectionShelf {
     private var samples: [(kind: CollectionKind, flat: [UInt8])] = []
 
     init() {
-        for store in stores { CollectionEntries(of: store).keepJournals(true) }
+        for store in stores { CollectionEntries(of: store).note(hasPeers: true) }
         for kind in CollectionKind.allCases {
             samples += [3, 30].map { (kind, Self.flatForm(of: kind, count: $0)) }
         }
@@ -89,10 +89,10 @@ struct CollectionShelf {
         throws(StoreError) -> CollectionReport?
     {
         let key = Self.key
-        return try CollectionEntries(of: store).update(
+        return try CollectionEntries(of: store).operate(
             forKey: key.span, store.fingerprint(of: key.span), at: Self.now, operand: operand,
             countsAsRead: false
-        ) { _, _ in .operate(CollectionChange(version: version, expiry: nil)) }
+        ) { _, _, _ in CollectionChange(version: version, expiry: nil) }
     }
 
     private func sent(by store: ShardedStore, _ extent: CollectionExtent) -> (EntryMetadata, [UInt8]) {

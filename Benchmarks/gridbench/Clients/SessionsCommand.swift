@@ -15,6 +15,8 @@ struct SessionsCommand {
         var requestCount = 16
         /// Whether another member owns the keys; both members' work is counted.
         var isForwarded = false
+        /// Commands on collections that are sent in turn in place of the operation; `#` stands for one of 100 numbers.
+        var commands: [String] = []
     }
 
     private static let batchCount = 1_024
@@ -32,7 +34,17 @@ struct SessionsCommand {
         Load(name: "EVAL of an INCR", operation: .incrementByScript),
         Load(name: "GET, forwarded", operation: .get, isForwarded: true),
         Load(name: "SET, forwarded", operation: .set, isForwarded: true),
+        Load(name: "HSET", operation: .set, commands: ["HSET hash # value-of-twenty-bytes"]),
+        Load(name: "HGET", operation: .get, commands: ["HGET hash #"]),
+        Load(name: "SADD", operation: .set, commands: ["SADD set #"]),
+        Load(name: "ZADD", operation: .set, commands: ["ZADD zset # #"]),
+        Load(name: "LPUSH and RPOP", operation: .set, commands: ["LPUSH list #", "RPOP list"]),
     ]
+
+    private static func request(_ command: String, number: () -> Int) -> [UInt8] {
+        RequestForm.command(
+            command.split(separator: " ").map { $0 == "#" ? "\(100_000_000_000 + number())" : String($0) })
+    }
 
     init(_ arguments: ParsedCommand) throws(CommandProblem) {
         roundCount = try arguments.number("--rounds", in: Self.roundCounts) ?? roundCount
@@ -71,10 +83,17 @@ struct SessionsCommand {
         for key in keys {
             try client.send(form.request(load.operation.usesCounters ? .setCounter : .set, keys: [key]))
         }
+        for command in ["HSET hash # value-of-twenty-bytes", "SADD set #", "ZADD zset # #", "LPUSH list #"]
+        where !load.commands.isEmpty {
+            for number in 0..<100 { try client.send(request(command) { number }) }
+        }
         client.forgetWrites()
         var random = SeededRandom(seed: 7)
         let batches = (0..<batchCount).map { _ in
-            (0..<load.requestCount).flatMap { _ in
+            (0..<load.requestCount).flatMap { index in
+                guard load.commands.isEmpty else {
+                    return request(load.commands[index % load.commands.count]) { random.next(below: 100) }
+                }
                 let chosen = (0..<load.operation.keyCount).map { _ in
                     keys[Int(random.next() % UInt64(keys.count))]
                 }

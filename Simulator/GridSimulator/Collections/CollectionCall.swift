@@ -12,8 +12,6 @@ struct CollectionCall {
     /// `nil` when the call has failed, or its process has ended.
     var reply: Contents.Reply?
     var version: Version?
-    /// Whether the reply says that the collection has no elements afterwards.
-    var leavesNothing = false
     /// No later version of the key had been evicted when the call ended.
     var evictedStamp: HybridTimestamp?
 

@@ -46,7 +46,6 @@ final class CollectionHistory {
         if case .updated(let result) = answer {
             call.reply = keys[key].reply(from: result, to: call.action, on: call.kind)
             call.version = result.version
-            call.leavesNothing = result.collection?.hasElements == false
         }
         calls[key][index] = call
         var account: String { "\(call.account): \(call.reply?.account ?? answer?.account ?? "lost")" }

@@ -91,32 +91,12 @@ struct CollectionMerge {
             call.mayFollow(stamp) && [.removes, .mayRemove].contains(effect(of: call, on: member))
         }
         guard !isTaken, !mayExpire(after: addition) else { return Verdict(.collectionMerge, finding: nil) }
-        // Refilling an emptied collection forgets more than a page of removals, and with them older additions elsewhere.
-        if key.size == .large, calls.contains(where: { $0.mayFollow(stamp) && mayRefill($0) }),
-            calls.contains(where: { $0.mayFollow(stamp) && mayEmpty($0) })
-        {
-            return Verdict(.collectionMerge, .excused)
-        }
         return Verdict(.collectionMerge, finding: "member \(member) is missing after \(addition.account)")
     }
 
     private func mayExpire(after change: CollectionCall) -> Bool {
         calls.contains {
             if case .expire(let time?) = $0.action { time >= change.span.earliestWall } else { false }
-        }
-    }
-
-    private func mayRefill(_ call: CollectionCall) -> Bool {
-        switch call.action {
-        case .put, .add: call.reply?.hadElements != true
-        case .remove, .push, .pop, .trim, .list, .count, .delete, .store, .expire: false
-        }
-    }
-
-    private func mayEmpty(_ call: CollectionCall) -> Bool {
-        switch call.action {
-        case .remove, .pop: call.reply == nil || call.leavesNothing
-        case .put, .add, .push, .trim, .list, .count, .delete, .store, .expire: false
         }
     }
 
@@ -127,9 +107,7 @@ struct CollectionMerge {
         case .put(let members, let value): return members.contains(member) ? .puts(value) : .none
         case .add(let added, _): return added == member ? .puts(call.reply?.elements.first?.value) : .none
         case .remove(let members):
-            // Removing a member that the primary lacks leaves no record.
-            return !members.contains(member)
-                ? .none : call.reply?.number == members.count ? .removes : .mayRemove
+            return !members.contains(member) ? .none : call.version != nil ? .removes : .mayRemove
         case .pop:
             guard let reply = call.reply else { return .mayRemove }
             return reply.elements.contains { $0.member == member } ? .removes : .none

@@ -61,7 +61,8 @@ struct Contents: Hashable {
             return Reply(isApplied: true, elements: [sum])
         case .remove(let members):
             elements.removeAll { members.contains($0.member) }
-            return Reply(isApplied: elements.count < count, number: count - elements.count)
+            // A removal is recorded whether or not the member is there.
+            return Reply(isApplied: true, number: count - elements.count)
         case .push(let members, let isAtHead):
             for member in members {
                 elements.insert(Element(member: member), at: isAtHead ? 0 : elements.count)

@@ -67,13 +67,12 @@ extension ShardedStore {
         at now: WallTime = start
     ) throws(StoreError) -> CollectionResult {
         let operand = operation.bytes
-        let head = OperationHead(operand.span)
-        let report = try CollectionEntries(of: self).update(
+        let report = try CollectionEntries(of: self).operate(
             forKey: key.span, fingerprint(of: key.span), at: now, operand: operand.span, countsAsRead: false
-        ) { held, value in
-            let live = value == nil ? nil : held
-            if let live, live.collectionKind != head?.kind, head?.code != .replace { return .none }
-            return .operate(CollectionChange(version: version, expiry: expiry ?? live?.expiry))
+        ) { head, held, isLive in
+            let live = isLive ? held : nil
+            if let live, live.collectionKind != head?.kind, head?.code != .replace { return nil }
+            return CollectionChange(version: version, expiry: expiry ?? live?.expiry)
         }
         return report?.result ?? CollectionResult(.wrongKind)
     }

@@ -16,7 +16,10 @@ private final class Copies {
     private var random: SeededRandom
     private var (nameCount, milliseconds) = (0, UInt64(0))
 
-    init(seed: UInt64) { random = SeededRandom(seed: seed) }
+    init(seed: UInt64) {
+        random = SeededRandom(seed: seed)
+        CollectionEntries(of: store).note(hasPeers: true)
+    }
 
     /// A new copy that has merged these states in their order.
     func copy(of states: SeenEntry...) throws -> [UInt8] {
@@ -110,17 +113,7 @@ struct CollectionMergeTests {
             let pairs = try (0..<3).map { try copies.join(states[($0 + 1) % 3], states[($0 + 2) % 3]) }
             let views = try zip(pairs, states).map { try copies.view(copies.join($0, $1)) }
 
-            #expect(
-                views.allSatisfy { $0.kind == views[0].kind && $0.elements == views[0].elements },
-                "round \(round)")
-            withKnownIssue(
-                "An emptied collection takes the expiry of the first state that revives it",
-                isIntermittent: true
-            ) {
-                #expect(views.allSatisfy { $0.expiry == views[0].expiry }, "round \(round)")
-            } when: {
-                (states + pairs).contains { $0.metadata.isTombstone && $0.metadata.isCollection }
-            }
+            #expect(views.allSatisfy { $0 == views[0] }, "round \(round)")
         }
     }
 
@@ -163,6 +156,48 @@ struct CollectionMergeTests {
 
         #expect(try Set(left.elements(key, of: kind).keys) == Set(members(Array(1..<count) + [100, 200])))
         #expect(try #require(left.metadata(key)).version > sent.metadata.version)
+    }
+
+    @Test(
+        "A later removal wins although its side lacks the member, or the whole key",
+        arguments: [CollectionKind.hash, .set, .sortedSet], [3, 300])
+    func removingAbsent(kind: CollectionKind, count: Int) throws {
+        let (left, right) = (makeStore(), makeStore())
+        // The partition has left it alone.
+        for hasPeers in [true, false] { CollectionEntries(of: right).note(hasPeers: hasPeers) }
+        try left.operate(.adding(members(0..<2 * count), to: kind), key, version(1))
+        for member in 0..<count {
+            let removal = CollectionOperation.removing(members([member]), from: kind)
+            #expect(try right.operate(removal, key, version(2 + UInt64(member), origin: 2)).number == 0)
+        }
+        try right.operate(.adding(members([1_000]), to: kind), key, version(900, origin: 2))
+        let sent = try #require(right.sent(key))
+
+        try left.merge(sent.stored, key, sent.metadata)
+
+        #expect(
+            try Set(left.elements(key, of: kind).keys) == Set(members(Array(count..<2 * count) + [1_000])))
+        right.checkInvariants()
+    }
+
+    @Test("A deleted key is filled again", arguments: CollectionKind.allCases, [false, true])
+    func refilling(kind: CollectionKind, hasPeers: Bool) throws {
+        let store = makeStore()
+        CollectionEntries(of: store).note(hasPeers: hasPeers)
+        try store.delete(key, version(1))
+
+        try store.operate(.adding(members([1, 2]), to: kind), key, version(2))
+
+        #expect(try store.elements(key, of: kind).count == 2)
+    }
+
+    @Test("A node that never had a peer keeps no record of removing what is not there")
+    func removingAbsentAlone() throws {
+        let store = makeStore()
+
+        try store.operate(.removing(members([1]), from: .set), key, version(1))
+
+        #expect(store.metadata(key) == nil)
     }
 
     @Test(

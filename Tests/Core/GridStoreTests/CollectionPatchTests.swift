@@ -10,7 +10,7 @@ struct CollectionPatchTests {
     private let other = makeStore(shardCount: 1)
 
     init() {
-        for store in [primary, other] { CollectionEntries(of: store).keepJournals(true) }
+        for store in [primary, other] { CollectionEntries(of: store).note(hasPeers: true) }
     }
 
     /// Gives both stores a collection of 200 elements.

@@ -13,7 +13,7 @@ struct CollectionTests {
     func model(kind: CollectionKind, seed: UInt64) throws {
         var model = CollectionModel(kind, seed: seed)
         let store = makeStore(shardCount: 1)
-        CollectionEntries(of: store).keepJournals(seed.isMultiple(of: 2))
+        CollectionEntries(of: store).note(hasPeers: seed.isMultiple(of: 2))
         var forms: [Bool] = []
 
         for number in 1...360 {
@@ -37,7 +37,9 @@ struct CollectionTests {
             store.checkInvariants()
         }
 
-        #expect(forms.drop { !$0 }.starts(with: [true, false, true]))
+        // With peers, the records of its removals fill the pages.
+        let staysPaged = seed.isMultiple(of: 2) && kind != .list
+        #expect(Array(forms.drop { !$0 }.prefix(3)) == (staysPaged ? [true] : [true, false, true]))
     }
 
     @Test(

@@ -55,6 +55,16 @@ struct CollectionCommandTests {
         #expect(client.command("EXEC") == "*\(exchanges.count)\r\n" + exchanges.map(\.reply).joined())
     }
 
+    @Test("MEMORY USAGE counts the elements of a large collection, also where they are not read along")
+    func memoryUsage() throws {
+        client.fill(count: 2_000)
+
+        for reader in [client, node.connect(isDirect: true)] {
+            let byteCount = try #require(Int(reader.command("MEMORY USAGE l").dropFirst().dropLast()))
+            #expect((10_000...20_000).contains(byteCount))
+        }
+    }
+
     @Test("A change beyond the limit on bytes is refused, and nothing of it is made")
     func limit() {
         let half = String(repeating: "x", count: 40_000)

@@ -74,6 +74,18 @@ struct MemcachedBinaryTests {
 
     init() throws { client = try ItemHarness() }
 
+    @Test("Counting on a collection is refused, and leaves it")
+    func countingCollection() throws {
+        let node = try LoneNode()
+        let redis = node.connect()
+        redis.command("SADD key member")
+
+        let answers = replies(in: node.connect(dialect: .memcached).send(count(5, "key", by: 1)))
+
+        #expect(answers.count == 1 && answers[0].status != 0)
+        #expect(redis.command("SCARD key") == ":1\r\n")
+    }
+
     @Test("A reply repeats the opcode and the opaque of its request")
     func layout() {
         let header: [UInt8] = [0x81, 0x0B, 0, 0, 0, 0, 0, 0, 0, 0, 0, 6, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 0]

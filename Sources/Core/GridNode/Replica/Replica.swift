@@ -173,7 +173,7 @@ package final class Replica: Sendable {
         }
         primacy.replace(old, by: ownership)
         watchedAbsences.keep(where: ownership.isPrimary)
-        CollectionEntries(of: store).keepJournals(ownership.table.members.count > 1)
+        CollectionEntries(of: store).note(hasPeers: ownership.table.members.count > 1)
         slots.publish(ownership)
         completeness.keep(ownership.localSlots)
         changeWatch.note(.everything)

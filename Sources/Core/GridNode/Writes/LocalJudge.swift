@@ -190,21 +190,17 @@ package struct LocalJudge: Sendable {
         _ fingerprint: KeyFingerprint,
         if isPermitted: OrderJudge.Permission
     ) throws(OperationFailure) -> Bool {
-        let (store, wall, isRead, head) = (
-            replica.store, decision.wall, decision.rule.isRead, OperationHead(operand)
-        )
+        let (store, wall, isRead) = (replica.store, decision.wall, decision.rule.isRead)
         replica.collections.noteUse()
         var isMade = false
         do throws(StoreError) {
-            let report = try CollectionEntries(of: store).update(
+            let report = try CollectionEntries(of: store).operate(
                 forKey: key, fingerprint, at: wall, operand: operand, countsAsRead: isRead
-            ) { held, value in
+            ) { head, held, isLive in
                 // Like any plain read, one of a collection may miss what was evicted here.
                 isMade = isPermitted(held == nil && !isRead && store.hasEvicted(near: fingerprint.slot))
-                guard isMade else { return .none }
-                return decision.decide(head, held: held, isLive: value != nil) {
-                    replica.nextVersion(at: wall)
-                }
+                guard isMade else { return nil }
+                return decision.decide(head, held: held, isLive: isLive) { replica.nextVersion(at: wall) }
             }
             if let report { decision.conclude(report) }
         } catch {

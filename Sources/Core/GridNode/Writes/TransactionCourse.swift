@@ -73,6 +73,7 @@ struct TransactionCourse {
         let change =
             rule.operates
             ? decision.decide(OperationHead(operand.span), held: held, isLive: value != nil, stamp: stamp)
+                .map(EntryChange.operate) ?? EntryChange.none
             : decision.decide(held: held, value: value, stamp: stamp)
         if case .operate = change { operation = (number, decision) } else { note(decision, ofStep: number) }
         return change

@@ -66,20 +66,27 @@ package struct UpdateDecision {
     /// The same for an operation on a collection, which begins with `head`; if it is carried out, ``conclude(_:)`` follows.
     package mutating func decide(
         _ head: OperationHead?, held: EntryMetadata?, isLive: Bool, stamp: () -> Version
-    ) -> EntryChange {
+    ) -> CollectionChange? {
         let live = isLive ? held : nil
         let expiry = newExpiry(replacing: live)
-        guard isConditionMet(by: live, newExpiry: expiry) else { return .none }
-        guard let head else { return leave(.collection(CollectionResult(.unknownOperation))) }
-        if let live, head.code != .replace {
-            guard live.collectionKind == head.kind else {
-                return leave(
-                    .collection(
-                        CollectionResult(.wrongKind, number: Int64(live.collectionKind?.rawValue ?? 0))))
-            }
-            if !PlantedDefect.wholeCollection.isPlanted { delta = .ofCollection(since: live.version) }
+        guard isConditionMet(by: live, newExpiry: expiry) else { return nil }
+        guard let head else {
+            result.edit = .collection(CollectionResult(.unknownOperation))
+            return nil
         }
-        return .operate(CollectionChange(version: rule.isRead ? nil : stamp(), expiry: expiry))
+        var (kind, isReplaced): (UInt8, Bool) = (0, false)
+        if case .collection(let held) = held?.encoding { kind = held.rawValue }
+        if case .replace = head.code { isReplaced = true }
+        let isContinued = !isReplaced && kind == head.kind.rawValue
+        guard isContinued || isReplaced || live == nil else {
+            result.edit = .collection(CollectionResult(.wrongKind, number: Int64(kind)))
+            return nil
+        }
+        if case .operate(isRead: true) = rule.action { return CollectionChange(version: nil, expiry: expiry) }
+        if let held, isContinued, isLive || held.isTombstone, !PlantedDefect.wholeCollection.isPlanted {
+            delta = .ofCollection(since: held.version)
+        }
+        return CollectionChange(version: stamp(), expiry: expiry)
     }
 
     /// Hears what came of the operation.

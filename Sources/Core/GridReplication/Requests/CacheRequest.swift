@@ -140,10 +140,9 @@ package struct EntryUpdate: Hashable, Sendable {
         key: [UInt8], condition: Condition = .always, _ operation: CollectionOperation,
         expiry: ExpiryChange = .keep
     ) {
-        let bytes = operation.bytes
         self.init(
             key: key, condition: condition,
-            value: .edit(.operate(bytes, isRead: OperationHead(bytes.span)?.isRead == true)),
+            value: .edit(.operate(operation.bytes, isRead: operation.isRead)),
             expiry: expiry)
     }
 

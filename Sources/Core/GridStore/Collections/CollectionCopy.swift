@@ -27,7 +27,7 @@ package struct CollectionCopy: Sendable {
     }
 
     /// Carries out an operation, and tells its effects.
-    package mutating func carryOut(_ operand: [UInt8], limit: Int) -> (
+    package mutating func carryOut(_ operand: [UInt8], limit: Int, mayDiverge: Bool = false) -> (
         result: CollectionResult, effects: [UInt8]
     ) {
         let kind = kind
@@ -43,7 +43,7 @@ package struct CollectionCopy: Sendable {
             else { preconditionFailure("the copy of a collection is damaged") }
             var editor = CollectionEditor(body, stamp: 1, notesEffects: true)
             let result = ByteView.lend(operand.span) { operand in
-                guard let run = OperationRun(operand, limit: limit) else {
+                guard let run = OperationRun(operand, limit: limit, mayDiverge: mayDiverge) else {
                     return CollectionResult(.unknownOperation)
                 }
                 return run.head.kind == kind ? run.carryOut(with: &editor) : CollectionResult(.wrongKind)

@@ -9,30 +9,39 @@ package struct CollectionEntries {
 
     package init(of store: ShardedStore) { self.store = store }
 
-    /// Whether large collections keep their latest changes, because there are other owners to send them to.
-    package func keepJournals(_ keeps: Bool) { store.shared.collections.keepsJournals = keeps }
+    /// With other members, large collections keep their latest changes, to be sent to them.
+    package func note(hasPeers: Bool) { store.shared.collections.note(hasPeers: hasPeers) }
 
-    /// Changes an entry as ``ShardedStore/update(forKey:_:at:newValue:readsValue:compresses:decide:)`` does, with an operation as the operand.
+    /// Whether removing a member that is not there leaves a record.
+    package var mayDiverge: Bool { store.shared.collections.mayDiverge }
+
+    /// Carries out an operation that begins with `head`, on the terms that `decide` names for what the key holds.
     ///
-    /// With `countsAsRead` it is a hit or a miss.
+    /// `decide` is called within the lock of the shard. With `countsAsRead` the operation is a hit or a miss.
     ///
-    /// - Returns: `nil` unless the decision was ``EntryChange/operate(_:)``.
-    package func update(
+    /// - Returns: `nil`, having done nothing, when there are no terms.
+    package func operate(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, operand: Span<UInt8>,
-        countsAsRead: Bool, decide: ShardedStore.EntryDecision
+        countsAsRead: Bool,
+        decide: (OperationHead?, _ held: EntryMetadata?, _ isLive: Bool) -> CollectionChange?
     ) throws(StoreError) -> CollectionReport? {
         try store.check(key: key, valueByteCount: 0)
         defer { store.trim(afterWriting: key, at: now) }
         return try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
-            let held = store.heldEntry(key, fingerprint)
-            if countsAsRead { _ = shard.count(ReadOutcome(reading: held, store.shared.tags) { $0 <= now }) }
-            let change = EntryChange(
-                of: held, store.settings.dictionary, store.shared.tags, readsValue: false, at: now, decide)
-            guard case .operate(let terms) = change else {
-                _ = try shard.make(change, ofKey: key, fingerprint, Span(), storedAs: Span(), .raw, at: now)
-                return nil
+            let (location, head) = (shard.location(ofCollection: key, fingerprint), OperationHead(operand))
+            let entry = location?.entry
+            if countsAsRead {
+                _ = shard.count(ReadOutcome(reading: entry, shard.table.shared.tags) { $0 <= now })
             }
-            return try shard.operate(operand, terms, forKey: key, fingerprint, at: now)
+            var (metadata, isLive) = (entry?.metadata, entry?.isLive(at: now) == true)
+            if let entry, entry.isInvalidated(by: shard.table.shared.tags) {
+                (metadata, isLive) = (.tombstone(version: entry.version), false)
+            }
+            guard let terms = decide(head, metadata, isLive) else { return nil }
+            return try shard.withCollection(at: location, key, fingerprint, operand, at: now) {
+                (held, operand, shard) throws(StoreError) in
+                try held.carryOut(head, operand, terms, in: &shard)
+            }
         }
     }
 
@@ -72,10 +81,16 @@ package enum CollectionExtent: Hashable, Sendable {
 /// What all shards of a store do alike with collections.
 final class CollectionPolicy: Sendable {
     private let journals = Atomic(false)
+    private let hasHadPeers = Atomic(false)
 
-    var keepsJournals: Bool {
-        get { journals.load(ordering: .relaxed) }
-        set { journals.store(newValue, ordering: .relaxed) }
+    var keepsJournals: Bool { journals.load(ordering: .relaxed) }
+
+    /// Whether another copy may have elements that this one lacks; that stays so while a partition leaves this node alone.
+    var mayDiverge: Bool { hasHadPeers.load(ordering: .relaxed) }
+
+    func note(hasPeers: Bool) {
+        journals.store(hasPeers, ordering: .relaxed)
+        if hasPeers { hasHadPeers.store(true, ordering: .relaxed) }
     }
 }
 
@@ -86,8 +101,14 @@ extension Shard {
         at now: WallTime
     ) throws(StoreError) -> CollectionReport {
         try withCollection(key, fingerprint, operand, at: now) { (held, operand, shard) throws(StoreError) in
-            try held.carryOut(operand, change, in: &shard)
+            try held.carryOut(OperationHead(reading: operand), operand, change, in: &shard)
         }
+    }
+
+    /// Where the entry of `key` is, whatever it holds; `nil` if that is flushed.
+    @inline(__always)
+    func location(ofCollection key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> HashIndex.Location? {
+        table.directory.find(key, fingerprint).flatMap { table.isFlushed($0.entry) ? nil : $0 }
     }
 
     /// Lends the entry of `key`, and `bytes` as a view.
@@ -96,10 +117,20 @@ extension Shard {
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ bytes: Span<UInt8> = Span(), at now: WallTime,
         _ body: (HeldCollection, ByteView, inout Shard) throws(StoreError) -> Value
     ) throws(StoreError) -> Value {
+        try withCollection(
+            at: location(ofCollection: key, fingerprint), key, fingerprint, bytes, at: now, body)
+    }
+
+    @inline(__always)
+    fileprivate mutating func withCollection<Value>(
+        at location: HashIndex.Location?, _ key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        _ bytes: Span<UInt8>,
+        at now: WallTime, _ body: (HeldCollection, ByteView, inout Shard) throws(StoreError) -> Value
+    ) throws(StoreError) -> Value {
         try ByteView.lend(key) { key in
             ByteView.lend(bytes) { bytes in
                 Result { () throws(StoreError) in
-                    try body(HeldCollection(key, fingerprint, in: self, at: now), bytes, &self)
+                    try body(HeldCollection(key, fingerprint, location, in: self, at: now), bytes, &self)
                 }
             }
         }.get()
@@ -107,13 +138,13 @@ extension Shard {
 }
 
 extension Entry {
-    /// The collection that the entry holds; a live one is not copied, and the shard must stay locked while it is used.
+    /// The collection that the entry holds; it is not copied, and the shard must stay locked while it is used.
+    @inline(__always)
     func collectionBody() -> CollectionBody? {
         guard let kind = collectionKind else { return nil }
         // The lock keeps the bytes in place, and everybody else away from them.
         let bytes = unsafe UnsafeMutableRawBufferPointer(mutating: UnsafeRawBufferPointer(storedBytes))
         let view = unsafe ByteView(bytes.baseAddress, count: bytes.count)
-        guard !isTombstone else { return CollectionBody(kind, flat: view) }
         let memory = unsafe ImageMemory(borrowing: bytes)
         return CollectionForm(of: view) == .paged
             ? CollectionBody(kind, paged: memory) : CollectionBody(kind, flat: memory)

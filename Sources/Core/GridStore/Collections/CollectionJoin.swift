@@ -4,7 +4,8 @@ import GridVersioning
 /// How two states of a key merge when the newer one is a collection.
 ///
 /// Each member of a hash, a set or a sorted set is a last-writer-wins register, and one without a record counts as removed at the floor
-/// of its copy. A delete, a string or another kind of collection raises the floor to its stamp. The newer state gives the expiry.
+/// of its copy. A delete, a string or another kind of collection raises the floor to its stamp. The latest write that left
+/// elements gives the expiry.
 ///
 /// If the older state changes what the newer one shows, the result gets a version above both, so that it replaces both everywhere.
 ///
@@ -17,10 +18,12 @@ struct CollectionJoin {
     private var showsOther = false
     /// Whether anything has changed.
     private(set) var hasChanged = false
+    private(set) var expiry: WallTime?
 
     init(newer: EntryMetadata, older: EntryMetadata) {
         self.newer = newer
         self.older = older
+        expiry = newer.expiry
     }
 
     /// Whether the elements of the older state matter; those that had expired before the newer write do not.
@@ -39,6 +42,7 @@ struct CollectionJoin {
         showsOther = body.dropRecords { $1.stamp <= stamp }
         body.header.floor = stamp
         hasChanged = true
+        settleExpiry(of: &body, offered: InheritedExpiry())
     }
 
     mutating func merge(_ other: borrowing CollectionBody, into body: inout CollectionBody) {
@@ -56,6 +60,19 @@ struct CollectionJoin {
             }
         }
         body.header.floor = max(floor, otherFloor)
+        settleExpiry(of: &body, offered: InheritedExpiry(of: older, other.header.inheritedExpiry))
+    }
+
+    /// A result without elements has no expiry, but keeps that of its inputs for a later merge.
+    private mutating func settleExpiry(of body: inout CollectionBody, offered: InheritedExpiry) {
+        let own = InheritedExpiry(of: newer, body.header.inheritedExpiry)
+        if offered.stamp > own.stamp {
+            (body.header.inheritedExpiry, hasChanged) = (offered, true)
+        } else if body.count == 0 {
+            body.header.inheritedExpiry = own
+        }
+        if body.header.inheritedExpiry.stamp != 0 { expiry = body.header.inheritedExpiry.expiry }
+        if body.count > 0, expiry != newer.expiry { showsOther = true }
     }
 
     /// Within one stamp a removal wins, and then the greater value.
@@ -75,7 +92,4 @@ struct CollectionJoin {
             timestamp: HybridTimestamp(packed: newer.version.timestamp.packed &+ 1),
             origin: OriginTag(rawValue: UInt32(hash >> 33)))
     }
-
-    /// An emptied collection has no expiry to give.
-    var expiry: WallTime? { newer.isTombstone ? older.expiry : newer.expiry }
 }

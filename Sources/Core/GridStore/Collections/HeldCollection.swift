@@ -10,33 +10,38 @@ struct HeldCollection {
     let now: WallTime
     /// Whether other owners are sent the changes.
     let hasJournal: Bool
+    private let mayDiverge: Bool
     private let key: ByteView
     /// What the key holds, whatever it is; `nil` if that is flushed.
     private let location: HashIndex.Location?
 
-    init(_ key: ByteView, _ fingerprint: KeyFingerprint, in shard: borrowing Shard, at now: WallTime) {
+    init(
+        _ key: ByteView, _ fingerprint: KeyFingerprint, _ location: HashIndex.Location?,
+        in shard: borrowing Shard, at now: WallTime
+    ) {
         self.key = key
         self.fingerprint = fingerprint
         self.now = now
         hasJournal = shard.table.shared.collections.keepsJournals
-        let found = key.withSpan { shard.table.directory.find($0, fingerprint) }
-        location = found.flatMap { shard.table.isFlushed($0.entry) ? nil : $0 }
+        mayDiverge = shard.table.shared.collections.mayDiverge
+        self.location = location
     }
 
     // MARK: Operations
 
     /// Carries out an operation; the key must hold nothing live, or a collection of its kind, unless it is replaced.
-    func carryOut(_ operand: ByteView, _ change: CollectionChange, in shard: inout Shard) throws(StoreError)
+    func carryOut(
+        _ head: OperationHead?, _ operand: ByteView, _ change: CollectionChange, in shard: inout Shard
+    ) throws(StoreError)
         -> CollectionReport
     {
-        guard let run = OperationRun(operand, limit: limit(in: shard)),
-            run.head.isRead || change.version != nil
-        else {
+        guard let head, head.isRead || change.version != nil else {
             return CollectionReport(result: CollectionResult(.unknownOperation))
         }
-        let held = location?.entry.metadata
+        let run = OperationRun(head, of: operand, limit: limit(in: shard), mayDiverge: mayDiverge)
+        let held = location?.entry.version
         // A merge may have given the entry a stamp that the clock has yet to hear of.
-        let version = change.version.map { $0.following(held?.version) }
+        let version = change.version.map { $0.following(held) }
         let stamp = version?.timestamp.packed ?? 0
         var editor = CollectionEditor(
             run.head.code == .replace ? fresh(run.head.kind, stamp) : body(run.head.kind, stamp: stamp),
@@ -48,14 +53,14 @@ struct HeldCollection {
         guard let version, editor.hasChanged || run.head.code == .apply && result.status == .done else {
             location?.entry.noteUse()
             // A trial has moved records about.
-            if isInPlace, let held, run.head.code == .trial {
+            if isInPlace, run.head.code == .trial, let held = location?.entry.metadata {
                 try store(&editor.body, held.version, held.expiry, in: &shard)
             }
             return CollectionReport(result: result)
         }
-        editor.body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenStamp(at: now))
+        concludeWrite(to: &editor.body, in: shard)
         if let held, let effects = editor.effects {
-            note(effects, from: held.version, to: version, in: &editor.body)
+            note(effects, from: held, to: version, in: &editor.body)
         }
         try store(&editor.body, version, change.expiry, in: &shard)
         return CollectionReport(result: result, version: version)
@@ -64,6 +69,7 @@ struct HeldCollection {
     /// Gives the live collection a new version and expiry.
     func changeExpiry(to expiry: WallTime?, version: Version, in shard: inout Shard) throws(StoreError) {
         guard let entry = location?.entry, var body = entry.collectionBody() else { return }
+        body.header.inheritedExpiry = InheritedExpiry()
         note([], from: entry.version, to: version, in: &body)
         try store(&body, version, expiry, in: &shard)
     }
@@ -78,15 +84,27 @@ struct HeldCollection {
     }
 
     /// What an operation works on: the live collection, what is remembered of an emptied one, or a new one.
+    @inline(__always)
     private func body(_ kind: CollectionKind, stamp: UInt64) -> CollectionBody {
         guard let entry = location?.entry, entry.collectionKind == kind, !entry.isExpired(at: now),
-            stamp > 0 || !entry.isTombstone, var body = entry.collectionBody()
+            stamp > 0 || !entry.isTombstone, let body = entry.collectionBody()
         else { return fresh(kind, stamp) }
-        // Or a collection that is filled and emptied in turn would copy its removals each time.
-        if entry.isTombstone, entry.storedByteCount > RecordRun.pageByteCount {
+        return body
+    }
+
+    /// Drops what a write outdates; emptying and refilling copy a collection, so then it keeps fewer removals.
+    @inline(__always)
+    private func concludeWrite(to body: inout CollectionBody, in shard: borrowing Shard) {
+        body.header.inheritedExpiry = InheritedExpiry()
+        if body.hasManyRemovals {
+            body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenStamp(at: now))
+        }
+        guard body.header.removalCount > 0, body.count > 0, location?.entry.isTombstone == true else {
+            return
+        }
+        if !mayDiverge || body.header.removalCount > CollectionBody.maximumRefilledRemovalCount {
             body.forgetRemovals(upTo: .max)
         }
-        return body
     }
 
     /// Nothing that the key held before comes back into a new collection.
@@ -172,7 +190,7 @@ struct HeldCollection {
         guard version == metadata.version, offset == changes.count else {
             throw .corruptCompression(claimedByteCount: changes.count)
         }
-        editor.body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenStamp(at: now))
+        concludeWrite(to: &editor.body, in: shard)
         try store(&editor.body, version, metadata.expiry, in: &shard)
         return .applied
     }
@@ -180,19 +198,24 @@ struct HeldCollection {
     // MARK: Storing
 
     /// How many bytes of records a collection may have: a quarter of the largest entry is left for its tables.
+    @inline(__always)
     private func limit(in shard: borrowing Shard) -> Int {
-        let settings = shard.table.settings
-        let spaceLimit = key.withSpan { shard.table.shared.keySpaces.maximumValueByteCount(forKey: $0) }
+        let spaceLimit = key.withSpan { [spaces = shard.table.shared.keySpaces] in
+            spaces.maximumValueByteCount(forKey: $0)
+        }
         return min(
-            settings.maximumValueByteCount - 64, min(settings.maximumEntryByteCount, spaceLimit) / 4 * 3)
+            shard.table.settings.maximumValueByteCount - 64,
+            min(shard.table.settings.maximumEntryByteCount, spaceLimit) / 4 * 3)
     }
 
     /// Makes `body` the entry of the key; without room for it the key holds nothing afterwards.
     private func store(
         _ body: inout CollectionBody, _ version: Version, _ expiry: WallTime?, in shard: inout Shard
     ) throws(StoreError) {
-        if let location, body.saveInPlace(hasJournal: hasJournal) {
-            return shard.table.restamp(location, version: version, expiry: expiry)
+        if let location, location.entry.isTombstone == (body.count == 0),
+            body.saveInPlace(hasJournal: hasJournal)
+        {
+            return shard.table.restamp(location, version: version, expiry: body.count > 0 ? expiry : nil)
         }
         let kind = body.kind
         let metadata =

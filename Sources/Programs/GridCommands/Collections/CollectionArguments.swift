@@ -94,17 +94,50 @@ extension RESPRequest {
 
     /// An argument as a floating-point number, after so many bytes; `nil` when it is none.
     func decimal(at index: Int, skipping offset: Int = 0) -> Double? {
-        let digits = span(at: index).extracting(droppingFirst: offset)
-        if let integer = Int64(decimal: digits) { return Double(integer) }
-        let text = String(decoding: [UInt8](copying: digits), as: UTF8.self)
-        guard let number = Double(text), !number.isNaN, number.isFinite || !text.contains(where: \.isNumber)
-        else { return nil }
-        return number
+        Double(spelledIn: span(at: index).extracting(droppingFirst: offset))
     }
 
     func score(at index: Int) throws(CommandError) -> Score {
         guard let number = decimal(at: index) else { throw .notADecimal }
         return Score(number)
+    }
+}
+
+extension Double {
+    /// `nil` when the bytes are no number, or one that is out of range.
+    fileprivate init?(spelledIn digits: Span<UInt8>) {
+        if let number = Double(shortDecimal: digits) {
+            self = number
+            return
+        }
+        let text = String(decoding: [UInt8](copying: digits), as: UTF8.self)
+        guard let number = Double(text), !number.isNaN, number.isFinite || !text.contains(where: \.isNumber)
+        else { return nil }
+        self = number
+    }
+
+    /// Up to 15 digits and their power of ten are exact, so their quotient is rounded correctly.
+    private init?(shortDecimal digits: Span<UInt8>) {
+        guard (1...15).contains(digits.count) else { return nil }
+        var (number, divisor) = (0, 0)
+        for index in digits.indices {
+            let digit = digits[index] &- UInt8(ascii: "0")
+            if digit < 10 {
+                (number, divisor) = (number &* 10 &+ Int(digit), divisor &* 10)
+            } else if digits[index] == UInt8(ascii: "."), divisor == 0, index > 0 {
+                divisor = 1
+            } else {
+                return nil
+            }
+        }
+        self = Double(number) / Double(Swift.max(divisor, 1))
+    }
+}
+
+extension Score {
+    init?(spelledIn digits: Span<UInt8>) {
+        guard let number = Double(spelledIn: digits) else { return nil }
+        self.init(number)
     }
 }
 
@@ -115,9 +148,10 @@ extension ClientState {
         return .update(update, concern: concern(isRead: update.isRead))
     }
 
+    @inline(__always)
     func concern(isRead: Bool) -> WriteConcern {
         guard isRead else { return configuration.writeConcern }
-        return configuration.readLevel == .one ? .local : .one
+        return if case .one = configuration.readLevel { .local } else { .one }
     }
 
     /// For what a command leaves to chance; a script that runs again draws the same.

@@ -14,10 +14,10 @@ struct HashCommands {
         .keyed("hkeys", 2, .readsOnly, .hash, .each(.list, of: .hash, then: .values)),
         .keyed("hlen", 2, [.readsOnly, .isFast], .hash, .each(.count, of: .hash, then: .number)),
         .keyed("hmget", -3, [.readsOnly, .isFast], .hash, .each(.get, of: .hash, then: .values)),
-        .init("hmset", arity: -4, .addsQuickly, .hash, keys: .one, keyed: set(then: .okay)),
+        .keyed("hmset", -4, .addsQuickly, .hash, .each(.put, of: .hash, items: .pairs, then: .okay)),
         .init("hrandfield", arity: -2, .readsOnly, .hash, keys: .one, draw),
         LateRefusal.scan("hscan", .hash, of: .hash),
-        .init("hset", arity: -4, .addsQuickly, .hash, keys: .one, keyed: set(then: .number)),
+        .keyed("hset", -4, .addsQuickly, .hash, .each(.put, of: .hash, items: .pairs, then: .number)),
         .keyed("hsetnx", 4, .addsQuickly, .hash, .each(.put, of: .hash, .ifAbsent, then: .number)),
         .keyed(
             "hstrlen", 3, [.readsOnly, .isFast], .hash,
@@ -26,15 +26,6 @@ struct HashCommands {
             "hvals", 2, .readsOnly, .hash,
             .each(.list, of: .hash, [.withValues, .withoutMembers], then: .values)),
     ]
-
-    private static func set(then reply: CollectionReply) -> KeyedHandler {
-        { request, client throws(CommandError) in
-            guard request.count & 1 == 0 else {
-                throw .wrongArgumentCount(of: request.text(at: 0).lowercased())
-            }
-            return .operate(CollectionOperation(.put, of: .hash, items: request), client, then: reply)
-        }
-    }
 
     private static func increment(_ request: RESPRequest, _ client: borrowing ClientState)
         throws(CommandError) -> KeyedCommand

@@ -31,7 +31,9 @@ struct ListCommands {
         .init(
             "lmpop", arity: -4, [.writes, .hasMovingKeys], .list, keys: .counted(at: 1),
             Popping.several(of: .list, blocks: false)),
-        .init("lpop", arity: -2, [.writes, .isFast], .list, keys: .one, keyed: pop(fromEnd: false)),
+        .keyed(
+            "lpop", -2, [.writes, .isFast], .list,
+            .each(.range, of: .list, .removes, items: .none, then: .first), otherwise: pop(fromEnd: false)),
         .init("lpos", arity: -3, .readsOnly, .list, keys: .one, keyed: locate),
         .keyed("lpush", -3, .addsQuickly, .list, .each(.push, of: .list, .reversed, then: .number)),
         .keyed(
@@ -44,7 +46,10 @@ struct ListCommands {
             keyed: numbered(.assign, then: .okayIfPresent)
         ) { $0.writeError(CommandError.noSuchKey.message) },
         .init("ltrim", arity: 4, .writes, .list, keys: .one, keyed: range(.trim, then: .okay)),
-        .init("rpop", arity: -2, [.writes, .isFast], .list, keys: .one, keyed: pop(fromEnd: true)),
+        .keyed(
+            "rpop", -2, [.writes, .isFast], .list,
+            .each(.range, of: .list, [.removes, .reversed], items: .none, then: .first),
+            otherwise: pop(fromEnd: true)),
         .init(
             "rpoplpush", arity: 3, [.writes, .needsMemory], .list, keys: .two,
             move(namesSides: false, blocks: false)),

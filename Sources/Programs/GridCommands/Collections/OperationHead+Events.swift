@@ -36,7 +36,9 @@ extension OperationHead {
     }
 
     /// The events of the operation that `operand` is; one that a rehearsal has made names them behind its first item.
-    func eventWords(of operand: [UInt8]) -> [String] {
+    func eventWords(of operand: [UInt8], telling number: Int64) -> [String] {
+        // Members have only got a new stamp.
+        if number == 0, code == .remove || code == .put && kind == .set { return [] }
         guard code == .apply || code == .replace else {
             return eventWord(hasBounds: code == .range && !items(of: operand.span).isEmpty).map { [$0] } ?? []
         }

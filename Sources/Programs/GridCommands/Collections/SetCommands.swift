@@ -63,7 +63,7 @@ struct SetCommands {
                 let found = try operate(.get, on: source)
                 if found.hadElements, source != target {
                     _ = try operate(found.number > 0 ? .put : .get, on: target)
-                    _ = try operate(.remove, on: source)
+                    if found.number > 0 { _ = try operate(.remove, on: source) }
                 }
                 client.reply.writeInteger(found.number)
             })

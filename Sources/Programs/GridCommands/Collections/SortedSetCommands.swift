@@ -15,7 +15,9 @@ struct SortedSetCommands {
         .init(
             "bzpopmin", arity: -3, [.writes, .notInScripts, .blocks, .isFast], .sortedSet, keys: .allButLast,
             Popping.blocking(of: .sortedSet, fromEnd: false)),
-        .init("zadd", arity: -4, .addsQuickly, .sortedSet, keys: .one, keyed: add),
+        .keyed(
+            "zadd", -4, .addsQuickly, .sortedSet, .each(.put, of: .sortedSet, items: .scored, then: .number),
+            otherwise: add),
         .keyed("zcard", 2, [.readsOnly, .isFast], .sortedSet, .each(.count, of: .sortedSet, then: .number)),
         .init("zcount", arity: 4, [.readsOnly, .isFast], .sortedSet, keys: .one, keyed: count(.score)),
         .init("zdiff", arity: -3, ofSeveral, .sortedSet, keys: .counted(at: 1), combine(.difference)),

@@ -52,11 +52,13 @@ final class CommandSpecification: Sendable {
     let keys: KeyPositions
     let handler: CommandHandler?
     let keyedHandler: KeyedHandler?
+    let plainOperation: PlainOperation.Form?
     let subcommands: [CommandSpecification]
 
     init(
         _ name: String, arity: Int, _ flags: CommandFlags = [], _ topics: CommandTopics = [],
         keys: KeyPositions = .none, subcommands: [CommandSpecification] = [], keyed: KeyedHandler? = nil,
+        plain: PlainOperation? = nil,
         _ handler: CommandHandler? = nil
     ) {
         precondition(arity != 0, "\(name) has at least its name as an argument")
@@ -67,6 +69,7 @@ final class CommandSpecification: Sendable {
         self.topics = topics
         self.keys = keys
         keyedHandler = keyed
+        plainOperation = plain.map { PlainOperation.Form($0, arity: arity) }
         self.handler = keyed.map { Self.handler(of: $0, orElse: handler) } ?? handler
         self.subcommands = subcommands
     }
@@ -194,6 +197,8 @@ struct KeyPositions: Hashable, Sendable {
     var countIndex = 0
     /// Whether they are those of a script, which is given them as the client has named them.
     var isOfScript = false
+    /// Whether the argument of a `STORE` option of `SORT` is one, too.
+    var isOfSorting = false
 
     static let none = KeyPositions(first: 0, last: 0, step: 0)
     static let one = KeyPositions(first: 1, last: 1, step: 1)
@@ -204,6 +209,7 @@ struct KeyPositions: Hashable, Sendable {
     static let alternate = KeyPositions(first: 1, last: -1, step: 2)
     static let allButLast = KeyPositions(first: 1, last: -2, step: 1)
     static let targetAndCounted = KeyPositions(first: 1, last: 1, step: 1, countIndex: 2)
+    static let ofSorting = KeyPositions(first: 1, last: 1, step: 1, isOfSorting: true)
     static let ofScript = KeyPositions(first: 0, last: 0, step: 0, countIndex: 2, isOfScript: true)
 
     static func counted(at index: Int) -> KeyPositions {
@@ -218,6 +224,7 @@ struct KeyPositions: Hashable, Sendable {
                 stride(
                     from: first, through: last < 0 ? request.count + last : min(last, request.count - 1),
                     by: step)) : []
+        if isOfSorting { return fixed + (Sorting.targetIndex(in: request).map { [$0] } ?? []) }
         guard countIndex > 0, countIndex < request.count else { return fixed }
         let count = min(max(0, request.integer(at: countIndex) ?? 0), Int64(request.count - countIndex - 1))
         return fixed + (countIndex + 1..<countIndex + 1 + Int(count))

@@ -15,6 +15,7 @@ package struct CommandTable: Sendable {
     private let places: [UInt8]
     /// Where the commands of a ``PlainRequest`` are.
     private let plainPlaces: (get: CommandPlace, set: CommandPlace, setWithSeconds: CommandPlace)
+    private let plainOperations: [PlainOperation.Form?]
 
     init(_ commands: [CommandSpecification]) {
         let pairs = commands.map { (name: PackedName(known: $0.name), command: $0) }
@@ -36,6 +37,7 @@ package struct CommandTable: Sendable {
             places[place] = UInt8(index + 1)
         }
         self.places = places
+        plainOperations = commands.map(\.plainOperation)
         func place(of name: String) -> CommandPlace {
             commands.firstIndex { $0.name == name }.map { CommandPlace(row: $0) } ?? CommandPlace()
         }
@@ -56,6 +58,14 @@ package struct CommandTable: Sendable {
         let command = commands[index]
         guard command.keyedHandler != nil, command.accepts(argumentCount: request.count) else { return nil }
         return (command, CommandPlace(row: index))
+    }
+
+    /// The same for a command that is a ``PlainOperation``.
+    func plainOperation(named name: Span<UInt8>, argumentCount: Int) -> (PlainOperation.Form, CommandPlace)? {
+        guard let index = index(of: name), let form = plainOperations[index], form.takes(argumentCount) else {
+            return nil
+        }
+        return (form, CommandPlace(row: index))
     }
 
     /// The same for `EVAL` and its variants.
@@ -214,7 +224,8 @@ private struct PackedName: Hashable, Comparable, Sendable {
         var low: UInt64 = 0
         for index in name.indices {
             high = high << 8 | low >> 56
-            low = low << 8 | UInt64(name[index].lowercasedASCII)
+            // Not `lowercasedASCII`, which is a call into another module for each letter.
+            low = low << 8 | UInt64(name[index] &- UInt8(ascii: "A") < 26 ? name[index] | 0x20 : name[index])
         }
         // Shifted in from the right, a name that begins with a zero byte is like one without it.
         guard name.count > 0, name[0] != 0 else { return nil }

@@ -23,16 +23,15 @@ struct KeyedCommand: Sendable {
     let operandDistance: Int
     let reply: Reply
     /// The operand, if it is not an argument.
-    private(set) var operation: [UInt8]?
+    private(set) var operation: CollectionOperation?
 
     static func operate(
         _ operation: CollectionOperation, _ client: borrowing ClientState, then reply: CollectionReply
     ) -> KeyedCommand {
-        let bytes = operation.bytes
-        let isRead = OperationHead(bytes.span)?.isRead == true
+        let isRead = operation.isRead
         return KeyedCommand(
             rule: UpdateRule(.operate(isRead: isRead), expiry: client.keptExpiry), operandDistance: 0,
-            reply: .single(isRead ? .collectionRead(reply) : .collectionChange(reply)), operation: bytes)
+            reply: .single(isRead ? .collectionRead(reply) : .collectionChange(reply)), operation: operation)
     }
 
     static func read(then reply: PendingReply) -> KeyedCommand {
@@ -82,7 +81,8 @@ struct KeyedCommand: Sendable {
         forKeyAt index: Int, in request: borrowing RESPRequest, of client: borrowing ClientState
     ) -> CacheRequest {
         guard let rule else { return client.read(request.bytes(at: index)) }
-        let operand = operandDistance == 0 ? operation ?? [] : request.bytes(at: index + operandDistance)
+        let operand =
+            operandDistance == 0 ? operation?.bytes ?? [] : request.bytes(at: index + operandDistance)
         return .update(
             EntryUpdate(key: request.bytes(at: index), rule, operand: operand),
             concern: client.concern(isRead: rule.isRead))

@@ -57,10 +57,22 @@ extension CommandTable {
             guard let count = request.integer(at: 4) else { throw .notAnInteger }
             guard count >= 0 else { throw .syntax }
         }
-        let keyByteCount = request.span(at: 2).count
-        return describe(request, client) { entry, reply in
-            reply.writeInteger(
-                Int64(entryOverheadByteCount + keyByteCount + (entry.wholeByteCount ?? entry.value.count)))
+        let key = request.bytes(at: 2)
+        let overhead = Int64(entryOverheadByteCount + key.count)
+        return .proceed([client.read(key)]) { answers, client in
+            guard let entry = answers[0].entry else {
+                client.reply.writeNull()
+                return .replied
+            }
+            guard let kind = entry.kind else {
+                client.reply.writeInteger(overhead + Int64(entry.wholeByteCount ?? entry.value.count))
+                return .replied
+            }
+            return .proceed([client.operate(CollectionOperation(.count, of: kind, .withValues), on: key)]) {
+                answers, client throws(CommandError) in
+                client.reply.writeInteger(overhead + (try answers[0].collection.number))
+                return .replied
+            }
         }
     }
 

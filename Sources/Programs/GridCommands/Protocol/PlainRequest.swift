@@ -24,6 +24,14 @@ struct PlainRequest {
         0x0A0D_3024_0A0D_302A + argumentCount << 8 + letterCount << 40
     }
 
+    /// Whether the request at `start` can be a plain one or an ``OperationRequest``: its name begins with G, H, L, R, S or Z.
+    @inline(__always)
+    static func mayBegin(in bytes: Span<UInt8>, at start: Int) -> Bool {
+        guard start >= 0, bytes.count &- start >= 16 else { return false }
+        let letter = bytes[bytes[start &+ 2] == UInt8(ascii: "\r") ? start &+ 8 : start &+ 9]
+        return UInt32(0x040C_1180) >> UInt32(letter & 31) & 1 == 1
+    }
+
     /// Reads the request that begins at `start`; returns whether it is a plain one, and complete.
     @inline(__always)
     mutating func read(_ bytes: Span<UInt8>, at start: Int) -> Bool {
@@ -114,14 +122,28 @@ extension Span<UInt8> {
 
     /// The bytes from `position` on, the first one lowest.
     @inline(__always)
-    fileprivate func word<Word: FixedWidthInteger & BitwiseCopyable>(at position: Int) -> Word {
+    func word<Word: FixedWidthInteger & BitwiseCopyable>(at position: Int) -> Word {
         assert(position >= 0 && position + MemoryLayout<Word>.size <= count, "byte \(position) of \(count)")
         return unsafe bytes.unsafeLoadUnaligned(fromUncheckedByteOffset: position, as: Word.self).littleEndian
     }
 
+    /// Reads how many arguments the request at `position` has, and moves that behind the number; `nil` unless there are 1 to 99.
+    @inline(__always)
+    func readArgumentCount(at position: inout Int) -> Int? {
+        guard position >= 0, count &- position >= 8, word(at: position) == UInt8(ascii: "*") else {
+            return nil
+        }
+        var number = Int(word(at: position &+ 1) &- UInt8(ascii: "0"))
+        let digit = word(at: position &+ 2) &- UInt8(ascii: "0")
+        guard (1...9).contains(number) else { return nil }
+        if digit < 10 { (number, position) = (number &* 10 &+ Int(digit), position &+ 1) }
+        position &+= 4
+        return word(at: position &- 2) == Self.lineEnd ? number : nil
+    }
+
     /// Finds the argument at `position`, and moves that behind it; returns whether it is complete, and neither empty nor long.
     @inline(__always)
-    fileprivate func readArgument(at position: inout Int, into range: inout Range<Int>) -> Bool {
+    func readArgument(at position: inout Int, into range: inout Range<Int>) -> Bool {
         // The shortest argument is as long as a dollar, five digits, and one more byte.
         guard count &- position >= 7, word(at: position) == UInt8(ascii: "$") else { return false }
         var byteCount = Int(word(at: position &+ 1) &- UInt8(ascii: "0"))

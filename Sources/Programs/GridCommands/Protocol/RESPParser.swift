@@ -81,6 +81,9 @@ package struct RESPParser: Sendable {
             return true
         }
         releaseRequest()
+        if case .betweenRequests = state, dialect == .redis, position == request.start, readShortRequest() {
+            return true
+        }
         do throws(RESPProtocolError) {
             while try advance() {
                 if case .complete = state { return true }
@@ -91,6 +94,33 @@ package struct RESPParser: Sendable {
         }
         discardReleased()
         return false
+    }
+
+    /// Reads a request that is complete and far from every limit, a word at a time; returns `false`, having done nothing, for any other.
+    @inline(__always)
+    private mutating func readShortRequest() -> Bool {
+        var end = position
+        // The buffer is not changed meanwhile.
+        let isRead =
+            unsafe request.buffer.withUnsafeBufferPointer { buffer in
+                let (bytes, start) = (unsafe buffer.span, end)
+                guard let count = bytes.readArgumentCount(at: &end), count <= limits.maximumArgumentCount
+                else { return false }
+                var argument = 0..<0
+                for _ in 0..<count {
+                    guard bytes.readArgument(at: &end, into: &argument) else { return false }
+                    request.ranges.append(
+                        RESPRequest.ArgumentRange(
+                            offset: argument.lowerBound &- start, byteCount: argument.count))
+                }
+                return end &- start <= limits.plainRequestByteCount
+            }
+        if isRead {
+            (position, state) = (end, .complete)
+        } else {
+            request.ranges.removeAll(keepingCapacity: true)
+        }
+        return isRead
     }
 
     /// Whether the next byte begins a request.

@@ -95,6 +95,7 @@ struct ClientState: Sendable {
             && subscriptions.isEmpty && configuration.dialect == .redis && mutedCommandCount == 0
     }
 
+    @inline(__always)
     private var defaultTimeToLive: Duration? {
         guard keySpace != .zero, let own = configuration.keySpaceTimesToLive[keySpace.number] else {
             return configuration.defaultTimeToLive
@@ -108,6 +109,7 @@ struct ClientState: Sendable {
     }
 
     /// The expiry of a value that takes the place of another one and keeps its expiry.
+    @inline(__always)
     var keptExpiry: EntryUpdate.ExpiryChange {
         guard let timeToLive = defaultTimeToLive else { return .keep }
         return .keepOrBegin(at: now + timeToLive)

@@ -27,7 +27,9 @@ extension CommandSession {
 
     /// Answers the plain requests that the parser would find next; returns whether there were any.
     mutating func answerBufferedRequests(by replica: Replica, at now: WallTime) -> Bool {
-        guard pipeline.isEmpty, parser.isBetweenRequests, !parser.isDrained else { return false }
+        guard pipeline.isEmpty, parser.isBetweenRequests, !parser.isDrained,
+            PlainRequest.mayBegin(in: parser.request.buffer.span, at: parser.position)
+        else { return false }
         // A second reference to the same memory, so that the session can change while the bytes are borrowed.
         let (buffer, start) = (parser.request.buffer, parser.position)
         let end = answerPlainRequests(
@@ -43,13 +45,27 @@ extension CommandSession {
         at now: WallTime
     ) -> Int {
         var first = PlainRequest()
-        guard first.read(bytes, at: start), first.end &- start <= maximumByteCount,
-            client.facilities.supervision.isIdle
-        else { return start }
+        guard first.read(bytes, at: start) else {
+            guard PlainRequest.mayBegin(in: bytes, at: start), maximumByteCount > 0 else { return start }
+            return answerOperations(in: bytes, from: start, by: replica, at: now)
+        }
+        guard first.end &- start <= maximumByteCount, client.facilities.supervision.isIdle else {
+            return start
+        }
         guard first.end == bytes.count else {
             return answerInGroups(bytes, from: start, by: replica, at: now)
         }
         return answerAlone(first, in: bytes, by: replica, at: now) ? first.end : start
+    }
+
+    @inline(never)
+    private mutating func answerOperations(
+        in bytes: Span<UInt8>, from start: Int, by replica: Replica, at now: WallTime
+    ) -> Int {
+        var burst = OperationBurst(from: start, within: parser.limits, by: replica)
+        commandCount += burst.answer(
+            bytes, of: table, to: &client, countingIn: tally, at: now, waking: &wokenOutboxes)
+        return burst.position
     }
 
     @inline(__always)

@@ -102,10 +102,9 @@ package final class KeyEvents: Sendable {
             }
         case .edit(.operate(let operand, _)):
             guard let head = OperationHead(operand.span) else { return }
-            // Members that were there have only got a new stamp.
-            if head.code == .put, head.kind == .set, result.collection?.number == 0 { return }
-            for word in head.eventWords(of: operand) { add(word, head.eventKind, name.span) }
-            if result.collection?.hasElements == false { add("del", .generic, name.span) }
+            let words = head.eventWords(of: operand, telling: result.collection?.number ?? 0)
+            for word in words { add(word, head.eventKind, name.span) }
+            if !words.isEmpty, result.collection?.hasElements == false { add("del", .generic, name.span) }
             return
         case .edit(let edit): add(edit.eventWord, .string, name.span)
         }

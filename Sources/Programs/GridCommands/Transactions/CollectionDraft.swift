@@ -38,7 +38,9 @@ struct CollectionDraft: Sendable {
     }
 
     /// Carries out an operation, and tells whether it has changed anything; `nil` when the primary has to be asked first.
-    mutating func carryOut(_ operand: [UInt8], limit: Int, knowing findings: inout RehearsalFindings) -> (
+    mutating func carryOut(
+        _ operand: [UInt8], limit: Int, mayDiverge: Bool, knowing findings: inout RehearsalFindings
+    ) -> (
         result: CollectionResult, hasChanged: Bool
     )? {
         let isCopyDue =
@@ -46,12 +48,12 @@ struct CollectionDraft: Sendable {
             || question(.init(.export, of: kind)).map(findings.knows) == true
         if copy == nil, isCopyDue, !fetchCopy(knowing: &findings) { return nil }
         guard
-            let (result, made) = copy?.carryOut(operand, limit: limit)
+            let (result, made) = copy?.carryOut(operand, limit: limit, mayDiverge: mayDiverge)
                 ?? trial(of: operand, knowing: &findings)
         else { return nil }
         effects += made
         if !made.isEmpty, events.count < Self.maximumEventCount {
-            events += OperationHead(operand.span)?.eventWords(of: operand) ?? []
+            events += OperationHead(operand.span)?.eventWords(of: operand, telling: result.number) ?? []
         }
         return (result, !made.isEmpty)
     }

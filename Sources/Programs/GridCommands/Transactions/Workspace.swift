@@ -11,6 +11,7 @@ import GridVersioning
 struct Workspace: Sendable {
     private let now: WallTime
     private let maximumValueByteCount: Int
+    private let mayDiverge: Bool
     private var keys: [[UInt8]]
     /// In the order of the keys.
     private var copies: [EntryCopy]
@@ -33,6 +34,7 @@ struct Workspace: Sendable {
     ) {
         now = client.now
         maximumValueByteCount = client.configuration.limits.maximumBulkByteCount
+        mayDiverge = client.facilities.replica.map { CollectionEntries(of: $0.store).mayDiverge } ?? false
         self.keys = keys
         self.findings = findings
         copies = answers.map { EntryCopy($0.entry) }
@@ -121,7 +123,7 @@ struct Workspace: Sendable {
         }
         guard !rule.operates else {
             let head = OperationHead(operand.span)
-            if case .operate(let change) = decision.decide(
+            if let change = decision.decide(
                 head, held: held, isLive: held != nil, stamp: { version }), let head
             {
                 guard let report = operate(head, operand, change, at: index) else { return nil }
@@ -150,7 +152,7 @@ struct Workspace: Sendable {
         let limit = maximumValueByteCount
         guard
             let (result, hasChanged) = copies[index].draft?.carryOut(
-                operand, limit: limit, knowing: &findings)
+                operand, limit: limit, mayDiverge: mayDiverge, knowing: &findings)
         else { return nil }
         guard hasChanged, let version = change.version else {
             return CollectionReport(result: result)

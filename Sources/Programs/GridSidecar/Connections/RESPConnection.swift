@@ -104,7 +104,8 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
             session.receive(bytes)
             return advance()
         }
-        guard session.receive(bytes, at: replica.wall, using: replica) else { return advance() }
+        guard session.receive(bytes, at: replica.wall, using: replica), !administration.lines.isStirring
+        else { return advance() }
         deliverOutput(atOnce: true)
         if !session.wokenOutboxes.isEmpty { wakeOutboxes() }
         countCommands()

@@ -36,15 +36,46 @@ private import GridCollections
         return unsafe ByteView(UnsafeRawPointer(bitPattern: Int(bitPattern: start) &+ offset), count: length)
     }
 
+    /// Skips ``ElementRecord``s whose counts take one byte each, as long as `isSkipped` holds; returns where it stopped.
+    @inline(__always)
+    func skipShortRecords(
+        from first: Int, while isSkipped: (_ member: ByteView, _ rest: ByteView, _ isRemoved: Bool) -> Bool
+    ) -> Int {
+        guard let start = unsafe start, first >= 0 else { return first }
+        var offset = first
+        // The counts, and then the whole record, are within the view before they are read.
+        while offset < count &- 1 {
+            let counts = unsafe Int(start.loadUnaligned(fromByteOffset: offset, as: UInt16.self).littleEndian)
+            let (memberCount, restCount) = (counts & 0x7F, counts &>> 9)
+            let end = offset &+ 2 &+ memberCount &+ restCount
+            guard counts & 0x8080 == 0, end <= count,
+                unsafe isSkipped(
+                    ByteView(start + (offset &+ 2), count: memberCount),
+                    ByteView(start + (end &- restCount), count: restCount), counts & 0x100 != 0)
+            else { break }
+            offset = end
+        }
+        return offset
+    }
+
     @inline(__always)
     func dropping(_ offset: Int) -> ByteView { part(from: offset, count: count - offset) }
 
     /// The eight bytes at `offset`, the lowest first.
     @inline(__always)
     func word(at offset: Int) -> UInt64 {
-        UInt64(
-            littleEndian: unsafe part(from: offset, count: 8).start.unsafelyUnwrapped.loadUnaligned(
-                as: UInt64.self))
+        precondition(offset >= 0 && offset <= count &- 8, "a word outside of a view")
+        return UInt64(
+            littleEndian: unsafe start.unsafelyUnwrapped.loadUnaligned(
+                fromByteOffset: offset, as: UInt64.self))
+    }
+
+    /// Has the first kilobyte fetched from memory at once, which a walk over its records would wait for line by line.
+    @inline(__always)
+    func prefetch() {
+        for offset in stride(from: 0, to: min(count, 1_024), by: 64) {
+            unsafe grid_prefetch(start.unsafelyUnwrapped + offset)
+        }
     }
 
     var copy: [UInt8] { withSpan { [UInt8](copying: $0) } }
@@ -92,6 +123,10 @@ struct ByteCursor {
     /// An integer in base 128, the lowest group first.
     @inline(__always)
     mutating func readNumber() -> UInt64? {
+        if offset < bytes.count, case let byte = bytes[offset], byte < 0x80 {
+            offset &+= 1
+            return UInt64(byte)
+        }
         var (number, shift) = (UInt64(0), UInt64(0))
         while offset < bytes.count, shift < 64 {
             let byte = bytes[offset]
@@ -115,8 +150,6 @@ struct ByteCursor {
 
     @inline(__always)
     mutating func readCounted() -> ByteView? { readCount().flatMap { read($0) } }
-
-    mutating func readWord() -> UInt64? { read(8)?.word(at: 0) }
 }
 
 extension [UInt8] {
@@ -136,10 +169,5 @@ extension [UInt8] {
     mutating func append(counted view: ByteView) {
         append(number: UInt64(view.count))
         append(view)
-    }
-
-    mutating func append(word: UInt64) {
-        let bytes = InlineArray<8, UInt8> { UInt8(truncatingIfNeeded: word >> UInt64(8 * $0)) }
-        append(copying: bytes.span)
     }
 }

@@ -20,6 +20,7 @@ struct CollectionBody: ~Copyable {
         var ranking = RecordRun(.score)
         var hasRanking = false
         var journal = ChangeJournal()
+        var inheritedExpiry = InheritedExpiry()
     }
 
     /// What is known of a member.
@@ -31,6 +32,8 @@ struct CollectionBody: ~Copyable {
 
     /// Beyond so many removals, and as many as there are elements, all are forgotten.
     static var maximumRemovalCount: Int { 10_000 }
+    /// The same when an emptied collection gets an element.
+    static var maximumRefilledRemovalCount: Int { 1_000 }
 
     let kind: CollectionKind
     var header: Header
@@ -46,6 +49,7 @@ struct CollectionBody: ~Copyable {
     }
 
     /// The collection whose paged form lies in `memory`; it is changed there.
+    @inline(__always)
     init(_ kind: CollectionKind, paged memory: consuming ImageMemory) {
         self.kind = kind
         header = memory.load(at: 0)
@@ -56,8 +60,14 @@ struct CollectionBody: ~Copyable {
     /// The collection whose flat form, which is sound and has at most one page of records, lies in `memory`; it is changed there while it
     /// does not grow.
     init(_ kind: CollectionKind, flat memory: consuming ImageMemory) {
-        let (bytes, start) = (memory.view(at: 0, count: memory.capacity), CollectionForm.flatHeaderByteCount)
-        var (offset, count, removalCount) = (start, 0, 0)
+        let bytes = memory.view(at: 0, count: memory.capacity)
+        let inherited = InheritedExpiry(inFlat: bytes)
+        let start = inherited.flatHeaderByteCount
+        var (count, removalCount) = (0, 0)
+        var offset = bytes.skipShortRecords(from: start) { _, _, isRemoved in
+            (count, removalCount) = (count &+ 1, removalCount &+ (isRemoved ? 1 : 0))
+            return true
+        }
         while let record = ElementRecord(in: bytes, at: offset) {
             offset &+= record.byteCount
             count &+= 1
@@ -66,7 +76,7 @@ struct CollectionBody: ~Copyable {
         let page = PageTable.Page(bytes: start..<bytes.count, liveCount: count &- removalCount)
         header = Header(
             base: bytes.word(at: 1), floor: bytes.word(at: 9), removalCount: removalCount,
-            elements: RecordRun(kind == .list ? .index : .hash, sole: page))
+            elements: RecordRun(kind == .list ? .index : .hash, sole: page), inheritedExpiry: inherited)
         memory.end = memory.capacity
         self.kind = kind
         self.memory = memory
@@ -137,10 +147,14 @@ struct CollectionBody: ~Copyable {
         return count < before
     }
 
+    var hasManyRemovals: Bool {
+        header.removalCount >= header.forgettingCount && header.removalCount >= count / 4
+    }
+
     /// Forgets the removals up to `horizon` if there are many, and all if there are too many.
-    mutating func forgetRemovalsIfDue(upTo horizon: @autoclosure () -> UInt64) {
-        guard header.removalCount >= header.forgettingCount, header.removalCount >= count / 4 else { return }
-        forgetRemovals(upTo: horizon())
+    mutating func forgetRemovalsIfDue(upTo horizon: UInt64) {
+        guard hasManyRemovals else { return }
+        forgetRemovals(upTo: horizon)
         if header.removalCount > max(count, Self.maximumRemovalCount) { forgetRemovals(upTo: .max) }
     }
 

@@ -14,6 +14,8 @@ enum CollectionForm: UInt8, BitwiseCopyable {
     case patch = 1
     /// How a large one is stored, with room to grow; it never leaves the store.
     case paged = 2
+    /// The flat form with the stamp and the milliseconds of an ``InheritedExpiry`` behind the floor.
+    case flatWithExpiry = 3
 
     static var flatHeaderByteCount: Int { 17 }
 
@@ -23,10 +25,10 @@ enum CollectionForm: UInt8, BitwiseCopyable {
 extension CollectionBody {
     /// Reads the flat form; `nil` when the bytes are not that.
     init?(_ kind: CollectionKind, flat bytes: ByteView) {
-        guard bytes.count >= CollectionForm.flatHeaderByteCount, CollectionForm(of: bytes) == .flat else {
-            return nil
-        }
-        let records = bytes.dropping(CollectionForm.flatHeaderByteCount)
+        let form = CollectionForm(of: bytes)
+        let start = CollectionForm.flatHeaderByteCount + (form == .flat ? 0 : 16)
+        guard form == .flat || form == .flatWithExpiry, bytes.count >= start else { return nil }
+        let records = bytes.dropping(start)
         var (offset, liveCount, removalCount) = (0, 0, 0)
         while offset < records.count {
             guard let record = ElementRecord(in: records, at: offset), record.isSound(in: kind) else {
@@ -36,6 +38,7 @@ extension CollectionBody {
             offset &+= record.byteCount
         }
         self.init(kind, base: bytes.word(at: 1), floor: bytes.word(at: 9), reserving: 2 * records.count)
+        header.inheritedExpiry = InheritedExpiry(inFlat: bytes)
         guard records.count > RecordRun.pageByteCount else {
             var page = PageTable.Page(capacity: records.count + 128, in: &memory)
             (page.used, page.liveCount, offset) = (records.count, liveCount, page.offset)
@@ -56,7 +59,7 @@ extension CollectionBody {
     }
 
     var flatForm: [UInt8] {
-        let byteCount = CollectionForm.flatHeaderByteCount + header.elements.byteCount
+        let byteCount = header.inheritedExpiry.flatHeaderByteCount + header.elements.byteCount
         // All of the bytes are written.
         return unsafe [UInt8](unsafeUninitializedCapacity: byteCount) { bytes, count in
             writeFlatForm(to: unsafe ImageMemory(borrowing: UnsafeMutableRawBufferPointer(bytes)))
@@ -65,10 +68,10 @@ extension CollectionBody {
     }
 
     private func writeFlatForm(to target: borrowing ImageMemory) {
-        target.store(CollectionForm.flat.rawValue, at: 0)
+        header.inheritedExpiry.write(toFlat: target)
         target.store(header.base.littleEndian, at: 1)
         target.store(header.floor.littleEndian, at: 9)
-        var offset = CollectionForm.flatHeaderByteCount
+        var offset = header.inheritedExpiry.flatHeaderByteCount
         let pages = header.elements.pages
         for index in 0..<pages.count {
             target.write(pages.page(index, in: memory).bytes(in: memory), at: &offset)
@@ -85,10 +88,11 @@ extension CollectionBody {
 
     /// Writes the header back if the form in which the collection was changed still suits it; returns whether it does.
     mutating func saveInPlace(hasJournal: Bool) -> Bool {
-        guard memory.isBorrowed, count > 0 else { return false }
+        guard memory.isBorrowed else { return false }
         if beganFlat {
             memory.store(header.floor.littleEndian, at: 9)
-            return CollectionForm.flatHeaderByteCount + header.elements.byteCount == memory.capacity
+            return header.inheritedExpiry.stamp == 0
+                && CollectionForm.flatHeaderByteCount + header.elements.byteCount == memory.capacity
         }
         guard byteCount > memory.capacity / 4,
             header.elements.byteCount > RecordRun.pageByteCount / 2,
@@ -102,7 +106,7 @@ extension CollectionBody {
     /// Calls `body` with the form in which the collection is stored anew; a paged one has no more room to spare than fits into `limit`.
     mutating func withStoredForm<Result>(hasJournal: Bool, limit: Int, _ body: (ByteView) -> Result) -> Result
     {
-        guard count > 0, header.elements.byteCount > RecordRun.pageByteCount else {
+        guard header.elements.byteCount > RecordRun.pageByteCount else {
             let flat = flatForm
             return ByteView.lend(flat.span, to: body)
         }

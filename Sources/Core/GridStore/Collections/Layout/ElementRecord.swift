@@ -40,18 +40,16 @@ struct ElementRecord {
     /// Skips short records whose members differ from `member` in their length or their last eight bytes; returns where it stopped.
     @inline(__always)
     static func skipOthers(than member: ByteView, in bytes: ByteView, from start: Int) -> Int {
-        guard !member.isEmpty else { return start }
-        let (count, last) = (member.count, member[member.count &- 1])
-        let tail = count >= 8 ? member.word(at: count &- 8) : 0
-        var offset = start
-        while let (memberCount, restField) = bytes.shortCounts(at: offset) {
-            let end = offset &+ 2 &+ memberCount
-            if memberCount == count, count >= 8 ? bytes.word(at: end &- 8) == tail : bytes[end &- 1] == last {
-                break
+        let count = member.count
+        guard count >= 8 else {
+            return bytes.skipShortRecords(from: start) { other, _, _ in
+                other.count != count || count > 0 && other[count &- 1] != member[count &- 1]
             }
-            offset = end &+ restField >> 1
         }
-        return offset
+        let tail = member.word(at: count &- 8)
+        return bytes.skipShortRecords(from: start) { other, _, _ in
+            other.count != count || other.word(at: other.count &- 8) != tail
+        }
     }
 
     /// The rest as a stamp and a value; `nil` when it is not that.
@@ -91,19 +89,24 @@ extension ByteView {
 /// An ``ElementRecord`` that is yet to be written; its bytes lie outside of the memory that it is written to.
 struct NewRecord {
     let member: ByteView
-    var stampOffset: UInt64?
-    var value = ByteView.empty
-    var isRemoved = false
+    let stampOffset: UInt64?
+    let value: ByteView
+    let isRemoved: Bool
+    private let restField: UInt64
+    let byteCount: Int
 
-    private var restField: UInt64 {
-        UInt64((stampOffset.map(ImageMemory.byteCount) ?? 0) + value.count) << 1 | (isRemoved ? 1 : 0)
+    @inline(__always)
+    init(member: ByteView, stampOffset: UInt64? = nil, value: ByteView = .empty, isRemoved: Bool = false) {
+        (self.member, self.stampOffset, self.value, self.isRemoved) = (member, stampOffset, value, isRemoved)
+        let restCount = (stampOffset.map(ImageMemory.byteCount) ?? 0) &+ value.count
+        restField = UInt64(restCount) << 1 | (isRemoved ? 1 : 0)
+        byteCount =
+            ImageMemory.byteCount(ofNumber: UInt64(member.count))
+            &+ ImageMemory.byteCount(ofNumber: restField)
+            &+ member.count &+ restCount
     }
 
-    var byteCount: Int {
-        ImageMemory.byteCount(ofNumber: UInt64(member.count)) + ImageMemory.byteCount(ofNumber: restField)
-            + member.count + Int(restField >> 1)
-    }
-
+    @inline(__always)
     func write(to memory: borrowing ImageMemory, at start: Int) {
         var offset = start
         memory.write(number: UInt64(member.count), at: &offset)

@@ -68,15 +68,19 @@
     @inline(__always)
     func write(number: UInt64, at offset: inout Int) {
         var rest = number
-        repeat {
-            store(UInt8(truncatingIfNeeded: rest & 0x7F | (rest >= 0x80 ? 0x80 : 0)), at: offset)
+        while rest >= 0x80 {
+            store(UInt8(truncatingIfNeeded: rest | 0x80), at: offset)
             rest >>= 7
             offset &+= 1
-        } while rest > 0
+        }
+        store(UInt8(truncatingIfNeeded: rest), at: offset)
+        offset &+= 1
     }
 
     @inline(__always)
-    static func byteCount(ofNumber number: UInt64) -> Int { (70 - (number | 1).leadingZeroBitCount) / 7 }
+    static func byteCount(ofNumber number: UInt64) -> Int {
+        number < 0x80 ? 1 : (70 &- number.leadingZeroBitCount) / 7
+    }
 
     @inline(__always)
     func move(_ count: Int, from source: Int, to target: Int) {

@@ -92,10 +92,24 @@ struct PageTable: BitwiseCopyable {
         memory.move((count - index) * Self.stride, from: start + Self.stride, to: start)
     }
 
+    /// A few pages among which that of a 48-bit hash is: hashes are spread evenly, so two interpolations mostly find them.
+    @inline(__always)
+    func neighbourhood(ofHash hash: UInt64, in memory: borrowing ImageMemory) -> Range<Int>? {
+        guard count > 64, hash < 1 << 48 else { return nil }
+        var guess = (Int(hash >> 16) &* count) >> 32
+        guess &+= ((Int(hash >> 16) &- Int(page(guess, in: memory).key >> 16)) &* count) >> 32
+        guard guess >= 4, guess &+ 4 < count, page(guess &- 4, in: memory).key <= hash,
+            page(guess &+ 4, in: memory).key > hash
+        else { return nil }
+        return guess &- 4..<guess &+ 4
+    }
+
     /// The last page that `beginsBefore` holds for, or else the first; it holds for all up to some page.
     @inline(__always)
-    func search(in memory: borrowing ImageMemory, beginsBefore: (Page) -> Bool) -> Int {
-        var (low, high) = (0, count)
+    func search(
+        among pages: Range<Int>? = nil, in memory: borrowing ImageMemory, beginsBefore: (Page) -> Bool
+    ) -> Int {
+        var (low, high) = (pages?.lowerBound ?? 0, pages?.upperBound ?? count)
         while high &- low > 1 {
             let middle = (low &+ high) >> 1
             if beginsBefore(page(middle, in: memory)) { low = middle } else { high = middle }

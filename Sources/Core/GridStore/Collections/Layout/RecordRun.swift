@@ -45,7 +45,9 @@ struct RecordRun: BitwiseCopyable {
     func page(ofHash hash: @autoclosure () -> UInt64, in memory: borrowing ImageMemory) -> Int {
         guard pages.count > 1 else { return 0 }
         let hash = hash()
-        return pages.search(in: memory) { $0.key <= hash }
+        return pages.search(among: pages.neighbourhood(ofHash: hash, in: memory), in: memory) {
+            $0.key <= hash
+        }
     }
 
     /// The record of a member in a run by hash, or where it is to be added.
@@ -53,6 +55,7 @@ struct RecordRun: BitwiseCopyable {
         guard pages.count > 0 else { return (Position(), nil) }
         var position = Position(page: page(ofHash: ElementRecord.hash(of: member), in: memory))
         let bytes = pages.page(position.page, in: memory).bytes(in: memory)
+        if pages.count > 16 { bytes.prefetch() }
         while position.offset < bytes.count {
             position.offset = ElementRecord.skipOthers(than: member, in: bytes, from: position.offset)
             guard let record = ElementRecord(in: bytes, at: position.offset) else { break }
@@ -74,6 +77,10 @@ struct RecordRun: BitwiseCopyable {
         }
         let bytes = pages.page(index, in: memory).bytes(in: memory)
         var offset = 0
+        if pages.count > 16 { bytes.prefetch() }
+        if let score {
+            offset = bytes.skipShortRecords(from: 0) { _, rest, _ in rest.word(at: 0).byteSwapped < score }
+        }
         while let record = ElementRecord(in: bytes, at: offset), isBefore(record) {
             offset &+= record.byteCount
         }
@@ -103,7 +110,11 @@ struct RecordRun: BitwiseCopyable {
             }
         }
         let bytes = pages.page(index, in: memory).bytes(in: memory)
-        var offset = 0
+        var offset = bytes.skipShortRecords(from: 0) { _, _, isRemoved in
+            guard isRemoved || before < rank else { return false }
+            before &+= isRemoved ? 0 : 1
+            return true
+        }
         while let record = ElementRecord(in: bytes, at: offset), record.isRemoved || before < rank {
             if !record.isRemoved { before &+= 1 }
             offset &+= record.byteCount

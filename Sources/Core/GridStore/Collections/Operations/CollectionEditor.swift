@@ -23,6 +23,7 @@ struct CollectionEditor: ~Copyable {
     /// What takes the changes back; `nil` outside of a trial.
     private var inverses: [Inverse]?
 
+    @inline(__always)
     init(_ body: consuming CollectionBody, stamp: UInt64, notesEffects: Bool) {
         self.body = body
         self.stamp = stamp

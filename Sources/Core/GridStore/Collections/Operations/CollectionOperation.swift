@@ -6,10 +6,10 @@ private import GridCollections
 ///     │ code │ kind │ options │ first, zigzag │ second, zigzag │ counted items… │
 ///     │ 1    │ 1    │ variable integers                        │                │
 ///     └──────┴──────┴──────────────────────────────────────────┴────────────────┘
-package struct CollectionOperation: Hashable, Sendable {
+package struct CollectionOperation: Sendable {
     /// What is done; the numbers are part of the protocol.
     package enum Code: UInt8, Hashable, Sendable, CaseIterable {
-        /// Tells how many elements there are.
+        /// Tells how many elements there are, or with their values how many bytes.
         case count = 0
         /// Tells the value of each item, or that it is no member.
         case get = 1
@@ -92,15 +92,33 @@ package struct CollectionOperation: Hashable, Sendable {
         case highest = 3
     }
 
-    package private(set) var bytes: [UInt8]
+    /// Room, of which ``byteCount`` bytes are used: an array that is appended to takes several calls into the runtime each time.
+    private var room: [UInt8]
+    private var byteCount = 0
+
+    package var bytes: [UInt8] { Array(room[..<byteCount]) }
+
+    package var span: Span<UInt8> {
+        @_lifetime(borrow self) borrowing get { room.span.extracting(first: byteCount) }
+    }
+
+    /// Whether it leaves the collection as it is.
+    package var isRead: Bool { OperationHead(span)?.isRead == true }
 
     package init(
         _ code: Code, of kind: CollectionKind, _ options: Options = [], first: Int64 = 0, second: Int64 = 0,
         reserving byteCount: Int = 0
     ) {
-        // The memory checks each write against the capacity, and the count is that of the bytes written.
-        bytes = unsafe [UInt8](unsafeUninitializedCapacity: byteCount + 32) { room, count in
-            let memory = unsafe ImageMemory(borrowing: UnsafeMutableRawBufferPointer(room))
+        room = [UInt8](repeating: 0, count: byteCount + 48)
+        restart(as: code, of: kind, options, first: first, second: second)
+    }
+
+    /// Becomes another operation, without items, in the same memory.
+    package mutating func restart(
+        as code: Code, of kind: CollectionKind, _ options: Options, first: Int64 = 0, second: Int64 = 0
+    ) {
+        byteCount = 0
+        write { memory, count in
             memory.write(number: UInt64(code.rawValue), at: &count)
             memory.write(number: UInt64(kind.rawValue), at: &count)
             memory.write(number: UInt64(options.rawValue), at: &count)
@@ -110,8 +128,21 @@ package struct CollectionOperation: Hashable, Sendable {
     }
 
     package mutating func append(_ item: Span<UInt8>) {
-        bytes.append(number: UInt64(item.count))
-        bytes.append(copying: item)
+        if room.count &- byteCount < item.count &+ 10 {
+            room += [UInt8](repeating: 0, count: item.count + room.count / 2 + 10)
+        }
+        write { memory, count in
+            memory.write(number: UInt64(item.count), at: &count)
+            ByteView.lend(item) { memory.write($0, at: &count) }
+        }
+    }
+
+    @inline(__always)
+    private mutating func write(_ body: (borrowing ImageMemory, inout Int) -> Void) {
+        var count = byteCount
+        // The memory checks each write against its capacity.
+        unsafe room.withUnsafeMutableBytes { body(unsafe ImageMemory(borrowing: $0), &count) }
+        byteCount = count
     }
 
     package mutating func append(_ score: Score) {
@@ -142,6 +173,7 @@ package struct OperationHead: Hashable, Sendable {
         self = head
     }
 
+    @inline(__always)
     init?(reading bytes: ByteView) {
         var cursor = ByteCursor(bytes, at: 2)
         guard let options = cursor.readNumber().flatMap(UInt16.init(exactly:)),

@@ -184,10 +184,15 @@ struct MemberOperation {
         return [UInt8](copying: digits.span)
     }
 
+    /// The other side of a partition may have added a member that is not here, so its removal is recorded, too.
     func remove(_ editor: inout CollectionEditor) -> CollectionResult {
         var (result, cursor) = (CollectionResult(), run.cursor)
         while let member = cursor.readCounted() {
-            if editor.put(member, nil, if: { $0 != nil }) { result.number += 1 }
+            let hasRoom = editor.body.header.elements.byteCount + member.count < run.limit / 2
+            editor.put(member, nil) { old in
+                if old != nil { result.number += 1 }
+                return old != nil || run.mayDiverge && hasRoom
+            }
         }
         return result
     }

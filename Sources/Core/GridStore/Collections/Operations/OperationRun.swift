@@ -3,15 +3,23 @@ struct OperationRun {
     let head: OperationHead
     /// How many bytes the collection, and what is told of it, may have.
     let limit: Int
+    /// Whether another copy may have members that this one lacks.
+    let mayDiverge: Bool
     private let items: ByteView
 
     /// What a record takes beside its member and value, at most.
     private static var recordOverhead: Int { 16 }
 
-    init?(_ operand: ByteView, limit: Int) {
+    init?(_ operand: ByteView, limit: Int, mayDiverge: Bool) {
         guard let head = OperationHead(reading: operand) else { return nil }
+        self.init(head, of: operand, limit: limit, mayDiverge: mayDiverge)
+    }
+
+    @inline(__always)
+    init(_ head: OperationHead, of operand: ByteView, limit: Int, mayDiverge: Bool) {
         self.head = head
         self.limit = limit
+        self.mayDiverge = mayDiverge
         items = operand.dropping(head.byteCount)
     }
 
@@ -40,10 +48,12 @@ struct OperationRun {
 
     /// Why an operation that adds elements is not even begun.
     private func refusal(by body: borrowing CollectionBody) -> CollectionResult? {
-        let growingCodes: InlineArray<6, CollectionOperation.Code> = [
-            .put, .add, .push, .assign, .insertBeside, .apply,
-        ]
-        guard growingCodes.indices.contains(where: { growingCodes[$0] == head.code }) else { return nil }
+        switch head.code {
+        case .put, .add, .push, .assign, .insertBeside, .apply: break
+        case .count, .get, .list, .draw, .scan, .rank, .range, .locate, .export, .trial, .remove, .trim,
+            .removeEqual, .replace:
+            return nil
+        }
         var (cursor, itemCount) = (cursor, 0)
         while cursor.readCounted() != nil { itemCount &+= 1 }
         let count =
@@ -64,7 +74,9 @@ struct OperationRun {
             head.kind == .list ? nil : MemberOperation(self), head.kind == .list ? ListOperation(self) : nil
         )
         switch head.code {
-        case .count: return CollectionResult(number: Int64(editor.body.count))
+        case .count:
+            return CollectionResult(
+                number: Int64(has(.withValues) ? editor.body.byteCount : editor.body.count))
         case .get: return members?.get(in: editor.body)
         case .list: return members?.list(editor.body)
         case .draw: return members?.draw(&editor)
@@ -92,7 +104,8 @@ struct OperationRun {
     }
 
     private func trial(_ editor: inout CollectionEditor) -> CollectionResult? {
-        guard case (let effects?, let operand?) = firstItems, let run = OperationRun(operand, limit: limit),
+        guard case (let effects?, let operand?) = firstItems,
+            let run = OperationRun(operand, limit: limit, mayDiverge: mayDiverge),
             run.head.kind == head.kind, run.head.code != .trial, run.head.code != .replace
         else { return nil }
         editor.beginTrial()
