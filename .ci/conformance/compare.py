@@ -12,7 +12,7 @@ from servers import MEMBER_COUNT, PORT, Server, cluster, output, redis_with, sin
 
 # These run on one node, and through each member of a cluster.
 CLUSTER_UNITS = ["tracking", "introspection", "type/hash", "type/set", "type/zset", "type/list"]
-CLUSTER_UNITS += ["type/list-2", "type/list-3"]
+CLUSTER_UNITS += ["type/list-2", "type/list-3", "sort"]
 UNITS = ["type/string", "type/incr", "keyspace", "expire", "other", "multi", "pubsub", "scan", "info"]
 MODULES = ["commands", "pipeline", "pubsub", "scripting", "lock", "monitor", "encoding", "cache"]
 MODULES += ["command_parser", "connection_pool"]

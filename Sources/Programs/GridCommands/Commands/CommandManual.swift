@@ -53,6 +53,8 @@ struct CommandManual {
         tag.set key value [NX | XX] [GET] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL] TAGS tag …: Sets a value with up to 32 tags.
         substr key start end: Alias of GETRANGE.
         # generic
+        sort key [BY pattern] [LIMIT offset count] [GET pattern] [DESC] [ALPHA] [STORE newkey]: Sorts elements.
+        sort_ro key [BY pattern] [LIMIT offset count] [GET pattern] [DESC] [ALPHA]: Sorts elements without storing them.
         copy key newkey [DB index] [REPLACE]: Copies a value to another key.
         del key …: Deletes keys.
         exists key …: Counts the given keys that exist.

@@ -8,7 +8,7 @@ extension CommandTable {
 
     private static let collectionCommands: [CommandSpecification] =
         HashCommands.specifications + SetCommands.specifications + SortedSetCommands.specifications
-        + ListCommands.specifications
+        + ListCommands.specifications + Sorting.specifications
 
     private static let userCommands: [CommandSpecification] = [
         .init("acl", arity: -2, subcommands: userSubcommands)

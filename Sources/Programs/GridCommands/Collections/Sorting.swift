@@ -1,0 +1,172 @@
+import GridCollections
+import GridIdentity
+import GridReplication
+import GridStore
+
+/// `SORT key [BY pattern] [LIMIT offset count] [GET pattern]… [ASC | DESC] [ALPHA] [STORE key]`.
+struct Sorting: Sendable {
+    static let specifications: [CommandSpecification] = [
+        .init(
+            "sort", arity: -2, [.writes, .needsMemory, .hasMovingKeys], topics, keys: .ofSorting,
+            sort(stores: true)
+        ),
+        .init("sort_ro", arity: -2, [.readsOnly, .hasMovingKeys], topics, keys: .one, sort(stores: false)),
+    ]
+
+    private static var topics: CommandTopics { [.set, .sortedSet, .list, .dangerous] }
+    private static var star: UInt8 { UInt8(ascii: "*") }
+
+    private let key: [UInt8]
+    private var weights: [UInt8]?
+    private var outputs: [[UInt8]] = []
+    private var target: [UInt8]?
+    private var (offset, count) = (0, Int.max)
+    private var (isDescending, isAlphabetic, keepsOrder) = (false, false, false)
+
+    /// Which argument is the key of the last `STORE`.
+    static func targetIndex(in request: RESPRequest) -> Int? {
+        var (index, target) = (2, Int?.none)
+        while index + 1 < request.count {
+            if request.isKeyword("STORE", at: index) { target = index + 1 }
+            let hasArgument =
+                target == index + 1 || request.isKeyword("BY", at: index)
+                || request.isKeyword("GET", at: index)
+            index += hasArgument ? 2 : 1
+        }
+        return target
+    }
+
+    private static func sort(stores: Bool) -> CommandHandler {
+        { request, _ throws(CommandError) in
+            let sorting = try Sorting(request, mayStore: stores)
+            return .rehearse(
+                Rehearsal(of: [sorting.key] + (sorting.target.map { [$0] } ?? [])) {
+                    workspace, client throws(CommandError) in try sorting.carryOut(&workspace, &client)
+                })
+        }
+    }
+
+    private init(_ request: RESPRequest, mayStore: Bool)
+        throws(CommandError)
+    {
+        key = request.bytes(at: 1)
+        var index = 2
+        while index < request.count {
+            let left = request.count - index - 1
+            if request.isKeyword("ASC", at: index) || request.isKeyword("DESC", at: index) {
+                isDescending = request.isKeyword("DESC", at: index)
+            } else if request.isKeyword("ALPHA", at: index) {
+                isAlphabetic = true
+            } else if request.isKeyword("LIMIT", at: index), left >= 2 {
+                offset = Int(max(0, try request.number(at: index + 1)))
+                count = Int(try request.number(at: index + 2))
+                index += 2
+            } else if left >= 1 {
+                try read(
+                    request.bytes(at: index + 1), after: index, in: request, mayStore: mayStore)
+                index += 1
+            } else {
+                throw .syntax
+            }
+            index += 1
+        }
+    }
+
+    private mutating func read(
+        _ argument: [UInt8], after index: Int, in request: RESPRequest, mayStore: Bool
+    ) throws(CommandError) {
+        if request.isKeyword("BY", at: index) {
+            if argument.contains(Self.star) { weights = argument } else { keepsOrder = true }
+        } else if request.isKeyword("GET", at: index) {
+            outputs.append(argument)
+        } else if request.isKeyword("STORE", at: index), mayStore {
+            target = argument
+        } else {
+            throw .syntax
+        }
+    }
+
+    private func carryOut(_ workspace: inout Workspace, _ client: inout ClientState) throws(CommandError) {
+        let sorted = try sortedElements(&workspace, client).dropFirst(offset).prefix(count < 0 ? .max : count)
+        var values: [[UInt8]?] = []
+        for element in sorted {
+            if outputs.isEmpty { values.append(element) }
+            for pattern in outputs { values.append(try value(of: element, by: pattern, &workspace, client)) }
+        }
+        if let target {
+            var filling = CollectionOperation(.push, of: .list)
+            for case let bytes in values.map({ $0 ?? [] }) { filling.append(bytes.span) }
+            return try workspace.replace(target, by: filling, for: &client)
+        }
+        client.reply.beginArray(count: values.count)
+        for value in values {
+            if let value { client.reply.writeBulk(value) } else { client.reply.writeNull() }
+        }
+    }
+
+    private func sortedElements(_ workspace: inout Workspace, _ client: borrowing ClientState)
+        throws(CommandError) -> [[UInt8]]
+    {
+        guard let entry = try workspace.require(client.read(key)).entry else { return [] }
+        guard let kind = entry.kind, kind != .hash else { throw .wrongType }
+        let listing =
+            kind == .set
+            ? CollectionOperation(.list, of: .set) : CollectionOperation(.range, of: kind, second: -1)
+        let elements = try workspace.operate(listing, on: key, for: client).copiedItems
+        guard !keepsOrder else {
+            // A set has no order of its own.
+            guard kind != .set else { return elements.sorted { $0.lexicographicallyPrecedes($1) } }
+            return isDescending ? elements.reversed() : elements
+        }
+        var rows: [(number: Double, text: [UInt8], element: [UInt8])] = []
+        for element in elements {
+            var weight = element
+            if let weights { weight = try value(of: element, by: weights, &workspace, client) ?? [] }
+            guard let number = isAlphabetic || weight.isEmpty ? 0 : Score(spelledIn: weight.span)?.number
+            else {
+                throw CommandError("ERR One or more scores can't be converted into double")
+            }
+            rows.append((number, isAlphabetic ? weight : [], element))
+        }
+        rows.sort {
+            guard $0.number == $1.number else { return $0.number < $1.number }
+            return $0.text == $1.text
+                ? $0.element.lexicographicallyPrecedes($1.element)
+                : $0.text.lexicographicallyPrecedes($1.text)
+        }
+        return isDescending ? rows.reversed().map(\.element) : rows.map(\.element)
+    }
+
+    /// `#` is the element; otherwise it takes the place of the first star in the name of a string, or of a hash with `->field`.
+    private func value(
+        of element: [UInt8], by pattern: [UInt8], _ workspace: inout Workspace,
+        _ client: borrowing ClientState
+    )
+        throws(CommandError) -> [UInt8]?
+    {
+        guard let star = pattern.firstIndex(of: Self.star) else {
+            return pattern == [UInt8(ascii: "#")] ? element : nil
+        }
+        let arrow = pattern.indices.dropFirst(star + 1).dropLast(2).first {
+            pattern[$0] == UInt8(ascii: "-") && pattern[$0 + 1] == UInt8(ascii: ">")
+        }
+        let given = Array(pattern[..<star]) + element + pattern[(star + 1)..<(arrow ?? pattern.count)]
+        guard !given.isEmpty else { return nil }
+        let name = try client.name(ofFurtherKey: given)
+        guard let entry = try workspace.require(client.read(name)).entry else { return nil }
+        guard let arrow else { return entry.kind == nil ? entry.value : nil }
+        guard entry.kind == .hash else { return nil }
+        let lookUp = CollectionOperation(.get, of: .hash).appending(Array(pattern[(arrow + 2)...]))
+        return try workspace.operate(lookUp, on: name, for: client).copiedItems.first
+    }
+}
+
+extension ClientState {
+    /// Under which name a key is kept that the table of commands does not know to be one; the client must be allowed to read it.
+    fileprivate func name(ofFurtherKey key: [UInt8]) throws(CommandError) -> [UInt8] {
+        guard user?.permissions.contains(where: { $0.cover(key: key, for: .read) }) == true else {
+            throw CommandError("NOPERM No permissions to access a key")
+        }
+        return keySpace.name(of: key)
+    }
+}
