@@ -159,8 +159,8 @@ def check_partition(stage: Stage) -> str:
             commands += [["ZADD", f"zset:{key}", 1, name], ["RPUSH", f"list:{key}", name]]
             commands += [["SADD", f"deleted:{key}", name] if client is left else ["DEL", f"deleted:{key}"]]
         require("errors", [reply for reply in client.pipeline(commands) if isinstance(reply, ErrorReply)], [])
-    # A side can remove only what it holds.
-    removed = {key for key in sizes if left.call("SREM", f"set:{key}", "old0") == 1}
+    # The left side lacks what the right one has added, and some keys altogether.
+    left.pipeline(["SREM", f"set:{key}", "old0", "right"] for key in sizes)
     stage.network.heal()
     stage.cluster.settle()
 
@@ -169,8 +169,7 @@ def check_partition(stage: Stage) -> str:
             for key, size in sizes.items():
                 expected = {f"old{number}" for number in range(size)} | {"left", "right"}
                 found = {
-                    "set": members(client.call("SMEMBERS", f"set:{key}"))
-                    == expected - ({"old0"} if key in removed else set()),
+                    "set": members(client.call("SMEMBERS", f"set:{key}")) == expected - {"old0", "right"},
                     "hash": members(client.call("HKEYS", f"hash:{key}")) == expected | {"both"},
                     "field": client.call("HGET", f"hash:{key}", "both") == b"right",
                     "zset": members(client.call("ZRANGE", f"zset:{key}", 0, -1)) == expected,
@@ -183,7 +182,7 @@ def check_partition(stage: Stage) -> str:
         wait_for("merged collections", lambda: next(differences(), None) is None, 40)
     except CheckError as failure:
         raise CheckError(f"{failure}: {sorted(set(differences()))}") from None
-    return f"{5 * len(sizes)} collections, {len(removed)} with a removal"
+    return f"{5 * len(sizes)} collections"
 
 
 def check_cost_on_the_wire(stage: Stage) -> str:
