@@ -173,6 +173,18 @@ struct CollectionCommandTests {
     }
 
     @Test(
+        "A script's listing shows its own changes",
+        arguments: ["redis.call('keys', 'p*')", "redis.call('scan', 0, 'match', 'p*')[2]"])
+    func listingOwnChanges(listing: String) {
+        client.command("SET p1 v")
+        client.command("SADD p2 a")
+        let changes =
+            "redis.call('del', 'p1') redis.call('srem', 'p2', 'a') redis.call('mset', 'p3', 1, 'q', 1)"
+
+        #expect(client.evaluate("\(changes) return \(listing)") == "*1\r\n$2\r\np3\r\n")
+    }
+
+    @Test(
         "A script clears a prefix with KEYS or SCAN",
         arguments: [
             "for _, key in ipairs(redis.call('keys', 'p:*')) do redis.call('del', key) end",

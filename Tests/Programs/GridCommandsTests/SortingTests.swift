@@ -14,7 +14,10 @@ struct SortingTests {
     init() throws {
         client = try LoneNode().connect()
         // Names that patterns make belong to the selected database, too.
-        for line in ["SELECT 1", "RPUSH l 3 10 2", "MSET w3 1 w10 2", "HSET h2 f two", "ZADD z 1 b 2 a"] {
+        for line in [
+            "SELECT 1", "RPUSH l 3 10 2", "SADD s 1 x 2", "MSET w3 1 w10 2", "HSET h2 f two",
+            "ZADD z 1 b 2 a",
+        ] {
             client.command(line)
         }
     }
@@ -24,6 +27,7 @@ struct SortingTests {
         arguments: [
             ("l", "2 3 10"), ("l ALPHA DESC", "3 2 10"), ("l LIMIT 1 1", "3"), ("l LIMIT -1 -1", "2 3 10"),
             ("l BY w* DESC", "10 3 2"), ("l BY nosort", "3 10 2"), ("z BY nosort DESC", "a b"), ("none", ""),
+            ("s BY nosort DESC", "x 2 1"),
             ("l LIMIT 0 2 GET # GET h*->f GET w*", "2 two _ 3 _ 1"),
         ])
     func sorted(arguments: String, elements: String) {

@@ -112,10 +112,10 @@ struct Sorting: Sendable {
         let listing =
             kind == .set
             ? CollectionOperation(.list, of: .set) : CollectionOperation(.range, of: kind, second: -1)
-        let elements = try workspace.operate(listing, on: key, for: client).copiedItems
+        var elements = try workspace.operate(listing, on: key, for: client).copiedItems
         guard !keepsOrder else {
             // A set has no order of its own.
-            guard kind != .set else { return elements.sorted { $0.lexicographicallyPrecedes($1) } }
+            if kind == .set { elements.sort { $0.lexicographicallyPrecedes($1) } }
             return isDescending ? elements.reversed() : elements
         }
         var rows: [(number: Double, text: [UInt8], element: [UInt8])] = []

@@ -24,8 +24,9 @@ extension Workspace {
             blocking.writeNothing(to: &client.reply)
             return .replied
         case .survey(let survey, let continuation):
-            guard survey.listsKeys else { return .impossible }
-            guard let found = findings.findings(of: survey) else { return .interrupted }
+            guard case .list(_, _, let pattern) = survey.unshared else { return .impossible }
+            guard var found = findings.findings(of: survey) else { return .interrupted }
+            amend(&found, matching: pattern)
             do throws(CommandError) {
                 return finish(try continuation(found, &client), &client)
             } catch {
@@ -113,9 +114,7 @@ extension Workspace {
 }
 
 extension ClusterSurvey {
-    fileprivate var listsKeys: Bool {
-        if case .share(let survey, _) = self { return survey.listsKeys }
-        if case .list = self { return true }
-        return false
+    fileprivate var unshared: ClusterSurvey {
+        if case .share(let survey, _) = self { survey.unshared } else { self }
     }
 }

@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridNode
 import GridReplication
@@ -161,6 +162,18 @@ struct Workspace: Sendable {
         entry.kind = head.kind
         (copies[index].current, copies[index].isChanged) = (result.hasElements ? entry : nil, true)
         return CollectionReport(result: result, version: version)
+    }
+
+    /// A page of the cluster's keys without those that were deleted here; those that were made here end the last page.
+    func amend(_ page: inout SurveyFindings, matching pattern: GlobPattern?) {
+        var (outdated, made) = (Set<[UInt8]>(), [[UInt8]]())
+        for (key, copy) in zip(keys, copies)
+        where copy.isChanged && (copy.current == nil || copy.original == nil) {
+            outdated.insert(key)
+            if copy.current != nil, pattern?.matches(key.span) ?? true { made.append(key) }
+        }
+        page.keys.removeAll { outdated.contains($0) }
+        if page.next == nil { page.keys += made }
     }
 
     /// What an owner has to do for a workspace of one key: an update that is not applied if somebody else has changed what was read.
