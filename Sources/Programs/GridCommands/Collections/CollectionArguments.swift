@@ -151,7 +151,7 @@ extension ClientState {
     @inline(__always)
     func concern(isRead: Bool) -> WriteConcern {
         guard isRead else { return configuration.writeConcern }
-        return if case .one = configuration.readLevel { .local } else { .one }
+        return readsOneCopy ? .local : .one
     }
 
     /// For what a command leaves to chance; a script that runs again draws the same.

@@ -12,32 +12,33 @@ struct OperationBurst: ~Copyable {
     private var (count, index) = (0, 0)
     private var operand = CollectionOperation(.count, of: .hash, reserving: 160)
     /// Where the first request begins that is not answered.
-    private(set) var position: Int
+    private var position: Int
 
-    init(from start: Int, within limits: RESPLimits, by replica: Replica) {
+    private init(from start: Int, within limits: RESPLimits, by replica: Replica) {
         (judge, position) = (LocalJudge(replica), start)
         // A request here has up to 99 arguments.
         maximumByteCount = limits.maximumArgumentCount >= 99 ? limits.plainRequestByteCount : 0
     }
 
-    /// Answers requests up to one that has to go the usual way; returns how many.
-    @inline(__always)
-    mutating func answer(
-        _ bytes: Span<UInt8>, of table: borrowing CommandTable, to client: inout ClientState,
-        countingIn tally: CommandTally, at now: WallTime, waking woken: inout [Outbox]
-    ) -> UInt64 {
-        var answeredCount: UInt64 = 0
+    /// Answers the requests from `start` on; returns where the first begins that has to go the usual way.
+    @inline(never)
+    static func answer(
+        _ bytes: Span<UInt8>, from start: Int, within limits: RESPLimits, by replica: Replica,
+        to client: inout ClientState, countingIn tally: CommandTally, and commandCount: inout UInt64,
+        at now: WallTime, waking woken: inout [Outbox]
+    ) -> Int {
+        var burst = OperationBurst(from: start, within: limits, by: replica)
         while client.facilities.supervision.isIdle {
-            if index == count { findRequests(in: bytes, of: table) }
-            guard index < count, let request = requests.span[index] else { break }
-            let start = tally.startOfPlainCall(of: request.place, at: now)
+            if burst.index == burst.count { burst.findRequests(in: bytes, of: tally.table) }
+            guard burst.index < burst.count, let request = burst.requests.span[burst.index] else { break }
+            let began = tally.startOfPlainCall(of: request.place, at: now)
             client.now = now
-            guard answer(request, in: bytes, to: &client, waking: &woken) else { break }
-            tally.countPlainCalls(1, of: request.place, since: start)
-            (client.latestCommand, answeredCount) = (request.place, answeredCount + 1)
+            guard burst.answer(request, in: bytes, to: &client, waking: &woken) else { break }
+            tally.countPlainCalls(1, of: request.place, since: began)
+            (client.latestCommand, commandCount) = (request.place, commandCount + 1)
             if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
         }
-        return answeredCount
+        return burst.position
     }
 
     private mutating func findRequests(in bytes: Span<UInt8>, of table: borrowing CommandTable) {

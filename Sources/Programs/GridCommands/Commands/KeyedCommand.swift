@@ -60,6 +60,7 @@ struct KeyedCommand: Sendable {
     }
 
     /// Whether every key is one; otherwise the command has to be refused before it changes anything.
+    @inline(__always)
     func hasValidKeys(in request: borrowing RESPRequest) -> Bool {
         for number in 0..<keyCount(in: request)
         where !Replica.isValid(keyByteCount: request.range(at: index(ofKey: number)).count) {

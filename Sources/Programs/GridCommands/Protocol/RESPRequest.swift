@@ -59,15 +59,17 @@ package struct RESPRequest: Sendable {
     /// The bytes of one argument, in place.
     ///
     /// - Precondition: `index` is below ``count``.
+    @inline(__always)
     @_lifetime(borrow self)
     package func span(at index: Int) -> Span<UInt8> {
         buffer.span.extracting(range(at: index))
     }
 
     /// Where an argument lies in ``buffer``.
+    @inline(__always)
     func range(at index: Int) -> Range<Int> {
-        let lowerBound = start + Int(ranges[index].offset)
-        return lowerBound..<lowerBound + Int(ranges[index].byteCount)
+        let lowerBound = start &+ Int(ranges[index].offset)
+        return lowerBound..<lowerBound &+ Int(ranges[index].byteCount)
     }
 
     /// A copy of the bytes of one argument.

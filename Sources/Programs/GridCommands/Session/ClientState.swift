@@ -88,6 +88,16 @@ struct ClientState: Sendable {
     @inline(__always)
     var actsPlainly: Bool { !isRestricted && keySpace == .zero && actsDirectly }
 
+    /// Whether a single request to the cache needs nobody's attention, so that the session may decide it.
+    @inline(__always)
+    var decidesAtOnce: Bool {
+        !transaction.isExecuting && facilities.supervision.isIdle && !tracking.excludesOwnChanges
+    }
+
+    /// Whether any owner may answer its reads.
+    @inline(__always)
+    var readsOneCopy: Bool { if case .one = configuration.readLevel { true } else { false } }
+
     /// Whether a command that it may use does nothing but read or change its keys, and reply.
     @inline(__always)
     var actsDirectly: Bool {

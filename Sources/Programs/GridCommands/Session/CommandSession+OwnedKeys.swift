@@ -47,7 +47,9 @@ extension CommandSession {
         var first = PlainRequest()
         guard first.read(bytes, at: start) else {
             guard PlainRequest.mayBegin(in: bytes, at: start), maximumByteCount > 0 else { return start }
-            return answerOperations(in: bytes, from: start, by: replica, at: now)
+            return OperationBurst.answer(
+                bytes, from: start, within: parser.limits, by: replica, to: &client, countingIn: tally,
+                and: &commandCount, at: now, waking: &wokenOutboxes)
         }
         guard first.end &- start <= maximumByteCount, client.facilities.supervision.isIdle else {
             return start
@@ -56,16 +58,6 @@ extension CommandSession {
             return answerInGroups(bytes, from: start, by: replica, at: now)
         }
         return answerAlone(first, in: bytes, by: replica, at: now) ? first.end : start
-    }
-
-    @inline(never)
-    private mutating func answerOperations(
-        in bytes: Span<UInt8>, from start: Int, by replica: Replica, at now: WallTime
-    ) -> Int {
-        var burst = OperationBurst(from: start, within: parser.limits, by: replica)
-        commandCount += burst.answer(
-            bytes, of: table, to: &client, countingIn: tally, at: now, waking: &wokenOutboxes)
-        return burst.position
     }
 
     @inline(__always)

@@ -302,13 +302,12 @@ package struct CommandSession: ~Copyable {
     private mutating func carryOut(_ outcome: CommandOutcome, by replica: Replica?, at now: WallTime)
         -> SessionStep?
     {
+        let judge = client.decidesAtOnce ? replica.map(LocalJudge.init) : nil
         if case .rehearse(let rehearsal) = outcome {
-            return carryOut(rehearsal.begun(&client), by: replica, at: now)
+            return carryOut(rehearsal.begun(&client, by: judge, waking: &wokenOutboxes), by: replica, at: now)
         }
-        guard case .proceed(let requests, let continuation) = outcome, requests.count == 1, let replica,
-            !client.transaction.isExecuting, client.facilities.supervision.isIdle,
-            !client.tracking.excludesOwnChanges,
-            let answer = LocalJudge(replica).answer(requests[0], at: now, waking: &wokenOutboxes)
+        guard case .proceed(let requests, let continuation) = outcome, requests.count == 1,
+            let answer = judge?.answer(requests[0], at: now, waking: &wokenOutboxes)
         else { return carryOut(outcome) }
         goOn(continuation, after: [answer], isUpdate: requests[0].isUpdate)
         return nil

@@ -59,14 +59,14 @@ struct KeyedRun: ~Copyable {
                 client.write(reply, answer)
                 return true
             }
-            guard client.configuration.readLevel == .one else { return false }
+            guard client.readsOneCopy else { return false }
             let visit = replica.visitLocalEntry(forKey: key, fingerprint, part: reply.part, at: now) {
                 reply.write($0, of: $1, to: &client.reply)
             }
-            if visit == .missing { reply.write(.missing, to: &client.reply) }
+            if case .missing = visit { reply.write(.missing, to: &client.reply) }
             return visit.isAnswer
         case .combined(let reply):
-            return reply == .values && client.configuration.readLevel == .one && isOfOwnedKeys
+            return reply == .values && client.readsOneCopy && isOfOwnedKeys
                 && writeValues(to: &client)
         }
     }
@@ -125,7 +125,7 @@ struct KeyedRun: ~Copyable {
             ) {
                 client.reply.writeBulk($0)
             }
-            if visit == .missing { client.reply.writeNull() }
+            if case .missing = visit { client.reply.writeNull() }
             return visit.isAnswer && client.reply.heldByteCount <= maximum
         }
         if isComplete { client.reply.release() } else { client.reply.forgetHeld() }
@@ -135,7 +135,7 @@ struct KeyedRun: ~Copyable {
     private func read(
         keyAt index: Int, _ fingerprint: KeyFingerprint, _ part: ValuePart, for client: borrowing ClientState
     ) -> CacheAnswer? {
-        guard client.configuration.readLevel == .one else { return nil }
+        guard client.readsOneCopy else { return nil }
         var answer = CacheAnswer.missing
         let visit = replica.visitLocalEntry(forKey: request.span(at: index), fingerprint, part: part, at: now)
         {

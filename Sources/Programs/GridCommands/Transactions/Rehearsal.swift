@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridNode
 import GridReplication
 import GridStore
@@ -70,6 +71,22 @@ struct Rehearsal: Sendable {
         return .replied
     }
 
+    /// The same, and what `judge` can decide of a single key takes no step of the session.
+    func begun(_ client: inout ClientState, by judge: LocalJudge?, waking woken: inout [Outbox])
+        -> CommandOutcome
+    {
+        guard isOfOneKey, case .redis = client.configuration.dialect,
+            let entry = judge?.answer(.orderedRead(key: keys[0]), at: client.now, waking: &woken)
+        else { return begun(&client) }
+        do throws(CommandError) {
+            if case .failed(let failure) = entry { throw CommandError(failure, isUpdate: false) }
+            return try run(on: [entry], &client) { judge?.answer($0, at: $1, waking: &woken) }
+        } catch {
+            client.write(error)
+            return .replied
+        }
+    }
+
     /// Gets the copies that are missing and carries out the commands.
     func begin(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         guard !keys.isEmpty else { return try carryOut(&client) }
@@ -121,14 +138,20 @@ struct Rehearsal: Sendable {
         if let error = CommandError(failuresOf: entries, isUpdate: false) {
             return try unlock(&client) { _ throws(CommandError) in throw error }
         }
-        var next = self
-        next.entries = entries
-        return try next.carryOut(&client)
+        return try run(on: entries, &client) { _, _ in nil }
     }
 
     // MARK: Running
 
     private func carryOut(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+        try run(on: entries, &client) { _, _ in nil }
+    }
+
+    /// `decide` makes the change of a single key at once, if it can.
+    private func run(
+        on entries: [CacheAnswer], _ client: inout ClientState,
+        decide: (CacheRequest, WallTime) -> CacheAnswer?
+    ) throws(CommandError) -> CommandOutcome {
         var workspace = Workspace(keys, entries, knowing: findings, client)
         var (replies, failure, random) = (
             RESPWriter(version: client.reply.version), CommandError?.none, client.random
@@ -139,16 +162,16 @@ struct Rehearsal: Sendable {
         guard !workspace.isInterrupted else {
             // The next run has to leave the same to chance.
             swap(&client.random, &random)
-            return try learn(workspace.missingKeys, workspace.findings.question, &client)
+            var next = self
+            next.entries = entries
+            return try next.learn(workspace.missingKeys, workspace.findings.question, &client)
+        }
+        if isOfOneKey, failure == nil, let update = workspace.singleChange {
+            return try commit(update, replying: replies, &client, decide: decide)
         }
         let ending: Ending = { [replies, failure, withoutReply] client throws(CommandError) in
             if let failure { throw failure }
-            if let withoutReply, replies.byteCount == 0 { return .block(withoutReply) }
-            client.reply.append(replies)
-            return .replied
-        }
-        if isOfOneKey, failure == nil, let update = workspace.singleChange {
-            return try commit(update, &client, then: ending)
+            return Self.end(with: replies, or: withoutReply, &client)
         }
         let steps = failure == nil && !isOfOneKey ? workspace.changes : []
         guard !steps.isEmpty || !isSnapshot else {
@@ -188,16 +211,35 @@ struct Rehearsal: Sendable {
 
     // MARK: Committing
 
-    private func commit(_ update: EntryUpdate, _ client: inout ClientState, then ending: @escaping Ending)
-        throws(CommandError) -> CommandOutcome
-    {
+    private func commit(
+        _ update: EntryUpdate, replying replies: RESPWriter, _ client: inout ClientState,
+        decide: (CacheRequest, WallTime) -> CacheAnswer?
+    ) throws(CommandError) -> CommandOutcome {
         try checkLength(of: update, client)
         let concern = client.configuration.writeConcern
-        return .proceed([.update(update, concern: concern == .local ? .one : concern)]) {
-            answers, client throws(CommandError) in
-            try Self.check(answers)
-            return answers[0].update.isApplied ? try ending(&client) : try beginAgain(&client)
+        let request = CacheRequest.update(update, concern: concern == .local ? .one : concern)
+        if let answer = decide(request, client.now) {
+            return try conclude([answer], replying: replies, &client)
         }
+        return .proceed([request]) { answers, client throws(CommandError) in
+            try conclude(answers, replying: replies, &client)
+        }
+    }
+
+    private func conclude(_ answers: [CacheAnswer], replying replies: RESPWriter, _ client: inout ClientState)
+        throws(CommandError) -> CommandOutcome
+    {
+        try Self.check(answers)
+        guard answers[0].update.isApplied else { return try beginAgain(&client) }
+        return Self.end(with: replies, or: withoutReply, &client)
+    }
+
+    private static func end(with replies: RESPWriter, or blocking: Blocking?, _ client: inout ClientState)
+        -> CommandOutcome
+    {
+        if let blocking, replies.byteCount == 0 { return .block(blocking) }
+        client.reply.append(replies)
+        return .replied
     }
 
     private func commit(
