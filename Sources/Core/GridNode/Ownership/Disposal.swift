@@ -10,7 +10,8 @@ import GridStore
 /// slots go, a few at a time, because the store is locked meanwhile.
 ///
 /// Entries of such slots can also come later, from members that place the slots as this one did before; they are passed on,
-/// and looked for again from time to time.
+/// and looked for again from time to time. A slot that such a member has compared with this node since the offer stays until the
+/// next one: otherwise two members that take each other for the owner would both forget it.
 struct Disposal: Sendable {
     /// How often it is looked whether the owners have everything.
     private static let deliveryInterval = Duration.seconds(1)
@@ -83,13 +84,17 @@ struct Disposal: Sendable {
     ///
     /// When all are gone, it is looked for further ones after `interval`.
     mutating func removeSome(
-        from store: ShardedStore, at now: Instant, lookingAgainAfter interval: Duration
+        from replica: Replica, at now: Instant, lookingAgainAfter interval: Duration
     ) -> SlotSet {
         var rest = slots ?? SlotSet()
         var removed = SlotSet()
         while removed.count < Self.slotsAtOnce, let slot = rest.popFirst() {
-            store.remove(slot: slot)
-            store.forgetEvictions(in: slot)
+            guard !replica.slots.isReliedOn(slot) else {
+                replica.slots.noteStray(in: slot)
+                continue
+            }
+            replica.store.remove(slot: slot)
+            replica.store.forgetEvictions(in: slot)
             removed.insert(slot)
         }
         slots = rest

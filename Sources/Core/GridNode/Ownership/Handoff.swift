@@ -176,12 +176,13 @@ struct Handoff: Sendable {
         let suspected = replica.slots.drainingSlots
         if let slots = disposal.takeSlotsToOffer(from: replica.store, except: ownership.localSlots, at: now) {
             replica.slots.disposed(of: suspected.subtracting(slots))
+            replica.slots.forgetReliance()
             effects.wokenOutboxes += ownership.enqueue(ownership.shares(of: slots), for: .doubt)
         }
         guard disposal.isDelivered(by: outboxes, at: now.instant) else { return }
         ownedRecently = ownership.localSlots
         let removed = disposal.removeSome(
-            from: replica.store, at: now.instant, lookingAgainAfter: configuration.disposalInterval)
+            from: replica, at: now.instant, lookingAgainAfter: configuration.disposalInterval)
         replica.slots.disposed(of: removed)
         effects.forgottenSlots.formUnion(removed)
     }

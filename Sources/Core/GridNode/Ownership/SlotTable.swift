@@ -34,6 +34,8 @@ package struct SlotTable: ~Copyable, Sendable {
     private let published = Locked(Ownership.none)
     private let serving = AtomicSlotSet()
     private let draining = AtomicSlotSet()
+    /// The slots of others for which a member has taken this node to be an owner.
+    private let reliedOn = AtomicSlotSet()
     private let stage = Atomic(Lifecycle.serving)
     private let progress = Atomic(Progress.none.rawValue)
     private let memberCount = Atomic(0)
@@ -152,6 +154,14 @@ package struct SlotTable: ~Copyable, Sendable {
 
     /// Whether that has happened since the last call.
     func takeStrayNote() -> Bool { hasStrays.exchange(false, ordering: .relaxed) }
+
+    /// A member compares a slot that this node does not own, and may give up its own copy for what it finds here.
+    func noteReliance(on slot: KeySlot) { published.withLock { _ in reliedOn.insert(slot) } }
+
+    func isReliedOn(_ slot: KeySlot) -> Bool { reliedOn.contains(slot) }
+
+    /// What is held of draining slots is about to be offered to their owners.
+    func forgetReliance() { published.withLock { _ in reliedOn.subtract(.all) } }
 
     /// Nothing is held of these slots.
     func disposed(of slots: SlotSet) { published.withLock { _ in draining.subtract(slots) } }
