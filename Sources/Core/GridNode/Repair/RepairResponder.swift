@@ -57,6 +57,7 @@ struct RepairResponder {
         var digests: SlotDigests?
         var listedCount = 0
         let answers = questions.map { question -> SlotAnswer in
+            if !replica.owns(question.slot) { replica.slots.noteReliance(on: question.slot) }
             switch question {
             case .digest(let slot, let digest):
                 guard isPrepared else { return .different }
@@ -95,8 +96,17 @@ struct RepairResponder {
     func serveDiscards(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
+        discard(
+            try reader.readEntryRequests(), doubtedBy: rpc.links.peer(of: message.link), over: &rpc, at: now)
+        rpc.reply(kind: DataKind.discardAnswer, to: message.header.request, on: message.link, at: now) { _ in
+        }
+    }
+
+    /// Evicts values that may be outdated, here and at those who were handed them lately.
+    func discard(_ requests: [EntryRequest], doubtedBy peer: NodeID?, over rpc: inout PeerRPC, at now: Moment)
+    {
         var changed = SlotSet()
-        for request in try reader.readEntryRequests() {
+        for request in requests {
             var cursor: ScanCursor? = .start
             while let position = cursor {
                 var doomed: [(key: [UInt8], version: Version)] = []
@@ -112,11 +122,8 @@ struct RepairResponder {
                 if !doomed.isEmpty { changed.insert(request.slot) }
             }
         }
-        let asker = rpc.links.peer(of: message.link)
-        for case let outbox? in replica.ownership.outboxes where !changed.isEmpty && outbox.peer != asker {
+        for case let outbox? in replica.ownership.outboxes where !changed.isEmpty && outbox.peer != peer {
             rpc.effects.wake(outbox, after: outbox.retract(changed, at: now.wall))
-        }
-        rpc.reply(kind: DataKind.discardAnswer, to: message.header.request, on: message.link, at: now) { _ in
         }
     }
 

@@ -3,6 +3,7 @@ import GridIdentity
 import GridLink
 import GridReplication
 import GridStore
+import GridVersioning
 import GridWire
 
 /// Anti-entropy with one other owner: finds out what either of them lacks, one question at a time.
@@ -96,9 +97,7 @@ struct RepairScheduler: Sendable {
         case .check(let answer) where comparison.slots.isEmpty && comparison.doubted.isEmpty:
             rpc.statistics.differingSlotCount += UInt64(learn(answer, at: now))
         case .slots(let answers) where comparison.doubted.isEmpty:
-            learn(
-                answers,
-                mayDiscard: rpc.links.capabilities(at: outbox.address)?.contains(.discarding) ?? false)
+            learn(answers, over: &rpc, at: now)
             guard comparison.slots.isEmpty || comparison.lacking.count >= EntryRequest.gatheredCount,
                 !comparison.lacking.isEmpty
             else { break }
@@ -220,7 +219,8 @@ struct RepairScheduler: Sendable {
         return differing.count
     }
 
-    private mutating func learn(_ answers: [SlotAnswer], mayDiscard: Bool) {
+    private mutating func learn(_ answers: [SlotAnswer], over rpc: inout PeerRPC, at now: Moment) {
+        let mayDiscard = rpc.links.capabilities(at: outbox.address)?.contains(.discarding) ?? false
         let (store, cutoff) = (replica.store, comparison.cutoff)
         let outcomes = comparison.slots.receive(
             answers, ownEvictedStamp: store.evictedStamp(in:),
@@ -228,6 +228,15 @@ struct RepairScheduler: Sendable {
             // An owner merges the newer collection into its own; whoever gives the slot up has to send what is to be merged.
             sendsOlder: { [replica] in replica.collections.isUsed && (replica.isLeaving || !replica.owns($0))
             })
+        // After a separation the other one says what to discard, but only of slots that this node owns.
+        let outdated = outcomes.filter {
+            outbox.lostAt != .zero && $0.difference.withheld != .nothing
+                && comparison.missed.contains($0.slot)
+                && !replica.owns($0.slot)
+        }
+        RepairResponder(replica: replica).discard(
+            outdated.map { EntryRequest(slot: $0.slot, selection: $0.difference.withheld) },
+            doubtedBy: outbox.peer, over: &rpc, at: now)
         for outcome in outcomes {
             let difference = outcome.difference
             if mayDiscard, difference.doubtful != .nothing, comparison.missed.contains(outcome.slot) {

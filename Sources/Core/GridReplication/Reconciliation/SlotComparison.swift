@@ -10,6 +10,8 @@ package struct SlotDifference: Hashable, Sendable {
     package var toRequest = SlotSelection.nothing
     /// What only the other one holds, and is no newer than what this one has evicted: a change that is gone may have replaced it.
     package var doubtful = SlotSelection.nothing
+    /// The reverse: what only this one holds, and is not sent because of what the other one has evicted.
+    package var withheld = SlotSelection.nothing
 
     package init(toSend: SlotSelection = .nothing, toRequest: SlotSelection = .nothing) {
         self.toSend = toSend
@@ -157,16 +159,21 @@ package struct SlotComparison: Sendable {
     private func difference(
         _ mine: [KeyVersion], _ theirs: [KeyVersion], evictedStamp: UInt64, ownEvictedStamp: UInt64
     ) -> SlotDifference {
+        let floor = min(evictedStamp, greatestEvictedStamp)
         var difference = SlotDifference(
-            toSend: SlotSelection(
-                Self.news(
-                    in: mine, to: theirs, floor: min(evictedStamp, greatestEvictedStamp),
-                    withOlder: sendsOlder)),
+            toSend: SlotSelection(Self.news(in: mine, to: theirs, floor: floor, withOlder: sendsOlder)),
             toRequest: SlotSelection(Self.news(in: theirs, to: mine, floor: ownEvictedStamp)))
-        let held = mine.map(\.keyHash).sorted()
-        difference.doubtful = SlotSelection(
-            theirs.filter { $0.timestamp <= ownEvictedStamp && !held.containsInOrder($0.keyHash) })
+        difference.doubtful = Self.unwanted(in: theirs, by: mine, floor: ownEvictedStamp)
+        difference.withheld = Self.unwanted(in: mine, by: theirs, floor: floor)
         return difference
+    }
+
+    /// The versions up to `floor` of keys that the holder of `known` lacks.
+    private static func unwanted(in versions: [KeyVersion], by known: [KeyVersion], floor: UInt64)
+        -> SlotSelection
+    {
+        let held = known.map(\.keyHash).sorted()
+        return SlotSelection(versions.filter { $0.timestamp <= floor && !held.containsInOrder($0.keyHash) })
     }
 
     /// The versions that the holder of `known` wants: newer ones of the same keys, and other keys above `floor`.
