@@ -232,3 +232,12 @@ runs:
   - scenario: Simulator/regressions/collections-322.json
     seed: 322
     cause: a push ran twice, because the member in doubt had passed its first attempt on to another
+  - scenario: Simulator/regressions/random-300676.json
+    seed: 300676
+    cause: a member that had been cut off gave a new owner an old value, whose successor the other owners had evicted
+  - scenario: Simulator/regressions/random-303133.json
+    seed: 303133
+    cause: two members took each other for the owner of a slot, and both dropped it
+  - scenario: Simulator/regressions/random-304673.json
+    seed: 304673
+    cause: the checker took a node to carry a local write that it had left to the only owner, which then crashed

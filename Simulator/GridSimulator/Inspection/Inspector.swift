@@ -181,9 +181,9 @@ final class Inspector {
             floor: HybridTimestamp(packed: version.timestamp.packed - 1), version: version, holders: [])
         let holders = lives(holding: write, among: holdings, in: world)
         if concern == .local, let life = world.members[operation.member].life, let index = index(of: life),
-            !holders.contains(index)
+            !holders.contains(index), version.origin == OriginTag(of: life.id)
         {
-            // The accepting node does not hold it, but it carries it until the owners do.
+            // The node that has stamped it does not hold it, but it carries it until the owners do.
             carriage.carry(write, by: index)
         }
         survival.acknowledge(write.held(by: holders))
