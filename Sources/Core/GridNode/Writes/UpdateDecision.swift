@@ -17,6 +17,7 @@ package struct UpdateDecision {
     /// How that version differs from the one before, if that is little.
     private(set) var delta: ValueDelta?
     private(set) var effect = ChangeEffect.unseen
+    private var isRemoval = false
 
     package init(_ rule: UpdateRule, operandByteCount: Int, at wall: WallTime, maximumValueByteCount: Int) {
         self.rule = rule
@@ -77,6 +78,7 @@ package struct UpdateDecision {
         var (kind, isReplaced): (UInt8, Bool) = (0, false)
         if case .collection(let held) = held?.encoding { kind = held.rawValue }
         if case .replace = head.code { isReplaced = true }
+        if case .remove = head.code { isRemoval = true }
         let isContinued = !isReplaced && kind == head.kind.rawValue
         guard isContinued || isReplaced || live == nil else {
             result.edit = .collection(CollectionResult(.wrongKind, number: Int64(kind)))
@@ -93,6 +95,8 @@ package struct UpdateDecision {
     package mutating func conclude(_ report: CollectionReport) {
         result.edit = .collection(report.result)
         (result.version, written) = (report.version, report.version)
+        // The removal of members that are not there leaves only a record.
+        if isRemoval, report.result.number == 0, report.result.hasElements { return }
         effect = report.result.hasElements ? .stored : report.result.hadElements ? .deleted : .deletedNothing
     }
 

@@ -115,7 +115,8 @@ struct MemberOperation {
 
     // MARK: Changing
 
-    /// A member that keeps its value gets the new stamp all the same: adding it again outlasts a removal elsewhere.
+    /// Where copies may diverge, a member that keeps its value gets the new stamp all the same: adding it again outlasts a removal
+    /// elsewhere. Setting a field always counts as a change, as in Redis.
     func put(_ editor: inout CollectionEditor) -> CollectionResult? {
         let kind = run.head.kind
         var cursor = run.cursor
@@ -123,10 +124,13 @@ struct MemberOperation {
             guard let value = cursor.readCounted(), kind.admits(value) else { return nil }
         }
         var result = CollectionResult()
+        let skipsSame = kind != .hash && !run.mayDiverge
         cursor = run.cursor
         while let member = cursor.readCounted(), let value = kind == .set ? .empty : cursor.readCounted() {
             editor.put(member, value) { old in
-                guard isWanted(value, over: old) else { return false }
+                guard isWanted(value, over: old), !skipsSame || old?.equals(value) != true else {
+                    return false
+                }
                 if old.map({ run.has(.countsChanged) && !$0.equals(value) }) ?? true { result.number += 1 }
                 return true
             }
