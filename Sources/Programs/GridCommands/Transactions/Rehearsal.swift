@@ -184,7 +184,17 @@ struct Rehearsal: Sendable {
     private func learn(
         _ missingKeys: [[UInt8]], _ question: RehearsalFindings.Question?, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
-        guard missingKeys.isEmpty, let question else {
+        switch question {
+        case .survey(let survey):
+            return list(survey, readingAhead: 7 * findings.surveyCount)
+        case .operation(let operation) where missingKeys.isEmpty:
+            return .proceed([.update(operation, concern: .one)]) { answers, client throws(CommandError) in
+                guard let result = answers[0].update.collection else { return try beginAgain(&client) }
+                var next = self
+                next.findings.learn(result, of: operation)
+                return try next.carryOut(&client)
+            }
+        case .operation, nil:
             // Locks are taken all at once, or holders could wait for each other.
             return try unlock(&client) { client throws(CommandError) in
                 var next = self
@@ -192,20 +202,16 @@ struct Rehearsal: Sendable {
                 return try next.begin(&client)
             }
         }
-        switch question {
-        case .survey(let survey):
-            return .survey(survey) { found, client throws(CommandError) in
-                var next = self
-                next.findings.learn(found, of: survey)
-                return try next.carryOut(&client)
-            }
-        case .operation(let operation):
-            return .proceed([.update(operation, concern: .one)]) { answers, client throws(CommandError) in
-                guard let result = answers[0].update.collection else { return try beginAgain(&client) }
-                var next = self
-                next.findings.learn(result, of: operation)
-                return try next.carryOut(&client)
-            }
+    }
+
+    /// Gets a page of keys and so many more: a script that has come back for another would otherwise run once for each.
+    private func list(_ survey: ClusterSurvey, readingAhead pageCount: Int) -> CommandOutcome {
+        .survey(survey) { found, client throws(CommandError) in
+            var next = self
+            next.findings.learn(found, of: survey)
+            guard pageCount > 0, next.findings.listedKeyCount <= Self.maximumKeyCount, let cursor = found.next
+            else { return try next.carryOut(&client) }
+            return next.list(survey.continued(from: cursor), readingAhead: pageCount - 1)
         }
     }
 
@@ -317,6 +323,17 @@ struct Rehearsal: Sendable {
             next.holder = replica.locks.makeHolder()
         }
         return try next.begin(&client)
+    }
+}
+
+extension ClusterSurvey {
+    /// The same listing from `cursor` on.
+    fileprivate func continued(from cursor: KeyCursor) -> ClusterSurvey {
+        if case .share(let survey, let slots) = self {
+            return .share(survey.continued(from: cursor), slots: slots)
+        }
+        guard case .list(_, let limit, let pattern) = self else { return self }
+        return .list(from: cursor, limit: limit, matching: pattern)
     }
 }
 

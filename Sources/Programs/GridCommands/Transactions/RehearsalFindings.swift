@@ -14,6 +14,10 @@ struct RehearsalFindings: Sendable {
     private(set) var question: Question?
     private var results: [EntryUpdate: CollectionResult] = [:]
     private var surveys: [ClusterSurvey: SurveyFindings] = [:]
+    /// How many keys the surveys have listed.
+    private(set) var listedKeyCount = 0
+
+    var surveyCount: Int { surveys.count }
 
     func knows(_ operation: EntryUpdate) -> Bool { results[operation] != nil }
 
@@ -33,5 +37,8 @@ struct RehearsalFindings: Sendable {
 
     mutating func learn(_ result: CollectionResult, of operation: EntryUpdate) { results[operation] = result }
 
-    mutating func learn(_ findings: SurveyFindings, of survey: ClusterSurvey) { surveys[survey] = findings }
+    mutating func learn(_ findings: SurveyFindings, of survey: ClusterSurvey) {
+        surveys[survey] = findings
+        listedKeyCount += findings.keys.count
+    }
 }

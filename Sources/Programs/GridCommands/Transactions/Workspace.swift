@@ -39,12 +39,16 @@ struct Workspace: Sendable {
         self.keys = keys
         self.findings = findings
         copies = answers.map { EntryCopy($0.entry) }
-        guessCount = 64 + 8 * keys.count
+        guessCount = 64 + 8 * (keys.count + findings.listedKeyCount)
         if keys.count > 8 { for index in keys.indices { indices[keys[index]] = index } }
     }
 
+    private func knownIndex(of key: [UInt8]) -> Int? {
+        indices.isEmpty ? keys.firstIndex(of: key) : indices[key]
+    }
+
     private mutating func index(of key: [UInt8]) -> Int {
-        if let index = indices.isEmpty ? keys.firstIndex(of: key) : indices[key] { return index }
+        if let index = knownIndex(of: key) { return index }
         missingKeys.append(key)
         keys.append(key)
         copies.append(EntryCopy(nil))
@@ -166,14 +170,15 @@ struct Workspace: Sendable {
 
     /// A page of the cluster's keys without those that were deleted here; those that were made here end the last page.
     func amend(_ page: inout SurveyFindings, matching pattern: GlobPattern?) {
-        var (outdated, made) = (Set<[UInt8]>(), [[UInt8]]())
-        for (key, copy) in zip(keys, copies)
-        where copy.isChanged && (copy.current == nil || copy.original == nil) {
-            outdated.insert(key)
-            if copy.current != nil, pattern?.matches(key.span) ?? true { made.append(key) }
+        page.keys.removeAll { key in
+            guard let index = knownIndex(of: key), copies[index].isChanged else { return false }
+            return copies[index].current == nil || copies[index].original == nil
         }
-        page.keys.removeAll { outdated.contains($0) }
-        if page.next == nil { page.keys += made }
+        guard page.next == nil else { return }
+        for (key, copy) in zip(keys, copies)
+        where copy.isChanged && copy.current != nil && copy.original == nil {
+            if pattern?.matches(key.span) ?? true { page.keys.append(key) }
+        }
     }
 
     /// What an owner has to do for a workspace of one key: an update that is not applied if somebody else has changed what was read.
