@@ -96,9 +96,8 @@ struct HeldCollection {
     @inline(__always)
     private func concludeWrite(to body: inout CollectionBody, in shard: borrowing Shard) {
         body.header.inheritedExpiry = InheritedExpiry()
-        if body.hasManyRemovals {
-            body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenStamp(at: now))
-        }
+        guard body.header.removalCount > 0 else { return }
+        body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenStamp(at: now))
         guard body.header.removalCount > 0, body.count > 0, location?.entry.isTombstone == true else {
             return
         }

@@ -120,17 +120,18 @@ extension Double {
     private init?(shortDecimal digits: Span<UInt8>) {
         guard (1...15).contains(digits.count) else { return nil }
         var (number, divisor) = (0, 0)
-        for index in digits.indices {
+        let start = digits.count > 1 && digits[0] == UInt8(ascii: "-") ? 1 : 0
+        for index in start..<digits.count {
             let digit = digits[index] &- UInt8(ascii: "0")
             if digit < 10 {
                 (number, divisor) = (number &* 10 &+ Int(digit), divisor &* 10)
-            } else if digits[index] == UInt8(ascii: "."), divisor == 0, index > 0 {
+            } else if digits[index] == UInt8(ascii: "."), divisor == 0, index > start {
                 divisor = 1
             } else {
                 return nil
             }
         }
-        self = Double(number) / Double(Swift.max(divisor, 1))
+        self = Double(number) / Double(Swift.max(divisor, 1) * (1 - 2 * start))
     }
 }
 

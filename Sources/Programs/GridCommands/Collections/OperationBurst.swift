@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridIdentity
 import GridNode
 import GridReplication
 import GridStore
@@ -10,14 +11,36 @@ struct OperationBurst: ~Copyable {
     private var requests = InlineArray<16, OperationRequest?> { _ in nil }
     private var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
     private var (count, index) = (0, 0)
-    private var operand = CollectionOperation(.count, of: .hash, reserving: 160)
+    private var operand: CollectionOperation
     /// Where the first request begins that is not answered.
     private var position: Int
 
-    private init(from start: Int, within limits: RESPLimits, by replica: Replica) {
-        (judge, position) = (LocalJudge(replica), start)
+    /// `nil` unless a request that it could answer begins at `start`; others are looked for only once that is answered.
+    @inline(__always)
+    private init?(
+        in bytes: Span<UInt8>, from start: Int, of table: borrowing CommandTable, within limits: RESPLimits,
+        by replica: Replica
+    ) {
         // A request here has up to 99 arguments.
-        maximumByteCount = limits.maximumArgumentCount >= 99 ? limits.plainRequestByteCount : 0
+        guard limits.maximumArgumentCount >= 99,
+            let (request, fingerprint) = Self.request(
+                in: bytes, at: start, of: table, upTo: limits.plainRequestByteCount, ownedBy: replica)
+        else { return nil }
+        operand = CollectionOperation(.count, of: .hash, reserving: 160)
+        (judge, position, maximumByteCount) = (LocalJudge(replica), start, limits.plainRequestByteCount)
+        (requests[0], fingerprints[0], count) = (request, fingerprint, 1)
+    }
+
+    @inline(__always)
+    private static func request(
+        in bytes: Span<UInt8>, at start: Int, of table: borrowing CommandTable, upTo maximumByteCount: Int,
+        ownedBy replica: Replica
+    ) -> (OperationRequest, KeyFingerprint)? {
+        guard let request = OperationRequest(in: bytes, at: start, of: table),
+            request.items.upperBound &- start <= maximumByteCount,
+            let fingerprint = replica.fingerprint(ofOwned: bytes.extracting(request.key))
+        else { return nil }
+        return (request, fingerprint)
     }
 
     /// Answers the requests from `start` on; returns where the first begins that has to go the usual way.
@@ -27,7 +50,8 @@ struct OperationBurst: ~Copyable {
         to client: inout ClientState, countingIn tally: CommandTally, and commandCount: inout UInt64,
         at now: WallTime, waking woken: inout [Outbox]
     ) -> Int {
-        var burst = OperationBurst(from: start, within: limits, by: replica)
+        guard var burst = OperationBurst(in: bytes, from: start, of: tally.table, within: limits, by: replica)
+        else { return start }
         while client.facilities.supervision.isIdle {
             if burst.index == burst.count { burst.findRequests(in: bytes, of: tally.table) }
             guard burst.index < burst.count, let request = burst.requests.span[burst.index] else { break }
@@ -44,14 +68,17 @@ struct OperationBurst: ~Copyable {
     private mutating func findRequests(in bytes: Span<UInt8>, of table: borrowing CommandTable) {
         var end = position
         (count, index) = (0, 0)
-        while count < requests.count, let request = OperationRequest(in: bytes, at: end, of: table),
-            request.items.upperBound &- end <= maximumByteCount,
-            let fingerprint = judge.replica.fingerprint(ofOwned: bytes.extracting(request.key))
+        var hasSeveralKeys = false
+        while count < requests.count,
+            let (request, fingerprint) = Self.request(
+                in: bytes, at: end, of: table, upTo: maximumByteCount, ownedBy: judge.replica)
         {
+            hasSeveralKeys =
+                hasSeveralKeys || count > 0 && fingerprint.slot.index != fingerprints[0].slot.index
             (requests[count], fingerprints[count]) = (request, fingerprint)
             (count, end) = (count + 1, request.items.upperBound)
         }
-        if count > 1 { judge.replica.prefetch(fingerprints.span.extracting(first: count)) }
+        if hasSeveralKeys { judge.replica.prefetch(fingerprints.span.extracting(first: count)) }
     }
 
     /// Writes the reply to the next request; returns `false`, having done nothing, when it has to go the usual way.

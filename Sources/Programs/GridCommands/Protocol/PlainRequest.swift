@@ -61,13 +61,11 @@ struct PlainRequest {
     static func findLikelyKey(in bytes: Span<UInt8>, at position: inout Int, into key: inout Range<Int>)
         -> Bool
     {
-        guard position >= 0, bytes.count &- position >= 16, bytes.word(at: position) == UInt8(ascii: "*")
+        guard bytes.count &- position >= 16, let count = bytes.readArgumentCount(at: &position),
+            (2...9).contains(count)
         else { return false }
-        let count = Int(bytes.word(at: position &+ 1) &- UInt8(ascii: "0"))
-        guard (2...9).contains(count) else { return false }
         // `EVAL` and `EVALSHA` have the script and a count first.
-        let keyIndex = (bytes.word(at: position &+ 8) as UInt32) & 0xDFDF_DFDF == 0x4C41_5645 ? 3 : 1
-        position &+= 4
+        let keyIndex = (bytes.word(at: position &+ 4) as UInt32) & 0xDFDF_DFDF == 0x4C41_5645 ? 3 : 1
         var argument = 0..<0
         for index in 0..<count {
             guard bytes.readArgument(at: &position, into: &argument) else { return false }
@@ -122,7 +120,7 @@ extension Span<UInt8> {
 
     /// The bytes from `position` on, the first one lowest.
     @inline(__always)
-    func word<Word: FixedWidthInteger & BitwiseCopyable>(at position: Int) -> Word {
+    fileprivate func word<Word: FixedWidthInteger & BitwiseCopyable>(at position: Int) -> Word {
         assert(position >= 0 && position + MemoryLayout<Word>.size <= count, "byte \(position) of \(count)")
         return unsafe bytes.unsafeLoadUnaligned(fromUncheckedByteOffset: position, as: Word.self).littleEndian
     }

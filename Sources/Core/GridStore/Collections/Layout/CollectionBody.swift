@@ -147,13 +147,9 @@ struct CollectionBody: ~Copyable {
         return count < before
     }
 
-    var hasManyRemovals: Bool {
-        header.removalCount >= header.forgettingCount && header.removalCount >= count / 4
-    }
-
     /// Forgets the removals up to `horizon` if there are many, and all if there are too many.
     mutating func forgetRemovalsIfDue(upTo horizon: UInt64) {
-        guard hasManyRemovals else { return }
+        guard header.removalCount >= header.forgettingCount, header.removalCount >= count / 4 else { return }
         forgetRemovals(upTo: horizon)
         if header.removalCount > max(count, Self.maximumRemovalCount) { forgetRemovals(upTo: .max) }
     }

@@ -94,22 +94,35 @@ struct PageTable: BitwiseCopyable {
 
     /// A few pages among which that of a 48-bit hash is: hashes are spread evenly, so two interpolations mostly find them.
     @inline(__always)
-    func neighbourhood(ofHash hash: UInt64, in memory: borrowing ImageMemory) -> Range<Int>? {
-        guard count > 64, hash < 1 << 48 else { return nil }
+    func neighbourhood(ofHash hash: UInt64, in memory: borrowing ImageMemory) -> Range<Int> {
+        guard count > 64, hash < 1 << 48 else { return 0..<count }
         var guess = (Int(hash >> 16) &* count) >> 32
         guess &+= ((Int(hash >> 16) &- Int(page(guess, in: memory).key >> 16)) &* count) >> 32
         guard guess >= 4, guess &+ 4 < count, page(guess &- 4, in: memory).key <= hash,
             page(guess &+ 4, in: memory).key > hash
-        else { return nil }
+        else { return 0..<count }
         return guess &- 4..<guess &+ 4
+    }
+
+    /// The last of some pages whose key is at most `key`, or else the first; it takes no branch that a processor could mispredict.
+    @inline(__always)
+    func last(withKeyUpTo key: UInt64, among pages: Range<Int>, in memory: borrowing ImageMemory) -> Int {
+        var (low, count) = (pages.lowerBound, pages.count)
+        while count > 1 {
+            let half = count >> 1
+            let middle: Page = memory.load(at: offset &+ (low &+ half) &* Self.stride)
+            low &+= half & ((middle.key > key ? 1 : 0) &- 1)
+            count &-= half
+        }
+        return low
     }
 
     /// The last page that `beginsBefore` holds for, or else the first; it holds for all up to some page.
     @inline(__always)
-    func search(
-        among pages: Range<Int>? = nil, in memory: borrowing ImageMemory, beginsBefore: (Page) -> Bool
-    ) -> Int {
-        var (low, high) = (pages?.lowerBound ?? 0, pages?.upperBound ?? count)
+    func search(among pages: Range<Int>, in memory: borrowing ImageMemory, beginsBefore: (Page) -> Bool)
+        -> Int
+    {
+        var (low, high) = (pages.lowerBound, pages.upperBound)
         while high &- low > 1 {
             let middle = (low &+ high) >> 1
             if beginsBefore(page(middle, in: memory)) { low = middle } else { high = middle }

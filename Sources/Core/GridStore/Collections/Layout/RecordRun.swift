@@ -45,9 +45,7 @@ struct RecordRun: BitwiseCopyable {
     func page(ofHash hash: @autoclosure () -> UInt64, in memory: borrowing ImageMemory) -> Int {
         guard pages.count > 1 else { return 0 }
         let hash = hash()
-        return pages.search(among: pages.neighbourhood(ofHash: hash, in: memory), in: memory) {
-            $0.key <= hash
-        }
+        return pages.last(withKeyUpTo: hash, among: pages.neighbourhood(ofHash: hash, in: memory), in: memory)
     }
 
     /// The record of a member in a run by hash, or where it is to be added.
@@ -71,9 +69,13 @@ struct RecordRun: BitwiseCopyable {
         -> Position
     {
         guard pages.count > 0 else { return Position() }
-        let index = pages.search(in: memory) { page in
-            if let score, page.key != score { return page.key < score }
-            return ElementRecord(in: page.bytes(in: memory), at: 0).map(isBefore) ?? false
+        var index =
+            score.map { pages.last(withKeyUpTo: $0, among: 0..<pages.count, in: memory) } ?? pages.count - 1
+        if score == nil || pages.page(index, in: memory).key == score {
+            index = pages.search(among: 0..<index + 1, in: memory) { page in
+                if let score, page.key != score { return page.key < score }
+                return ElementRecord(in: page.bytes(in: memory), at: 0).map(isBefore) ?? false
+            }
         }
         let bytes = pages.page(index, in: memory).bytes(in: memory)
         var offset = 0
@@ -179,6 +181,8 @@ struct RecordRun: BitwiseCopyable {
         }
         new?.write(to: memory, at: page.offset + position.offset)
         let added = (new?.isRemoved == false ? 1 : 0) - old.liveCount
+        // An unwritten table stays in the caches of all processors.
+        if growth == 0, added == 0, order != .score { return }
         page.used += growth
         page.liveCount += added
         (byteCount, liveCount) = (byteCount + growth, liveCount + added)

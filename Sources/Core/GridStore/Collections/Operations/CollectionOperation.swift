@@ -96,7 +96,7 @@ package struct CollectionOperation: Sendable {
     private var room: [UInt8]
     private var byteCount = 0
 
-    package var bytes: [UInt8] { Array(room[..<byteCount]) }
+    package var bytes: [UInt8] { [UInt8](copying: span) }
 
     package var span: Span<UInt8> {
         @_lifetime(borrow self) borrowing get { room.span.extracting(first: byteCount) }
