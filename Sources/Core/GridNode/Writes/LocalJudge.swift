@@ -48,8 +48,9 @@ package struct LocalJudge: Sendable {
         _ concern: WriteConcern, at wall: WallTime, waking woken: inout [Outbox]
     ) -> CacheAnswer? {
         guard concern == .one || concern == .local, replica.servesUsers else { return nil }
+        let isRead = rule.isRead
         do throws(OperationFailure) {
-            if _slowPath(rule.isRead), concern == .local,
+            if _slowPath(isRead), concern == .local,
                 let result = try readOwnCopy(rule, operand: operand, forKey: key, fingerprint, at: wall)
             {
                 return .updated(result)
@@ -64,7 +65,7 @@ package struct LocalJudge: Sendable {
             guard try decide(&decision, operand: operand, forKey: key, fingerprint, waking: &woken) else {
                 return nil
             }
-            guard !rule.isRead else { return .updated(decision.result) }
+            guard !isRead else { return .updated(decision.result) }
             if rule.mayRemove { replica.recentWrites.noteRemoval() }
             // The slot may have gone to somebody else just now, who then has to be read.
             if !replica.owns(fingerprint.slot) { replica.recentWrites.note(fingerprint.slot, at: wall) }
@@ -202,7 +203,7 @@ package struct LocalJudge: Sendable {
                 guard isMade else { return nil }
                 return decision.decide(head, held: held, isLive: isLive) { replica.nextVersion(at: wall) }
             }
-            if let report { decision.conclude(report) }
+            if let report = consume report { decision.conclude(report) }
         } catch {
             throw OperationFailure(error)
         }

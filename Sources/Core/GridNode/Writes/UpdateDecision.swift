@@ -92,12 +92,16 @@ package struct UpdateDecision {
     }
 
     /// Hears what came of the operation.
-    package mutating func conclude(_ report: CollectionReport) {
-        result.edit = .collection(report.result)
+    @inline(__always)
+    package mutating func conclude(_ report: consuming CollectionReport) {
         (result.version, written) = (report.version, report.version)
-        // The removal of members that are not there leaves only a record.
-        if isRemoval, report.result.number == 0, report.result.hasElements { return }
-        effect = report.result.hasElements ? .stored : report.result.hadElements ? .deleted : .deletedNothing
+        if report.result.hasElements {
+            // The removal of members that are not there leaves only a record.
+            effect = isRemoval && report.result.number == 0 ? .unseen : .stored
+        } else {
+            effect = report.result.hadElements ? .deleted : .deletedNothing
+        }
+        result.edit = .collection(report.result)
     }
 
     private mutating func change(

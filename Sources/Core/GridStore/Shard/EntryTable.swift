@@ -143,6 +143,12 @@ struct EntryTable: ~Copyable {
 
     /// Gives a collection that was changed where it lies its new version and expiry.
     mutating func restamp(_ location: HashIndex.Location, version: Version, expiry: WallTime?) {
+        let entry = location.entry
+        if !digests.isKept, !entry.isTombstone, entry.metadata.expiry == expiry, !isFlushed(entry) {
+            // No other counter depends on the version.
+            entry.restamp(version, expiry: expiry)
+            return entry.noteUse()
+        }
         uncount(location.entry, at: location.reference)
         location.entry.restamp(version, expiry: expiry)
         location.entry.noteUse()

@@ -119,19 +119,21 @@ extension Double {
     /// Up to 15 digits and their power of ten are exact, so their quotient is rounded correctly.
     private init?(shortDecimal digits: Span<UInt8>) {
         guard (1...15).contains(digits.count) else { return nil }
-        var (number, divisor) = (0, 0)
+        var (number, divisor) = (0, 1)
         let start = digits.count > 1 && digits[0] == UInt8(ascii: "-") ? 1 : 0
-        for index in start..<digits.count {
+        var hasPoint = false
+        for index in digits.indices {
             let digit = digits[index] &- UInt8(ascii: "0")
-            if digit < 10 {
-                (number, divisor) = (number &* 10 &+ Int(digit), divisor &* 10)
-            } else if digits[index] == UInt8(ascii: "."), divisor == 0, index > start {
-                divisor = 1
-            } else {
+            if _fastPath(digit < 10) {
+                number = number &* 10 &+ Int(digit)
+            } else if digits[index] == UInt8(ascii: "."), !hasPoint, index > start {
+                hasPoint = true
+                for _ in index + 1..<digits.count { divisor &*= 10 }
+            } else if index >= start {
                 return nil
             }
         }
-        self = Double(number) / Double(Swift.max(divisor, 1) * (1 - 2 * start))
+        self = Double(number) / Double(divisor * (1 - 2 * start))
     }
 }
 

@@ -71,7 +71,12 @@ struct ElementRecord {
             offset += 8
         }
         var last: UInt64 = 1
-        for index in offset..<member.count { last = last << 8 | UInt64(member[index]) }
+        if offset > 0 {
+            last &<<= 8 &* (member.count &- offset)
+            last |= member.word(at: member.count &- 8).byteSwapped & (last &- 1)
+        } else {
+            for index in 0..<member.count { last = last << 8 | UInt64(member[index]) }
+        }
         return StableHash.mix(state &* 0x9E37_79B9_7F4A_7C15 ^ last) >> 16
     }
 }

@@ -36,7 +36,14 @@ struct OperationRun {
     /// - Precondition: the collection is of the operation's kind.
     func carryOut(with editor: inout CollectionEditor) -> CollectionResult {
         let hadElements = editor.body.count > 0
-        var result = refusal(by: editor.body) ?? dispatch(&editor) ?? CollectionResult(.unknownOperation)
+        var result: CollectionResult
+        if let status = refusal(by: editor.body) {
+            result = CollectionResult(status, number: status == .tooManyBytes ? Int64(limit) : 0)
+        } else if let made = dispatch(&editor) {
+            result = made
+        } else {
+            result = CollectionResult(.unknownOperation)
+        }
         if result.items.count > limit + CollectionForm.flatHeaderByteCount, !editor.hasChanged {
             result = CollectionResult(.tooManyBytes, number: Int64(limit))
         }
@@ -47,11 +54,18 @@ struct OperationRun {
     }
 
     /// Why an operation that adds elements is not even begun.
-    private func refusal(by body: borrowing CollectionBody) -> CollectionResult? {
+    @inline(__always)
+    private func refusal(by body: borrowing CollectionBody) -> CollectionResult.Status? {
         switch head.code {
         case .put, .add, .push, .assign, .insertBeside, .apply: break
         case .count, .get, .list, .draw, .scan, .rank, .range, .locate, .export, .trial, .remove, .trim,
             .removeEqual, .replace:
+            return nil
+        }
+        // Each item has a byte at least, so far from the limits they need not be counted.
+        if body.byteCount &+ 2 &* (1 &+ Self.recordOverhead) &* items.count <= limit,
+            body.count &+ items.count <= CollectionKind.maximumElementCount
+        {
             return nil
         }
         var (cursor, itemCount) = (cursor, 0)
@@ -62,13 +76,13 @@ struct OperationRun {
         let held = body.header.elements.byteCount
         // A sorted set has its members twice.
         if (head.kind == .sortedSet ? max(body.byteCount, held) + 2 * growth : held + growth) > limit {
-            return CollectionResult(.tooManyBytes, number: Int64(limit))
+            return .tooManyBytes
         }
-        return body.count + count > CollectionKind.maximumElementCount
-            ? CollectionResult(.tooManyElements) : nil
+        return body.count + count > CollectionKind.maximumElementCount ? .tooManyElements : nil
     }
 
     /// `nil` when the operation makes no sense.
+    @inline(__always)
     private func dispatch(_ editor: inout CollectionEditor) -> CollectionResult? {
         let (members, list) = (
             head.kind == .list ? nil : MemberOperation(self), head.kind == .list ? ListOperation(self) : nil
