@@ -208,6 +208,7 @@ struct HeldCollection {
     }
 
     /// Makes `body` the entry of the key; without room for it the key holds nothing afterwards.
+    @inline(__always)
     private func store(
         _ body: inout CollectionBody, _ version: Version, _ expiry: WallTime?, in shard: inout Shard
     ) throws(StoreError) {
@@ -216,6 +217,13 @@ struct HeldCollection {
         {
             return shard.table.restamp(location, version: version, expiry: body.count > 0 ? expiry : nil)
         }
+        try storeAnew(&body, version, expiry, in: &shard)
+    }
+
+    @inline(never)
+    private func storeAnew(
+        _ body: inout CollectionBody, _ version: Version, _ expiry: WallTime?, in shard: inout Shard
+    ) throws(StoreError) {
         let kind = body.kind
         let metadata =
             body.count > 0

@@ -42,6 +42,7 @@ struct RecordRun: BitwiseCopyable {
         return ElementRecord(in: pages.page(position.page, in: memory).bytes(in: memory), at: position.offset)
     }
 
+    @inline(__always)
     func page(ofHash hash: @autoclosure () -> UInt64, in memory: borrowing ImageMemory) -> Int {
         guard pages.count > 1 else { return 0 }
         let hash = hash()

@@ -119,6 +119,11 @@ package struct CollectionOperation: Sendable {
     ) {
         byteCount = 0
         write { memory, count in
+            guard first != 0 || second != 0 || options.rawValue >= 0x80 else {
+                let head = UInt64(code.rawValue) | UInt64(kind.rawValue) << 8 | UInt64(options.rawValue) << 16
+                memory.store(head.littleEndian, at: 0)
+                return count = 5
+            }
             memory.write(number: UInt64(code.rawValue), at: &count)
             memory.write(number: UInt64(kind.rawValue), at: &count)
             memory.write(number: UInt64(options.rawValue), at: &count)
@@ -131,9 +136,11 @@ package struct CollectionOperation: Sendable {
         if room.count &- byteCount < item.count &+ 10 {
             room += [UInt8](repeating: 0, count: item.count + room.count / 2 + 10)
         }
-        write { memory, count in
-            memory.write(number: UInt64(item.count), at: &count)
-            ByteView.lend(item) { memory.write($0, at: &count) }
+        ByteView.lend(item) { bytes in
+            write { memory, count in
+                memory.write(number: UInt64(bytes.count), at: &count)
+                memory.write(bytes, at: &count)
+            }
         }
     }
 
