@@ -118,15 +118,18 @@ package struct LocalJudge: Sendable {
         waking woken: inout [Outbox]
     ) throws(OperationFailure) -> Bool {
         let (slot, primacy, rule) = (fingerprint.slot, replica.primacy, decision.rule)
+        var (operates, isRead) = (false, false)
+        if case .operate(let reads) = rule.action { (operates, isRead) = (true, reads) }
         guard primacy.confirmed.contains(slot), Replica.isValid(keyByteCount: key.count),
-            !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key),
-            !rule.operates || replica.collections.isOpen,
-            rule.isRead
+            operates
+                ? replica.collections.isOpen
+                : !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key),
+            isRead
                 || replica.backPressure.percentage(in: slot, replica.ownership, at: decision.wall) == 0
         else { return false }
         let isMade = try make(&decision, operand: operand, forKey: key, fingerprint) { lacksEntry in
             primacy.confirmed.contains(slot) && (!primacy.mayBeHeld || rule.isBlind)
-                && (!lacksEntry || replica.slots.isAlone) && (!replica.locks.mayHold(key) || rule.isRead)
+                && (!lacksEntry || replica.slots.isAlone) && (isRead || !replica.locks.mayHold(key))
         }
         guard let version = decision.written else { return isMade }
         replica.commit(version, ofKey: key, in: slot, as: decision.effect)
@@ -147,8 +150,9 @@ package struct LocalJudge: Sendable {
         if isPermitted: OrderJudge.Permission
     ) throws(OperationFailure) -> Bool {
         let (store, rule, wall) = (replica.store, decision.rule, decision.wall)
-        guard _fastPath(!rule.operates) else {
-            return try operate(&decision, operand: operand, forKey: key, fingerprint, if: isPermitted)
+        if case .operate(let isRead) = rule.action {
+            return try operate(
+                &decision, isRead: isRead, operand: operand, forKey: key, fingerprint, if: isPermitted)
         }
         guard case .none = rule.labelling else {
             return try makeLabelled(&decision, operand: operand, forKey: key, fingerprint, if: isPermitted)
@@ -187,11 +191,11 @@ package struct LocalJudge: Sendable {
 
     @inline(never)
     private func operate(
-        _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
+        _ decision: inout UpdateDecision, isRead: Bool, operand: Span<UInt8>, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint,
         if isPermitted: OrderJudge.Permission
     ) throws(OperationFailure) -> Bool {
-        let (store, wall, isRead) = (replica.store, decision.wall, decision.rule.isRead)
+        let (store, wall) = (replica.store, decision.wall)
         replica.collections.noteUse()
         var isMade = false
         do throws(StoreError) {
