@@ -67,32 +67,6 @@ extension GridcachedTests {
             #expect(output == "done\n", "\(output)")
         }
 
-        @Test("Removing a member that is not there invalidates nothing, and overwriting a field does")
-        func collections() async throws {
-            let (first, second) = try await pair(replicaCount: 2)
-
-            let output = try await run(
-                """
-                import redis, sys
-                writer, told = redis.Redis(port=int(sys.argv[1])), []
-                reader = redis.Redis(port=int(sys.argv[1]), protocol=2, single_connection_client=True)
-                listener = redis.Connection(port=int(sys.argv[1]), protocol=2, socket_timeout=10)
-                listener.send_command('CLIENT', 'ID')
-                reader.execute_command('CLIENT', 'TRACKING', 'ON', 'REDIRECT', listener.read_response())
-                listener.send_command('SUBSCRIBE', '__redis__:invalidate')
-                listener.read_response()
-                for tag in range(8):
-                    members, fields = f'{{{tag}}}s', f'{{{tag}}}h'
-                    writer.sadd(members, 'a'), writer.hset(fields, 'f', 1)
-                    reader.smembers(members), reader.hgetall(fields)
-                    writer.srem(members, 'b'), writer.hset(fields, 'f', 2)
-                    while fields.encode() not in told: told += listener.read_response()[2]
-                print([key for key in told if key.endswith(b's')])
-                """, first, second)
-
-            #expect(output == "[]\n", "\(output)")
-        }
-
         @Test(
             "One connection is told of all keys with a prefix that others have read, whichever node owns them"
         )

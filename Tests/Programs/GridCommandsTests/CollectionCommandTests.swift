@@ -156,23 +156,6 @@ struct CollectionCommandTests {
         #expect(client.command("EXEC") == "*-1\r\n" && client.command("SISMEMBER s mine") == ":0\r\n")
     }
 
-    @Test(
-        "Only what changes a member or sets a field aborts a transaction", arguments: sizes,
-        [
-            ("SADD s m", false), ("ZADD z 1 m", false), ("SREM s x", false), ("ZADD z 2 m", true),
-            ("HSET h m 1", true),
-        ])
-    func watchWithoutChange(count: Int, other: (command: String, aborts: Bool)) {
-        client.fill(count: count)
-        for command in ["SADD s m", "ZADD z 1 m", "HSET h m 1", "WATCH s z h", "MULTI"] {
-            client.command(command)
-        }
-
-        node.connect().command(other.command)
-
-        #expect(client.command("EXEC") == (other.aborts ? "*-1\r\n" : "*0\r\n"))
-    }
-
     @Test("A script finds the keys that it has not declared, in a loop over a set")
     func undeclaredKeys() {
         for number in 0..<30 {

@@ -115,8 +115,7 @@ struct MemberOperation {
 
     // MARK: Changing
 
-    /// Where copies may diverge, a member that keeps its value gets the new stamp all the same: adding it again outlasts a removal
-    /// elsewhere. Setting a field always counts as a change, as in Redis.
+    /// A member that keeps its value gets the new stamp all the same: adding it again outlasts a removal elsewhere.
     func put(_ editor: inout CollectionEditor) -> CollectionResult? {
         let kind = run.head.kind
         var cursor = run.cursor
@@ -124,13 +123,10 @@ struct MemberOperation {
             guard let value = cursor.readCounted(), kind.admits(value) else { return nil }
         }
         var result = CollectionResult()
-        let skipsSame = kind != .hash && !run.mayDiverge
         cursor = run.cursor
         while let member = cursor.readCounted(), let value = kind == .set ? .empty : cursor.readCounted() {
             editor.put(member, value) { old in
-                guard isWanted(value, over: old), !skipsSame || old?.equals(value) != true else {
-                    return false
-                }
+                guard isWanted(value, over: old) else { return false }
                 if old.map({ run.has(.countsChanged) && !$0.equals(value) }) ?? true { result.number += 1 }
                 return true
             }
