@@ -241,3 +241,6 @@ runs:
   - scenario: Simulator/regressions/random-304673.json
     seed: 304673
     cause: the checker took a node to carry a local write that it had left to the only owner, which then crashed
+  - scenario: Simulator/regressions/random-312523.json
+    seed: 312523
+    cause: the checker counted on an owner that the reader had declared dead, because it was back when the read ended

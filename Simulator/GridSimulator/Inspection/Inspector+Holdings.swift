@@ -132,7 +132,8 @@ extension Inspector {
             !isHealthy
             || oldest.timestamp.wall + ModelChecker.replicationDelay + world.scenario.clockSpread > wall
         let isSurelyPresent = MissChecker().isSurelyPresent(holdings, mayLag: mayLag) { index in
-            world.members[index].life.map { table.index(of: $0.id) != nil } ?? false
+            guard let id = world.members[index].life?.id, table.index(of: id) != nil else { return false }
+            return reader.returnTimes[id].map { $0 < operation.begunAt } ?? true
         }
         return isSurelyPresent ? holdings.filter { $0.version == nil }.map(\.member) : nil
     }

@@ -243,6 +243,7 @@ final class Inspector {
         }
         report(.falseDeath, finding, in: world)
         let id = change.member.id
+        if case .returned = change { life.returnTimes[id] = world.now }
         // A process whose clock was behind may have taken a second epoch.
         let reached = lives.filter { $0.id == id || $0.identity.node == id }.map(\.incarnation).max()
         let observer = Scenario.memberName(life.member)

@@ -50,6 +50,8 @@ final class MemberLife {
     let number: Int
     /// Whether it has ever stood still, or taken part with no more than half of the members.
     var hasBeenApart = false
+    /// When it last took each member back that it had declared dead.
+    var returnTimes: [NodeID: Instant] = [:]
     var startedAt = Instant.zero
     /// Whether the process has been told to leave.
     var isLeaving = false
