@@ -35,6 +35,7 @@ enum CollectionReply: UInt8, Hashable, Sendable {
     /// Up to how many members Redis keeps a set of integers in their order.
     private static var sortedIntegerCount: Int { 512 }
 
+    @inline(__always)
     func write(_ result: CollectionResult?, to writer: inout RESPWriter) {
         guard let result,
             result.status == .done

@@ -61,6 +61,7 @@ package struct CommandTable: Sendable {
     }
 
     /// The same for a command that is a ``PlainOperation``.
+    @inline(__always)
     func plainOperation(named name: Span<UInt8>, argumentCount: Int) -> (PlainOperation.Form, CommandPlace)? {
         guard let index = index(of: name), let form = plainOperations[index], form.takes(argumentCount) else {
             return nil
