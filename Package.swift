@@ -168,11 +168,12 @@ let programs: [Target] = [
     .target(
         name: "CGridLua", dependencies: ["CLua", "COpenSSL"], path: "Sources/Programs/CGridLua",
         linkerSettings: ["lua5.1", "lua5.1-bitop", "crypto"].map { .linkedLibrary($0) }),
+    module("Sources/Programs", "GridTraces", ["GridDeterminism", "GridDocument"]),
     module(
         "Sources/Programs", "GridCommands",
         [
             "CGridLua", "GridCollections", "GridDeterminism", "GridIdentity", "GridNode", "GridPlacement",
-            "GridReplication", "GridStore", "GridTLS", "GridVersioning",
+            "GridReplication", "GridStore", "GridTLS", "GridTraces", "GridVersioning",
         ], [lifetimes]),
     module(
         "Sources/Programs", "GridSidecar",
@@ -203,7 +204,8 @@ let programs: [Target] = [
     module(
         "Sources/Programs", "GridAdmin",
         [
-            "CMicroHTTPD", "GridCache", "GridCollections", "GridConfiguration", "GridDeterminism",
+            "CMicroHTTPD", "GridCache", "GridCollections", "GridCommands", "GridConfiguration",
+            "GridDeterminism",
             "GridDocument", "GridDriver", "GridHTTPClient", "GridIdentity", "GridLink", "GridMembership",
             "GridNode", "GridReplication", "GridRuntime", "GridSidecar", "GridSnapshot", "GridTLS",
             "GridTransport",
@@ -232,7 +234,7 @@ let programs: [Target] = [
         dependencies: [
             "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
             "GridFolder", "GridHTTPClient", "GridIdentity", "GridRuntime", "GridS3", "GridSnapshot",
-            "GridStore", "GridTLS", "GridVersioning", "GridYAML",
+            "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridYAML",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),
 ]
@@ -249,16 +251,27 @@ let simulator: [Target] = [
         [
             "GridCollections", "GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity",
             "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridSnapshot",
-            "GridStore", "GridVersioning", "GridWire",
+            "GridStore", "GridTraces", "GridVersioning", "GridWire",
         ], resources: pageParts.map { .embedInCode("Page/\($0)") }),
     module(
         "Simulator", "GridScenarioFiles", ["GridConfiguration", "GridDocument", "GridSimulator", "GridYAML"]),
+    module(
+        "Simulator", "GridPlanner",
+        [
+            "GridDeterminism", "GridDocument", "GridIdentity", "GridMembership", "GridNode", "GridPlacement",
+            "GridStore", "GridTraces", "GridVersioning",
+        ], resources: [.embedInCode("Report/plan.css")]),
+    .systemLibrary(
+        name: "CZlib", path: "Simulator/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
     .target(name: "CGridScenarios", path: "Simulator/CGridScenarios"),
     .executableTarget(
         name: "gridsim",
         dependencies: [
-            "CGridScenarios", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridIdentity", "GridScenarioFiles", "GridSimulator",
+            "CGridScenarios", "CZlib", "GridCommandLine", "GridConfiguration", "GridDeterminism",
+            "GridDocument",
+            "GridIdentity", "GridNode", "GridPlacement", "GridPlanner", "GridReplication",
+            "GridScenarioFiles",
+            "GridSimulator", "GridTraces",
         ],
         path: "Simulator/gridsim", swiftSettings: memorySafe),
 ]
@@ -408,7 +421,8 @@ let testing: [Target] = [
         name: "SimulationTests",
         dependencies: [
             "GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity", "GridMembership",
-            "GridNode", "GridReplication", "GridScenarioFiles", "GridSimulator", "GridVersioning", "GridYAML",
+            "GridNode", "GridPlanner", "GridReplication", "GridScenarioFiles", "GridSimulator", "GridTraces",
+            "GridVersioning", "GridYAML",
         ],
         path: "Tests/SimulationTests", swiftSettings: strict),
     .testTarget(

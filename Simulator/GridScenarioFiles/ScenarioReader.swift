@@ -37,7 +37,7 @@ extension Scenario {
     ) throws(DocumentProblems) -> [DocumentProblem] {
         let problems = DocumentProblemSink()
         let overlay = DocumentReader.read(bytes, fileName: fileName, problems: problems).map {
-            configure(with: VariableExpansion(environment).expanding($0), fileName: fileName, path: "")
+            configure(asNodesWith: VariableExpansion(environment).expanding($0), fileName: fileName)
         }
         for problem in overlay?.problems ?? [] { problems.record(problem) }
         try problems.throwIfNotEmpty()

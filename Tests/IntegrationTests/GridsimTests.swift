@@ -75,7 +75,7 @@ struct GridsimTests {
     @Test(
         "Invalid arguments are one line that names the cause, and the exit status is 2",
         arguments: [
-            ("", "missing command; commands: run, swarm"), ("rn --help", "unknown command 'rn'"),
+            ("", "missing command; commands: run, plan"), ("rn --help", "unknown command 'rn'"),
             ("run", "missing argument SCENARIO"), ("run split", "unknown scenario 'split'"),
             ("run healthy --sed 4", "unknown option '--sed'; options: --seed,"),
             ("run healthy --seed 1 --seed 2", "--seed is repeated"),

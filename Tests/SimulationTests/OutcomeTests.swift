@@ -186,7 +186,11 @@ struct OutcomeTests {
         #expect(report.violations.map(\.rule) == [.expectation])
         #expect(report.violations.first?.details == "deaths was expected to be 0, but is 1")
         let lines = report.account(path: "x.yaml").split(separator: "\n")
-        #expect(lines.contains { $0.hasPrefix("  deaths              1 ") && $0.hasSuffix(" expected: 0") })
+        #expect(
+            lines.contains {
+                $0.hasPrefix("  deaths               1 ")
+                    && $0.hasSuffix(" expected: 0. Processes declared dead.")
+            })
     }
 
     private static func second(_ number: UInt64) -> Instant { Instant(nanoseconds: number * 1_000_000_000) }

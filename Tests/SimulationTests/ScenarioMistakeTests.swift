@@ -80,8 +80,6 @@ struct ScenarioMistakeTests {
                 "t.txt:3:1: requests must be in time order"
             ),
             ("1s 0 write\n", "t.txt:1:11: expected a key, found the end of the line"),
-            ("1s 4 read 5\n", "t.txt:1:4: expected an integer from 0 to 3, found '4'"),
-            ("1s 0 read 200\n", "t.txt:1:11: expected an integer from 0 to 199, found '200'"),
             ("1s 0 write 5 1KiB 5s 7\n", "t.txt:1:22: expected the end of the line, found '7'"),
         ])
     func traces(text: String, message: String) {

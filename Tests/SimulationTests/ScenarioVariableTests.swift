@@ -44,7 +44,9 @@ struct ScenarioVariableTests {
         try scenario.configure(
             with: Array(text.utf8), fileName: "p.yaml", environment: [("SECRET", "s"), ("TTL", "5m")])
 
-        #expect(try scenario == read("name: x\nconfig: {ttl: 5m}"))
+        var plain = try read("name: x")
+        try plain.configure(with: Array("ttl: 5m".utf8), fileName: "p.yaml")
+        #expect(scenario == plain)
     }
 
     @Test("A written scenario reads back the same in any environment", arguments: [nil, "00ff"] as [String?])

@@ -18,6 +18,8 @@ package enum Measure: String, Hashable, Sendable, CaseIterable {
     case convergence
     case repairs
     case movedSlots = "moved_slots"
+    case warmUp = "warm_up"
+    case warmUpAvailability = "warm_up_availability"
 
     /// What a measured number means.
     package enum Unit: Hashable, Sendable {
@@ -31,9 +33,9 @@ package enum Measure: String, Hashable, Sendable, CaseIterable {
     package var unit: Unit {
         switch self {
         case .hitRatio, .databaseLoad, .faultHitRatio, .faultDatabaseLoad, .readAvailability,
-            .writeAvailability:
+            .writeAvailability, .warmUpAvailability:
             .share
-        case .medianLag, .highLag, .greatestLag, .convergence: .duration
+        case .medianLag, .highLag, .greatestLag, .convergence, .warmUp: .duration
         case .lostKeys, .deaths, .falseDeaths, .verdicts, .repairs, .movedSlots: .count
         }
     }
@@ -42,13 +44,13 @@ package enum Measure: String, Hashable, Sendable, CaseIterable {
     package var documentation: String {
         switch self {
         case .hitRatio:
-            "Share of reads that found a value, among answered reads of keys written before."
+            "Share of reads that found a value, among answered reads after the warm-up of keys written before."
         case .databaseLoad:
-            "Share of reads that missed or failed, so that the application would query its database."
+            "Share of reads after the warm-up that missed or failed, so that the application would query its database."
         case .faultHitRatio: "Hit ratio from the first fault until the end of the last."
         case .faultDatabaseLoad: "Database load in the same period."
         case .readAvailability:
-            "Share of reads that succeeded; requests lost with an exiting process do not count."
+            "Share of reads after the warm-up that succeeded; requests lost with an exiting process do not count."
         case .writeAvailability: "Share of writes that succeeded, counted the same way."
         case .medianLag:
             "Median time from a write's acknowledgement until every live owner holds it, over sampled writes."
@@ -66,6 +68,9 @@ package enum Measure: String, Hashable, Sendable, CaseIterable {
             "Missing or outdated entries found by anti-entropy; handoffs to new owners do not count."
         case .movedSlots:
             "Total slots newly acquired by members, including those at startup."
+        case .warmUp:
+            "Time until all starting nodes have joined and synced their slots; the first fault ends it, too."
+        case .warmUpAvailability: "Share of the requests begun during the warm-up that succeeded."
         }
     }
 

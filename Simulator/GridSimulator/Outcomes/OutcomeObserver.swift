@@ -15,6 +15,7 @@ final class OutcomeObserver {
     private var deaths: DeathMeter
     private var losses: LossMeter
     private var movedSlotCount = 0
+    private var warmUp: WarmUp
     private(set) var outcomes = Outcomes()
 
     /// `timeline`: all that goes wrong, the faults included that the seed chose.
@@ -23,12 +24,16 @@ final class OutcomeObserver {
             keyCount: scenario.workload.keyCount, faults: timeline.troubledTime(until: scenario.duration))
         deaths = DeathMeter(memberCount: scenario.nodeCount)
         losses = LossMeter(keyCount: scenario.workload.keyCount)
+        warmUp = WarmUp(scenario, firstFaultAt: timeline.first?.at)
     }
+
+    func observe(_ world: World) { warmUp.observe(world) }
 
     /// A client was told the answer.
     func answered(_ operation: OperationRecord) {
         guard let answer = operation.answer else { return }
         let hasFailed = if case .failed = answer { true } else { false }
+        guard !warmUp.count(hasSucceeded: !hasFailed, begunAt: operation.begunAt) else { return }
         guard operation.kind == .read else { return changeAnswers.add(!hasFailed) }
         readAnswers.add(!hasFailed)
         let finding: ReadMeter.Finding =
@@ -39,6 +44,8 @@ final class OutcomeObserver {
             }
         reads.read(operation.key, begunAt: operation.begunAt, finding)
     }
+
+    var hasServedAny: Bool { warmUp.answers.count + readAnswers.count + changeAnswers.count > 0 }
 
     /// A change was acknowledged that had an effect.
     func acknowledged(
@@ -101,6 +108,8 @@ final class OutcomeObserver {
             $0 + Int($1.replica.statistics.repairedEntryCount)
         }
         outcomes[.movedSlots] = movedSlotCount
+        outcomes[.warmUp] = Int((warmUp.endedAt ?? world.now).nanoseconds)
+        outcomes[.warmUpAvailability] = warmUp.answers.partsPerMillion
         let horizon = world.latestWall + .seconds(1)
         outcomes[.lostKeys] = losses.lostKeyCount(
             operations: world.history.operations, isGone: { $0 <= horizon },
@@ -124,6 +133,14 @@ extension World {
     func judgeOutcomes() {
         observer.finish(in: self)
         guard !inspector.hasFailed else { return }
+        let workload = scenario.workload
+        let wantsRequests = workload.trace != nil || workload.clientCount > 0
+        if wantsRequests, workload.selection == nil, !observer.hasServedAny {
+            let finding =
+                history.operations.isEmpty
+                ? "no request was made" : "none of \(history.operations.count) requests succeeded"
+            inspector.report(.expectation, "the run did nothing: \(finding)", in: self)
+        }
         for failure in observer.outcomes.failures(of: scenario.expectations) {
             inspector.report(.expectation, failure, in: self)
         }

@@ -49,13 +49,13 @@ package struct Outcomes: Hashable, Sendable {
         }
     }
 
-    /// All numbers in a table for people, with what was expected of them.
+    /// All numbers in a table for people, with what was expected of them and what they mean.
     package func lines(expecting expectations: Expectations) -> [String] {
         Measure.allCases.map { measure in
             let value = self[measure].map(measure.text) ?? "-"
-            let line = "  " + measure.rawValue.padded(to: 20) + value
-            guard let bound = expectations[measure] else { return line }
-            return line.padded(to: 36) + "expected: \(bound.spelling(measure.exactText))"
+            let line = "  " + measure.rawValue.padded(to: 21) + value
+            let expected = expectations[measure].map { "expected: \($0.spelling(measure.exactText)). " } ?? ""
+            return line.padded(to: 36) + expected + measure.documentation
         }
     }
 }

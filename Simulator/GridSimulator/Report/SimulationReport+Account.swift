@@ -21,6 +21,7 @@ extension SimulationReport {
             "converged  \(convergenceTime.map { "\($0) after the last fault" } ?? "never")",
             "digest     \(digestText)",
         ]
+        lines += traceLines
         if hasPassed { return (lines + ["PASSED"]).joined(separator: "\n") }
         return (lines + ["FAILED", ""] + failureLines(path: path)).joined(separator: "\n")
     }

@@ -20,6 +20,7 @@ extension SimulationReport {
             "digest     \(digestText)",
             "replay     \(replayCommand(path: path))",
         ]
+        lines += traceLines.map(style.warning)
         for violation in violations.prefix(Self.violationLimit) {
             lines += [
                 "violated   \(style.bad(violation.rule.statement)) (rule \(violation.rule))",
@@ -41,6 +42,9 @@ extension SimulationReport {
         }
         return rows.enumerated().map { ($0.offset == 0 ? "outcomes   " : "           ") + $0.element }
     }
+
+    /// What the run has left out of its trace.
+    var traceLines: [String] { (scenario.workload.trace?.notes ?? []).map { "trace      \($0)" } }
 
     // MARK: Moments
 

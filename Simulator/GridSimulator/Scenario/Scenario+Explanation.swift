@@ -107,6 +107,7 @@ extension Workload {
         guard clientCount > 0 else { return ["None."] }
         if let trace {
             return ["\(clientCount) clients make the \(trace.requests.count) requests of \(trace.path)."]
+                + trace.notes
         }
         var lines = [
             "\(clientCount) clients make \(operationsPerSecond) requests per second in total, "

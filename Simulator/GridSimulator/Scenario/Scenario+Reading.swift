@@ -19,19 +19,31 @@ extension Scenario {
         root.report(configure(with: node, fileName: root.fileName, path: "config").problems)
     }
 
-    /// Clients ask, and nodes talk, as the settings say, when those say it.
-    package mutating func configure(
-        with node: DocumentNode, fileName: String, path: String
+    /// Lays a gridcached file over the settings; what it leaves out has the same effect as its default spelled out.
+    package mutating func configure(asNodesWith node: DocumentNode, fileName: String) -> SettingOverlay {
+        let (simulated, standard) = (SidecarConfiguration.simulated.storage, SidecarConfiguration().storage)
+        if configuration.storage.memoryLimitInMebibytes == simulated.memoryLimitInMebibytes {
+            configuration.storage.memoryLimitInMebibytes = standard.memoryLimitInMebibytes
+            if configuration.storage.shardCount == simulated.shardCount {
+                configuration.storage.shardCount = standard.shardCount
+            }
+        }
+        return configure(with: node, fileName: fileName, path: "", isWhole: true)
+    }
+
+    /// Clients ask, and nodes talk, as the settings say, when those say it or are a node's whole file.
+    private mutating func configure(
+        with node: DocumentNode, fileName: String, path: String, isWhole: Bool = false
     ) -> SettingOverlay {
         let overlay = configuration.overlaid(with: node, fileName: fileName, path: path)
         configuration = overlay.configuration
-        if overlay.setPaths.contains("write_concern") {
+        if isWhole || overlay.setPaths.contains("write_concern") {
             workload.writeConcern = configuration.replication.writeConcern
         }
-        if overlay.setPaths.contains("read_level") {
+        if isWhole || overlay.setPaths.contains("read_level") {
             workload.readLevel = configuration.replication.readLevel
         }
-        if overlay.setPaths.contains("network.type") {
+        if isWhole || overlay.setPaths.contains("network.type") {
             network.maximumDatagramByteCount =
                 configuration.network.transport == .quic ? NetworkConditions.datagramByteCountOfQUIC : nil
         }

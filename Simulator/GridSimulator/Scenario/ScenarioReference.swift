@@ -81,24 +81,19 @@ extension Scenario {
         The map `config` takes the settings of a `gridcached` file, with the same names, checks and defaults;
         see <doc:RunningTheSidecar>. `gridsim run SCENARIO --config FILE` uses a production file unchanged,
         and its settings override the scenario's. Per-node and per-machine settings have no effect: identity,
-        cluster name, zone, addresses, seeds, listeners, threads and logging. Two defaults differ: a simulated
-        node has 256 MiB (`storage.max_memory_mb`) in 4 shards (`storage.shard_count`).
+        cluster name, zone, addresses, seeds, listeners, threads and logging. Without `--config`, a simulated
+        node has 256 MiB (`storage.max_memory_mb`) in 4 shards (`storage.shard_count`). With it, those defaults are
+        `gridcached`'s, and clients and network follow `read_level`, `write_concern` and `network.type` even where the
+        file leaves them out.
 
         ## Recorded requests
 
-        The file named by `workload.trace` has one request per line, in time order, with fields separated by
-        spaces:
-
-        ```
-        # time  client  operation  key  size  ttl
-        0.25s   0       write      17   512B  30s
-        0.3s    1       read       17
-        0.9s    0       delete     17
-        ```
-
-        The operation is `read`, `write` or `delete`; the key is a number below `workload.keys.count`. Size
-        and ttl may be omitted or `-`: the size is then drawn from `workload.value_size`, and the entry does
-        not expire. `#` starts a comment.
+        `workload.trace` names a file in any format of <doc:CapacityPlanning>, of up to 256 MiB unpacked and a million
+        requests. In the `gridsim` format, times count from the start of the run. Other formats, and a trace that would end while the cluster starts,
+        begin 5 s after the last node has started, or at `workload.from`; without times they have `workload.operations_per_second`. The trace's
+        clients are spread over `workload.clients`. Keys that are small numbers keep them; others are numbered as they
+        appear. A write without a size draws it from `workload.value_size`. A trace that outlasts `duration` is cut,
+        and the report says so. A run in which no request succeeds fails.
 
         """
 }

@@ -1,19 +1,9 @@
 import GridConfiguration
 import GridDocument
+import GridTraces
 
 /// Requests that were recorded somewhere, to be issued again.
-///
-/// A trace is a text with one request a line, in the order of time, with blanks between the words:
-///
-///     # time  client  operation  key  size  ttl
-///     0.25s   0       write      17   512B  30s
-///     0.3s    1       read       17
-///     0.9s    0       delete     17
-///
-/// The size and the ttl belong to writes; without them, or with `-`, the size is drawn as the workload says, and the entry
-/// does not expire. Empty lines and what follows a `#` mean nothing.
 package struct RequestTrace: Hashable, Sendable {
-    /// One line.
     package struct Request: Hashable, Sendable {
         package var at: Duration
         package var client: Int
@@ -28,109 +18,104 @@ package struct RequestTrace: Hashable, Sendable {
     package var path: String
     /// Sorted by time.
     package var requests: [Request] = []
+    /// What was left out or changed, a sentence each.
+    package var notes: [String] = []
 
     package init(path: String) {
         self.path = path
     }
 }
 
-extension RequestTrace {
-    /// Reads the lines of a trace and records everything that is wrong with them.
-    mutating func read(_ bytes: [UInt8], of workload: Workload, problems: (DocumentProblem) -> Void) {
-        var former = Duration.zero
-        for (index, line) in bytes.split(separator: 10, omittingEmptySubsequences: false).enumerated() {
-            let text = String(decoding: line.prefix { $0 != UInt8(ascii: "#") }, as: UTF8.self)
-            var words = Words(text: text)
-            guard !words.isAtEnd else { continue }
-            let reading = Self.request(&words, in: workload)
-            switch reading {
-            case .success(let request) where request.at >= former:
-                former = request.at
-                requests.append(request)
-            case .success:
-                report(index, 1, "requests must be in time order", problems)
-            case .failure(let problem):
-                report(index, words.column, problem.message, problems)
+/// Fits the requests of a trace to the clients, keys and duration of a scenario.
+private struct TraceFitting {
+    private static let maximumRequestCount = 1_000_000
+    /// How long after the last node's start a trace begins that has its own clock.
+    private static let startingTime = Duration.seconds(5)
+
+    private let workload: Workload
+    private let end: Duration
+    private let start: Duration
+    private var kept: [(request: TraceRequest, position: Int)] = []
+    private var firstNanoseconds: Int64?
+    private var (count, latest) = (0, Duration.zero)
+    /// Of all keys, while each is a number.
+    private var greatestNumber: Int? = 0
+
+    init(for scenario: Scenario) {
+        workload = scenario.workload
+        end = workload.end ?? scenario.duration
+        start = max(workload.beginning, scenario.startInterval * (scenario.nodeCount - 1) + Self.startingTime)
+    }
+
+    mutating func add(_ request: TraceRequest) {
+        var request = request
+        let nanoseconds =
+            request.nanoseconds ?? Int64(count) * 1_000_000_000 / Int64(workload.operationsPerSecond)
+        firstNanoseconds = firstNanoseconds ?? nanoseconds
+        greatestNumber = greatestNumber.flatMap { greatest in
+            Self.number(request.key).map { max(greatest, $0) }
+        }
+        (request.nanoseconds, request.value, request.key) = (nanoseconds, nil, ArraySlice(Array(request.key)))
+        if kept.count < Self.maximumRequestCount { kept.append((request, count)) }
+        (count, latest) = (count + 1, .nanoseconds(nanoseconds))
+    }
+
+    private static func number(_ key: ArraySlice<UInt8>) -> Int? {
+        try? ScalarKind.integer(in: 0...maximumRequestCount - 1).parse(String(decoding: key, as: UTF8.self))
+            .get()
+    }
+
+    /// Returns how many keys the workload needs.
+    func fill(_ trace: inout RequestTrace, format: TraceFormat?) -> Int {
+        let times = kept.lazy.map { Duration.nanoseconds($0.request.nanoseconds ?? 0) }.prefix { $0 < end }
+        let isAllAtStart = !times.isEmpty && times.allSatisfy { $0 < start } && start * 2 < end
+        let offset = format == .gridsim && !isAllAtStart ? .zero : start - .nanoseconds(firstNanoseconds ?? 0)
+        if format == .gridsim, isAllAtStart {
+            trace.notes.append(
+                "The trace would end while the cluster starts, so it begins at \(ScalarSpelling.duration(start))."
+            )
+        }
+        // The choice must not change with the number of keys that results, or a recording would not replay.
+        let greatest = greatestNumber.flatMap { $0 < max(workload.keyCount, 2 * count) ? $0 : nil }
+        let hasClients = format == .gridsim || kept.contains { $0.request.client != 0 }
+        var (numbers, issuedCount, changedCount) = ([ArraySlice<UInt8>: Int](), 0, 0)
+        for (request, position) in kept {
+            let time = Duration.nanoseconds(request.nanoseconds ?? 0) + offset
+            guard time < end else { break }
+            issuedCount += 1
+            let (operation, byteCount) = (
+                request.operation,
+                request.valueByteCount.map { min(max($0, 1), Workload.valueByteCounts.upperBound) }
+            )
+            if ![.read, .write, .delete].contains(operation) || byteCount ?? 0 < request.valueByteCount ?? 0 {
+                changedCount += 1
             }
+            guard operation != .expire else { continue }
+            let key =
+                greatest.flatMap { _ in Self.number(request.key) } ?? numbers[request.key] ?? numbers.count
+            numbers[request.key] = key
+            let client =
+                (hasClients ? request.client : UInt64(position)) % UInt64(max(1, workload.clientCount))
+            trace.requests.append(
+                RequestTrace.Request(
+                    at: time, client: Int(client),
+                    kind: operation == .read ? .read : operation == .delete ? .delete : .write, key: key,
+                    byteCount: byteCount, timeToLive: request.timeToLive))
         }
-    }
-
-    private func report(
-        _ index: Int, _ column: Int, _ message: String, _ problems: (DocumentProblem) -> Void
-    ) {
-        let position = DocumentPosition(line: index + 1, column: column)
-        problems(DocumentProblem(file: path, position: position, path: "", message: message))
-    }
-
-    private static func request(
-        _ words: inout Words, in workload: Workload
-    ) -> Result<Request, ScalarProblem> {
-        do throws(ScalarProblem) {
-            let at = try words.next("a time", .duration(in: .zero ... .seconds(86_400)))
-            let client = try words.next("a client", .integer(in: 0...max(0, workload.clientCount - 1)))
-            let kind = try words.next("an operation", Self.operations)
-            let key = try words.next("a key", .integer(in: 0...workload.keyCount - 1))
-            var request = Request(at: at, client: client, kind: kind, key: key)
-            request.byteCount = try words.optional(.byteCount(in: Workload.valueByteCounts))
-            request.timeToLive = try words.optional(.duration(in: Workload.timesToLive))
-            try words.finish()
-            return .success(request)
-        } catch {
-            return .failure(error)
+        if issuedCount < count {
+            let needed = ScalarSpelling.duration(.seconds((latest + offset).components.seconds + 1))
+            let reason =
+                issuedCount == kept.count
+                ? "a scenario takes no more"
+                : "the clients stop at \(ScalarSpelling.duration(end)), and the trace needs \(needed)"
+            trace.notes.append("The trace is cut after \(issuedCount) of \(count) requests: \(reason).")
         }
-    }
-
-    private static var operations: ScalarKind<OperationRecord.Kind> {
-        .choice(["read": .read, "write": .write, "delete": .delete])
-    }
-}
-
-/// The words of a line, one after the other.
-private struct Words {
-    private var rest: Substring
-    private let lineStart: Substring
-    /// Where the word stands that was taken last.
-    private(set) var column = 1
-
-    init(text: String) {
-        rest = text[...]
-        lineStart = rest
-        skipBlanks()
-    }
-
-    var isAtEnd: Bool { rest.isEmpty }
-
-    mutating func next<Value>(_ noun: String, _ kind: ScalarKind<Value>) throws(ScalarProblem) -> Value {
-        guard let word = take() else { throw ScalarProblem(expected: noun, found: "the end of the line") }
-        return try kind.parse(word).get()
-    }
-
-    /// The next word, unless there is none or it is `-`.
-    mutating func optional<Value>(_ kind: ScalarKind<Value>) throws(ScalarProblem) -> Value? {
-        guard let word = take(), word != "-" else { return nil }
-        return try kind.parse(word).get()
-    }
-
-    mutating func finish() throws(ScalarProblem) {
-        guard let word = take() else { return }
-        throw ScalarProblem(expected: "the end of the line", found: word.quotedForMessage)
-    }
-
-    private mutating func take() -> String? {
-        column = lineStart.distance(from: lineStart.startIndex, to: rest.startIndex) + 1
-        guard !rest.isEmpty else { return nil }
-        let word = rest.prefix { !Self.isBlank($0) }
-        rest = rest[word.endIndex...]
-        skipBlanks()
-        return String(word)
-    }
-
-    private mutating func skipBlanks() {
-        rest = rest.drop(while: Self.isBlank)
-    }
-
-    private static func isBlank(_ character: Character) -> Bool {
-        character == " " || character == "\t" || character == "\r"
+        if changedCount > 0 {
+            trace.notes.append(
+                "Requests that are simplified: \(changedCount). Conditional and partial changes become writes, changes of a TTL are left out, and values have at most 1MiB."
+            )
+        }
+        return max(workload.keyCount, greatest.map { $0 + 1 } ?? numbers.count)
     }
 }
 
@@ -140,9 +125,16 @@ extension Scenario {
         _ root: DocumentMapReader, _ readFile: (String) -> Result<[UInt8], FileProblem>
     ) {
         guard var trace = workload.trace else { return }
+        var (decoder, fitting) = (TraceDecoder(fileName: trace.path), TraceFitting(for: self))
         switch readFile(trace.path) {
         case .success(let bytes):
-            trace.read(bytes, of: workload) { problem in root.report([problem]) }
+            do throws(DocumentProblem) {
+                try decoder.read(bytes, isLast: true) { fitting.add($0) }
+            } catch {
+                return root.report([error])
+            }
+            workload.keyCount = fitting.fill(&trace, format: decoder.format)
+            trace.notes += decoder.notes
             workload.trace = trace
         case .failure(let problem):
             root.report("workload", "the trace \(trace.path.quotedForMessage) \(problem)")

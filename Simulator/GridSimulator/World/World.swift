@@ -208,6 +208,7 @@ package final class World {
         case .sweep(let life): sweep(life)
         case .observe:
             observationCount += 1
+            observer.observe(self)
             // Pages show more than checkers need.
             if observationCount % 2 == 0 {
                 model.observe(self)

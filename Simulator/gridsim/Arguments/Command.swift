@@ -13,6 +13,7 @@ enum ExitStatus: Int32 {
 /// What the program is asked to do.
 enum Command {
     case run(RunCommand)
+    case plan(PlanCommand)
     case swarm(SwarmCommand)
     case replay(ReplayCommand)
     case `repeat`(RepeatCommand)
@@ -40,6 +41,7 @@ enum Command {
     private init(_ arguments: ParsedCommand) throws(CommandProblem) {
         switch CommandName(arguments.description) {
         case .run: self = .run(try RunCommand(arguments))
+        case .plan: self = .plan(try PlanCommand(arguments))
         case .swarm: self = .swarm(try SwarmCommand(arguments))
         case .replay: self = .replay(try ReplayCommand(arguments))
         case .repeat: self = .repeat(try RepeatCommand(arguments))
@@ -59,6 +61,7 @@ enum Command {
     func run() async throws(CommandProblem) -> ExitStatus {
         switch self {
         case .run(let command): return try command.run()
+        case .plan(let command): return try command.run()
         case .swarm(let command): return try await command.run()
         case .replay(let command): return try command.run()
         case .repeat(let command): return try await command.run()

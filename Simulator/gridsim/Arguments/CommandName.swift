@@ -3,6 +3,7 @@ import GridCommandLine
 /// The commands of `gridsim`, in the order of the help.
 enum CommandName: String, CaseIterable {
     case run
+    case plan
     case swarm
     case replay
     case `repeat`

@@ -9,10 +9,11 @@ extension ParsedCommand {
 
     /// The value of an option that takes a duration such as `5m`.
     func duration(_ name: String, in range: ClosedRange<Duration>) throws(CommandProblem) -> Duration? {
+        try value(name, .duration(in: range))
+    }
+
+    func value<Value>(_ name: String, _ kind: ScalarKind<Value>) throws(CommandProblem) -> Value? {
         guard let text = self[name] else { return nil }
-        switch ScalarKind.duration(in: range).parse(text) {
-        case .success(let duration): return duration
-        case .failure(let problem): throw .misuse("\(name): \(problem)")
-        }
+        return try kind.parse(text).mapError { CommandProblem.misuse("\(name): \($0)") }.get()
     }
 }

@@ -23,7 +23,7 @@ extension ProgramDescription {
         program.optionGroups = [OptionGroup(program.options)]
         program.allowsDashedValues = true
         program.exitStatus =
-            "The exit status is 0 on success, 1 if an invariant or expectation is violated, and 2 for invalid input."
+            "The exit status is 0 on success, 1 if an invariant or expectation is violated or a hit ratio is out of reach, and 2 for invalid input."
         return program
     }
 }
@@ -37,6 +37,12 @@ extension CommandName {
                 .scenario(), [.seed, .configuration, .key] + CommandOption.ofOutput,
                 "Run one seed of a scenario and print a summary. SCENARIO is a YAML or JSON file, the name of a "
                     + "shipped scenario (see 'gridsim list'), 'random', 'brief', 'loading' or 'collections'.")
+        case .plan:
+            described(
+                CommandOperand(placeholder: "TRACE", completion: .file), PlanCommand.options,
+                "Predict hit ratio, origin load, hot keys and skew from a trace of requests. TRACE is Redis MONITOR "
+                    + "output, a Twitter cache trace, CSV with a header, one key per line, a gridsim trace or a file of "
+                    + "'gridctl record'; it may be compressed with gzip, and - is standard input.")
         case .swarm:
             described(
                 .scenario(isRequired: false), CommandOption.ofSeeds + [.collect, .junit],

@@ -19,6 +19,13 @@ struct ConfigurationFile: Sendable {
         }
     }
 
+    /// The settings as a node has them.
+    func nodeConfiguration() throws(CommandProblem) -> SidecarConfiguration {
+        var scenario = Scenario(name: "")
+        try apply(to: &scenario, printsWarnings: true)
+        return scenario.configuration
+    }
+
     /// Lays the settings over those of `scenario`; what the file says counts.
     func apply(to scenario: inout Scenario, printsWarnings: Bool = false) throws(CommandProblem) {
         do throws(DocumentProblems) {

@@ -51,7 +51,7 @@ struct ScenarioFile: Sendable {
         self.path = path
         do throws(DocumentProblems) {
             scenario = try ScenarioReader.read(bytes, fileName: path) { path in
-                Result { () throws(FileProblem) in try readWholeFile(path) }
+                Result { () throws(FileProblem) in try TraceFile.contents(of: path) }
             }
         } catch {
             throw CommandProblem(message: error.description)

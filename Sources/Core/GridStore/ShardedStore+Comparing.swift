@@ -64,8 +64,8 @@ extension ShardedStore {
     package var hasEvicted: Bool { shards.contains { $0.directory.hasEvicted } }
 
     /// Evicts the entry of `key` unless it is newer than `version`.
-    package func evict(_ key: Span<UInt8>, upTo version: Version) {
-        let fingerprint = fingerprint(of: key)
+    package func evict(_ key: Span<UInt8>, in slot: KeySlot? = nil, upTo version: Version) {
+        let fingerprint = settings.fingerprint(of: key, in: slot ?? KeySlot(of: key))
         let next = Version(
             timestamp: HybridTimestamp(packed: version.timestamp.packed + 1), origin: OriginTag(rawValue: 0))
         shard(of: fingerprint.slot).withLock { $0.evict(key, fingerprint, olderThan: next) }

@@ -21,7 +21,7 @@ package struct ArgumentScanner {
     /// The next argument; `nil` at the end.
     package mutating func next() -> Argument? {
         guard let argument = rest.popFirst() else { return nil }
-        guard argument.hasPrefix("-") else { return .word(argument) }
+        guard argument.hasPrefix("-"), argument != "-" else { return .word(argument) }
         guard argument != "--" else { return .separator }
         guard argument.hasPrefix("--"), let sign = argument.firstIndex(of: "=") else {
             return .option(argument, inlineValue: nil)

@@ -1,3 +1,4 @@
+private import GridCollections
 package import GridCommands
 private import GridDeterminism
 package import GridDriver
@@ -46,6 +47,7 @@ package final class RESPServer: Sendable {
     private let channels = ChannelHub()
     private let onOccurrence: @Sendable (ServerOccurrence) -> Void
     private let turn = Atomic<UInt>(0)
+    private let startedRecorder = Locked<TrafficRecorder?>(nil)
 
     /// Claims the port; nobody is served yet.
     ///
@@ -79,6 +81,9 @@ package final class RESPServer: Sendable {
     /// Where clients of memcached connect.
     package var memcachedAddress: NodeAddress? { memcachedListener?.boundAddress }
 
+    /// `nil` before the start.
+    package var recorder: TrafficRecorder? { startedRecorder.withLock { $0 } }
+
     /// What happened at the port; from any thread.
     package var statistics: ServerStatistics { counters.statistics }
 
@@ -98,6 +103,7 @@ package final class RESPServer: Sendable {
             preconditionFailure("a server has a port or a Unix socket")
         }
         let facilities = ClientFacilities(users: users, replica: node.replica)
+        startedRecorder.withLock { $0 = facilities.recorder }
         let administration = Administration(
             node: node, configuration: configuration, boundAddress: address, counters: counters,
             channels: channels,

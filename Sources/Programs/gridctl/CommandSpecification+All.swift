@@ -79,6 +79,12 @@ extension CommandSpecification {
                 + "that changes may have been missed."
         ) { arguments throws(CommandProblem) in try WatchCommand(arguments).run() },
         CommandSpecification(
+            "record", followedBy: Operand(placeholder: "FILE", completion: .file),
+            ofNode + RecordCommand.options,
+            "Records what Redis and memcached clients ask of all nodes in a new FILE, or on standard output for -, for "
+                + "'gridsim plan'. Keys are sampled and hashed, and values are left out."
+        ) { arguments throws(CommandProblem) in try RecordCommand(arguments).run() },
+        CommandSpecification(
             "bench", BenchCommand.options + [output],
             "Measures a node's throughput and latency over the Redis protocol. Writes keys with the prefix "
                 + "gridctl-bench: and a TTL of one minute. TLS is not supported: for a node with resp.tls, "

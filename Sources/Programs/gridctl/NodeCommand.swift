@@ -51,7 +51,7 @@ struct NodeCommand: Equatable {
     }
 
     /// The address as the paths follow it: with the scheme, and without a slash at the end, as browsers show it.
-    private static func url(of address: String) -> String {
+    static func url(of address: String) -> String {
         var url = address.contains("://") ? address : "http://\(address)"
         while url.hasSuffix("/") { url.removeLast() }
         return url

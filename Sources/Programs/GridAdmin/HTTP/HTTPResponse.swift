@@ -12,6 +12,7 @@ package struct HTTPResponse: Hashable, Sendable {
         case forbidden = 403
         case notFound = 404
         case methodNotAllowed = 405
+        case conflict = 409
         case preconditionFailed = 412
         case contentTooLarge = 413
         case serviceUnavailable = 503

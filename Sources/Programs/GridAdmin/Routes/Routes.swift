@@ -15,7 +15,7 @@ struct Routes: Sendable {
     /// The other paths that there are.
     static let paths = ControlRoute.paths.union([
         "/", "/livez", "/readyz", "/metrics", "/v1/changes", "/v1/cluster", "/v1/ring", "/v1/safe-to-stop",
-        "/v1/stats", SnapshotRoute.path,
+        "/v1/stats", SnapshotRoute.path, TraceRoute.path,
     ])
 
     let node: AdministeredNode
@@ -36,6 +36,10 @@ struct Routes: Sendable {
         }
         if path == "/v1/changes" { return await changes.response(to: request) }
         if path == SnapshotRoute.path { return await SnapshotRoute(cache: node.cache).response(to: request) }
+        if path == TraceRoute.path {
+            return TraceRoute(recorder: node.clients?.recorder, memberName: node.cache.memberName).response(
+                to: request)
+        }
         if ControlRoute.paths.contains(path) {
             let clientCount = Int(node.clients?.statistics.connectedClientCount ?? 0)
             return ControlRoute(controls: node.controls, readiness: readiness, clientCount: clientCount)

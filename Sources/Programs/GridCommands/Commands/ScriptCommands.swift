@@ -108,12 +108,12 @@ extension ScriptCall {
         let rehearsal = Rehearsal(of: named) { workspace, client throws(CommandError) in
             var trial = client
             trial.isScripted = true
-            let monitor = client.facilities.monitor
+            let facilities = client.facilities
             var (monitored, byteCount) = ([RESPRequest](), 0)
             let outcome = run(for: &client) { request, speaksThree, reply in
                 trial.reply.version = speaksThree ? .three : .two
                 byteCount += request.byteCount
-                if monitor.isWatched, byteCount <= CommandMonitor.maximumScriptedByteCount {
+                if facilities.isOverheard, byteCount <= CommandMonitor.maximumScriptedByteCount {
                     monitored.append(request)
                 }
                 trial.tracking.noteScripted(request)
@@ -129,7 +129,7 @@ extension ScriptCall {
             case .replied where workspace.isInterrupted: break
             case .replied:
                 for request in monitored where CommandTable.standard.isToldToMonitors(request) {
-                    monitor.tell(request, of: client, isScripted: true)
+                    facilities.tell(request, of: client, isScripted: true)
                 }
             case .interrupted: break
             case .refused(let reason): throw CommandError(message: Array("ERR ".utf8) + reason)

@@ -8,6 +8,7 @@ package final class ClientFacilities: Sendable {
     package let slowLog: SlowLog
     package let latencies = LatencyLog()
     package let monitor: CommandMonitor
+    package let recorder: TrafficRecorder
     package let keyEvents: KeyEvents
     package let trackers = TrackerDirectory()
     let pause: ClientPause
@@ -22,13 +23,22 @@ package final class ClientFacilities: Sendable {
         self.replica = replica
         slowLog = SlowLog(supervision)
         monitor = CommandMonitor(supervision)
+        recorder = TrafficRecorder(supervision, replica: replica)
         keyEvents = KeyEvents(supervision)
         pause = ClientPause(supervision)
     }
 
+    /// Whether anybody monitors or records the commands.
+    var isOverheard: Bool { !supervision.isIdle && (monitor.isWatched || recorder.isRecording) }
+
+    func tell(_ request: RESPRequest, of client: ClientState, isScripted: Bool = false) {
+        if monitor.isWatched { monitor.tell(request, of: client, isScripted: isScripted) }
+        if recorder.isRecording { recorder.note(request, of: client) }
+    }
+
     /// What every command may retain, on whichever thread.
     package var sharedObjects: [AnyObject] {
-        [self, scripts, slowLog, latencies, monitor, keyEvents, pause, supervision]
+        [self, scripts, slowLog, latencies, monitor, recorder, keyEvents, pause, supervision]
             + CommandTable.standard.rows
     }
 }

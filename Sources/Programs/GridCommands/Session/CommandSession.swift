@@ -262,8 +262,8 @@ package struct CommandSession: ~Copyable {
             guard !client.isListeningOnly || table.isForListeners(parser.request) else {
                 throw .onlyForListeners(parser.request)
             }
-            if client.facilities.monitor.isWatched, table.isToldToMonitors(parser.request) {
-                client.facilities.monitor.tell(parser.request, of: client)
+            if client.facilities.isOverheard, table.isToldToMonitors(parser.request) {
+                client.facilities.tell(parser.request, of: client)
             }
             if client.transaction.isQueueing, table.isQueued(parser.request) {
                 try client.queue(parser.request)

@@ -7,6 +7,7 @@ final class Supervision: Sendable {
         case slowLog
         case pause
         case keyEvents
+        case recording
     }
 
     private let reasons = Atomic<UInt8>(0)

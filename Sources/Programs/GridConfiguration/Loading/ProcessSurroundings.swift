@@ -65,7 +65,7 @@ package func hostName() -> String {
 }
 
 extension FileProblem {
-    fileprivate init(errorNumber: Int32) {
+    package init(errorNumber: Int32) {
         switch errorNumber {
         case ENOENT, ENOTDIR: self = .absent
         case EACCES, EPERM: self = .forbidden

@@ -1,0 +1,83 @@
+import GridNode
+import GridTraces
+
+/// A plan in words and rows, which the screen and the page share; the first row of a table has its headings.
+struct PlanTables {
+    let plan: Plan
+    let source: Plan.Source
+
+    var name: String { ArraySlice(source.name.utf8).printable(upTo: 200) }
+
+    var facts: [(label: String, text: String)] {
+        let (traffic, shape) = (plan.traffic, plan.shape)
+        let readShare = Figure.percentage(Double(traffic.readCount) / Double(traffic.requestCount))
+        return [
+            ("trace", "\(name) (\(source.format))"),
+            (
+                "traffic",
+                "\(Figure.count(traffic.requestCount, "request")) in \(Figure.time(milliseconds: traffic.milliseconds)), \(readShare) reads; "
+                    + "\(traffic.fraction < 1 ? "about " : "")\(Figure.count(Int(plan.keyCount.rounded()), "key")), \(Figure.bytes(Int(plan.workingSetByteCount)))"
+            ),
+            (
+                "cluster",
+                "\(Figure.count(shape.nodeCount, "node")) of \(Figure.bytes(shape.memoryLimitInBytes)) in "
+                    + "\(Figure.count(min(shape.zoneCount ?? 3, shape.nodeCount), "zone")), \(Figure.count(shape.copyCount, "copy", "copies")); "
+                    + "clients ask \(shape.asksPrimaries ? "the primary" : "any node")"
+            ),
+            (
+                "hit ratio",
+                "\(text(ofHitRatio: plan.steady.hitRatio.steady)) after a warm-up of \(Figure.time(milliseconds: plan.warmUpMilliseconds)); "
+                    + "\(text(ofHitRatio: plan.steady.hitRatio.overall)) including it"
+            ),
+        ] + (verdict.map { [("target", $0)] } ?? [])
+    }
+
+    private func text(ofHitRatio ratio: Double) -> String { plan.known(ratio).map(Figure.percentage) ?? "-" }
+
+    private var verdict: String? {
+        guard let sizing = plan.sizing else { return nil }
+        let target = Figure.percentage(sizing.target)
+        guard sizing.shape == nil else { return "this is the smallest cluster that reaches \(target)" }
+        guard sizing.bestHitRatio < sizing.target else {
+            return
+                "\(Figure.count(ClusterShape.nodeCounts.upperBound)) nodes of this size do not reach \(target); raise --memory"
+        }
+        return
+            "no cluster reaches \(target): one that holds everything has \(Figure.percentage(sizing.bestHitRatio))"
+    }
+
+    var curve: [[String]] {
+        [["memory per node", "hit ratio", "origin reads/s"]]
+            + plan.curve.map { point in
+                let ratio = point.outcome.hitRatio.steady
+                return [
+                    Figure.bytes(point.memoryLimitInBytes), text(ofHitRatio: ratio),
+                    Figure.count(plan.origin.readsPerSecond * (1 - ratio)),
+                ]
+            }
+    }
+
+    var origin: [[String]] {
+        let (origin, mean) = (plan.origin, plan.origin.steadyReadsPerSecond)
+        return [["origin reads/s", "peak (\(origin.windowSeconds) s)", "× steady mean", "extra reads"]]
+            + origin.courses.map { course in
+                [
+                    course.title, Figure.count(course.peak),
+                    mean > 0 ? Figure.decimal(course.peak / mean, places: 1) : "-",
+                    course.incident == nil ? "-" : Figure.count(course.extraReadCount.rounded()),
+                ]
+            }
+    }
+
+    func hotKeys(count: Int, characterCount: Int) -> [[String]] {
+        [["hot key", "requests"]]
+            + plan.traffic.hotKeys.prefix(count).map {
+                [$0.key[...].printable(upTo: characterCount), Figure.percentage(plan.share(of: $0))]
+            }
+    }
+
+    var skew: String {
+        "the busiest node is the primary of \(Figure.percentage(plan.requestShares.max() ?? 0)) of the requests, "
+            + "\(Figure.decimal(plan.skew, places: 2)) × the mean"
+    }
+}

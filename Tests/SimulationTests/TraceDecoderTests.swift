@@ -1,0 +1,148 @@
+import GridDocument
+import GridTraces
+import Testing
+
+@Suite("Reading a trace")
+struct TraceDecoderTests {
+    /// Each request as `milliseconds operation key size ttl`, with the time counted from the first.
+    private func read(_ bytes: [UInt8], in pieceLength: Int = .max, as format: TraceFormat? = nil) throws
+        -> (requests: [String], decoder: TraceDecoder)
+    {
+        var (decoder, requests, rest) = (
+            TraceDecoder(fileName: "t", format: format), [TraceRequest](), bytes[...]
+        )
+        while !rest.isEmpty {
+            try decoder.read(Array(rest.prefix(pieceLength)), isLast: false) { requests.append($0) }
+            rest = rest.dropFirst(pieceLength)
+        }
+        try decoder.read([], isLast: true) { requests.append($0) }
+        let lines = requests.map { request in
+            let time = request.nanoseconds.map { ($0 - requests[0].nanoseconds!) / 1_000_000 }
+            let numbers = [
+                time.map(Int.init), request.valueByteCount, request.timeToLive.map { Int($0 / .seconds(1)) },
+            ]
+            .map { $0.map(String.init) ?? "-" }
+            return "\(numbers[0]) \(request.operation) \(request.key.printable()) \(numbers[1]) \(numbers[2])"
+        }
+        return (lines, decoder)
+    }
+
+    private func read(_ text: String) throws -> [String] { try read(Array(text.utf8)).requests }
+
+    private static let samples: [(TraceFormat, String)] = [
+        (
+            .monitor,
+            """
+            OK
+            1798200055.5 [0 127.0.0.1:50312] "SET" "né" "hello" "EX" "60"
+            1798200056.0 [0 lua] "PING"
+            1798200057.5 [0 127.0.0.1:50312] "get" "n\\xc3\\xa9"
+            """
+        ),
+        (.gridsim, "# time client operation key size ttl\n0.5s 0 write né 5B 1m # first\n2500ms 1 read né"),
+        (.csv, "time,op,key,size,ttl\n1,set,né,5,60\n3,get,né,,"),
+        (
+            .csv,
+            "My trace\n\n\"TTL (ms)\";Key;Value Size;Command;Timestamp\n60000;\"né\";5,0;SETEX;0,5\n;;;;\nNULL; né ;;GET;2,5"
+        ),
+        (
+            .csv,
+            "timestamp\tkey\toperation\tbytes\texpiry\n1798200055000\tné\twrite\t5B\t1798200115\n1798200057000\tné\tread"
+        ),
+        (
+            .csv,
+            "#time,key,op,size,ttl\n2028-02-29T23:59:59Z,né,put,5,1m\n2028-03-01 01:00:01+01:00,né,get,-,0"
+        ),
+    ]
+
+    @Test(
+        "Every format is recognised, with any line end and encoding, however it arrives", arguments: samples)
+    func variants(format: TraceFormat, text: String) throws {
+        for end in ["\n", "\r\n", "\r"] {
+            let lines = text.split(separator: "\n", omittingEmptySubsequences: false).joined(separator: end)
+            let units = Array(("\u{FEFF}" + lines).utf16)
+            let files = [
+                Array(lines.utf8), Array(("\u{FEFF}" + lines + end + end).utf8),
+                units.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] },
+                units.flatMap { [UInt8($0 >> 8), UInt8($0 & 255)] },
+            ]
+            for (file, pieceLength) in files.flatMap({ [($0, 1), ($0, 4_096)] }) {
+                let (requests, decoder) = try read(file, in: pieceLength)
+                #expect(decoder.format == format)
+                #expect(requests == ["0 write né 5 60", "2000 read né - -"])
+            }
+        }
+    }
+
+    @Test("A key of Twitter's may have commas, and a plain key anything but a line end")
+    func keys() throws {
+        #expect(
+            try read("0,a:b,10,200,7,add,3600\n1,a,b,10,0,7,gets,0\n") == [
+                "0 add a:b 200 3600", "1000 read a,b 0 -",
+            ])
+        #expect(try read("a\n\n17 \nkey\nx, y\n") == ["a", "17", "key", "x, y"].map { "- read \($0) - -" })
+        #expect(try read("key\na\n") == ["- read a - -"])
+        #expect(try read(Array("#a b\n".utf8), as: .keys).requests == ["- read #a b - -"])
+        #expect(try read("1s 0 read a#b\n2s 0 read 17#c") == ["0 read a#b - -", "1000 read 17 - -"])
+    }
+
+    @Test(
+        "A command becomes what it does to each key",
+        arguments: [
+            ("MGET a b", ["read a - -", "read b - -"]), ("MSET a 1 b 22", ["write a 1 -", "write b 2 -"]),
+            ("SET a 1 NX PX 5000 GET", ["read a - -", "add a 1 5"]), ("SETEX a 9 xyz", ["write a 3 9"]),
+            ("EXPIREAT a 1070", ["expire a - 70"]), ("EXPIRE a -1", ["delete a - -"]),
+            ("HSET a f vv", ["edit a 3 -"]),
+            ("GETDEL a", ["read a - -", "delete a - -"]), ("GET", []), ("SELECT 1", []),
+            ("PEXPIRE a 9223372036854775807", ["expire a - 630720000"]),
+        ])
+    func commands(command: String, expected: [String]) throws {
+        let arguments = command.split(separator: " ").map { "\"\($0)\"" }.joined(separator: " ")
+        #expect(try read("1000.0 [0 unix:/s] \(arguments)\n") == expected.map { "0 " + $0 })
+    }
+
+    @Test(
+        "A bad line is named with its number",
+        arguments: [
+            (
+                "0,a,1,2,3,get,0\r\n\r\n1,a,1,x,3,get,0\r\n",
+                "t:3:1: column 'value size': expected a number of bytes"
+            ),
+            ("0,a,1,2\n1,a,1,2,3,get,0\n", "t:1:1: expected 7 fields, found 4"),
+            (
+                "key,size\na,\"1,024\"\n",
+                "t:2:1: column 'size': expected a number of bytes below 2 GiB, without a thousands"
+            ),
+            ("key,size\na,1,024\n", "t:2:1: expected 2 fields, found 3"),
+            (
+                "key,op\na,\u{1B}[2J\n",
+                "t:2:1: column 'op': expected get, set, delete or another command of Redis or memcached on a key, found '\\x1b[2J'"
+            ),
+            ("time,key\n1.8E+09,a\n", "t:2:1: column 'time': expected a number such as 1.5"),
+            ("OK\n1.0 [0 x] \"GET\" \"a\n", "t:2:17: the quotation mark is not closed"),
+            (
+                "1,a,100\n2,b,200\n",
+                "t:1:1: the lines have several fields, but no header names a column 'key'"
+            ),
+            ("a\0b\0", "t:1:1: the file is not text"),
+            ("PK\u{3}\u{4}", "t:1:1: the file is compressed with zip"),
+        ])
+    func mistakes(text: String, beginning: String) {
+        let problem = #expect(throws: DocumentProblem.self) { try read(text) }
+        #expect(problem?.description.hasPrefix(beginning) == true, "\(problem as Any)")
+    }
+
+    @Test("What is left out or reordered is said")
+    func notes() throws {
+        let text = "2.0 [0 x] \"GET\" \"a\"\n1.0 [1 x] \"GET\" \"a\"\n3.0 [0 x] \"FLUSHALL\"\n4.0 [0 x] \"GE"
+        let (requests, decoder) = try read(Array(text.utf8))
+
+        #expect(requests == ["0 read a - -", "0 read db1 a - -"])
+        #expect(
+            decoder.notes == [
+                "The trace is cut in line 4, which is ignored: the quotation mark is not closed.",
+                "Requests out of time order, taken in the order of the file: 1.",
+                "Commands that are not replayed: FLUSHALL 1.",
+            ])
+    }
+}
