@@ -23,7 +23,7 @@ from traces import Request
 
 RATE = 16_000
 KILL_RATE = 5000
-KEY_COUNT = 60_000
+KEY_COUNT = 100_000
 BATCH_LENGTH = 25
 VALUE = random.Random(0).randbytes(20_000)
 TOLERANCE_IN_POINTS = 1.0
@@ -133,7 +133,7 @@ def check_record(binaries: Path, trace: list[Request], path: Path) -> list[str]:
 
 
 def check() -> list[str]:
-    parser = program.options(__doc__, 160_000, "requests in each trace")
+    parser = program.options(__doc__, 100_000, "requests in each trace")
     cases = dict.fromkeys(traces.PATTERNS, check_hit_ratios) | {"kill": check_kill, "record": check_record}
     parser.add_argument("cases", nargs="*", metavar="CASE", help=f"of {', '.join(cases)} (default: all)")
     options = parser.parse_args()

@@ -53,6 +53,7 @@ package struct Plan: Sendable {
     /// The settings of the cluster, as lines of a `gridcached` file.
     var configuration: [String] {
         [
+            "# For each of \(Figure.count(shape.nodeCount, "node")).",
             "replica_count: \(shape.settings.replicaCount)", "storage:",
             "  max_memory_mb: \(shape.memoryLimitInBytes >> 20)",
             "  max_value_mb: \(shape.settings.maximumValueByteCount >> 20)",
@@ -82,19 +83,20 @@ package struct Plan: Sendable {
         if steady.scale < 1 {
             let isCoarse =
                 Double(shape.memoryLimitInBytes) * steady.scale
-                < Double(ModelNode.smallestFaithfulByteCount / 2) || keyCount * steady.scale < 5_000
+                < Double(ModelNode.smallestFaithfulByteCount / 2)
+                || keyCount * steady.scale < 5_000 && steady.scale < 0.5
             notes.append(
                 "A sample of \(Figure.percentage(steady.scale)) of the keys is simulated"
                     + (isCoarse ? ", which is too small for precise figures." : ".")
                     + (traffic.recordedFraction < 1
                         ? " Hot keys and skew are those of the recorded keys." : ""))
         }
-        if shape.zoneCount == nil, shape.nodeCount > 3 {
+        if shape.zoneCount == nil, shape.nodeCount > 1 {
             notes.append(
-                "The nodes are in three zones, but copies are placed without regard to them (--zones).")
+                "A zone has a third of the nodes, and copies are placed without regard to zones (--zones).")
         }
         if steady.refusedCount > 0 {
-            notes.append("Some values are too large for the simulated nodes, and always miss.")
+            notes.append("Some values exceed storage.max_value_mb, and always miss.")
         }
         let unfinished = origin.courses.filter { !$0.isComplete }.map(\.title)
         if !unfinished.isEmpty {
@@ -111,7 +113,9 @@ package struct Plan: Sendable {
         {
             notes.append("Values are taken as incompressible.")
         }
-        if options.refills { notes.append("The application stores a value after a miss (--no-refill).") }
+        if options.refills {
+            notes.append("The application stores a value after a miss; --no-refill turns that off.")
+        }
         return notes + source.notes
     }
 }

@@ -69,6 +69,17 @@ struct PlannerTests {
         return traffic
     }
 
+    @Test(
+        "Values that are too large to simulate whole hit if a real node takes them",
+        arguments: [(15, 1.0), (17, 0)])
+    func largeValues(mebibytes: Int, hitRatio: Double) {
+        let traffic = traffic(count: 200) { read($0 % 50, byteCount: mebibytes << 20) }
+
+        #expect(
+            Replay(traffic, warmUp: 0.5).run(shape(nodes: 3, copies: 3, mebibytes: 8_192)).hitRatio.steady
+                == hitRatio)
+    }
+
     @Test("Entries expire, and a read of size 0 stores nothing")
     func expiry() {
         let traffic = traffic(count: 4_000) { number in

@@ -124,6 +124,8 @@ struct TraceDecoderTests {
                 "1,a,100\n2,b,200\n",
                 "t:1:1: the lines have several fields, but no header names a column 'key'"
             ),
+            ("time,key\n1,a\n999,b\n2,c\n", "t:4:1: the time goes back by 997 s"),
+            ("time,key\n4,a\n3,b\n2,c\n1,d\n", "t:3:1: most requests are out of time order"),
             ("a\0b\0", "t:1:1: the file is not text"),
             ("PK\u{3}\u{4}", "t:1:1: the file is compressed with zip"),
         ])
@@ -141,7 +143,7 @@ struct TraceDecoderTests {
         #expect(
             decoder.notes == [
                 "The trace is cut in line 4, which is ignored: the quotation mark is not closed.",
-                "Requests out of time order, taken in the order of the file: 1.",
+                "Requests out of time order, taken in the order of the file: 1, from line 2 on.",
                 "Commands that are not replayed: FLUSHALL 1.",
             ])
     }

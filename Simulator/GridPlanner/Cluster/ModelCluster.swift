@@ -6,6 +6,18 @@ import GridStore
 import GridTraces
 import GridVersioning
 
+/// How a cluster is scaled down; its memory shrinks by both factors.
+struct Miniature {
+    let share: KeyShare
+    /// By which the size of each entry is multiplied.
+    let sizeScale: Double
+
+    func valueByteCount(of request: SampledRequest) -> Int {
+        let overhead = 32 + Double(request.keyByteCount)
+        return max(0, Int(((Double(request.valueByteCount) + overhead) * sizeScale - overhead).rounded()))
+    }
+}
+
 /// Real stores behind the real placement; messages take no time, and handoffs the time that their bandwidth allows.
 final class ModelCluster {
     /// Slots that are on their way to their new owners.
@@ -22,7 +34,7 @@ final class ModelCluster {
 
     private let shape: ClusterShape
     private let traffic: Traffic
-    private let share: KeyShare
+    private let miniature: Miniature
     /// `nil` for one that is down.
     private var nodes: [ModelNode?] = []
     /// The running nodes that clients connect to.
@@ -35,21 +47,23 @@ final class ModelCluster {
     /// Writes of values that no store takes.
     private(set) var refusedCount = 0
 
-    init(_ shape: ClusterShape, serving traffic: Traffic, share: KeyShare) {
-        (self.shape, self.traffic, self.share) = (shape, traffic, share)
+    init(_ shape: ClusterShape, serving traffic: Traffic, as miniature: Miniature) {
+        (self.shape, self.traffic, self.miniature) = (shape, traffic, miniature)
         entryNodes = Array(0..<shape.nodeCount)
         owners = shape.owners(among: entryNodes)
         nodes = entryNodes.map { _ in emptyNode() }
     }
 
     /// Which share of all keys the stores see.
-    var scale: Double { share.fraction * traffic.recordedFraction }
+    var scale: Double { miniature.share.fraction * traffic.recordedFraction }
 
     var hasEvicted: Bool { nodes.contains { $0?.hasEvicted == true } }
 
     var isHandingOff: Bool { handoff?.pendingSlots.isEmpty == false }
 
-    private func emptyNode() -> ModelNode { ModelNode(of: shape, scale: scale, seed: random.next()) }
+    private func emptyNode() -> ModelNode {
+        ModelNode(of: shape, scale: scale * miniature.sizeScale, seed: random.next())
+    }
 
     // MARK: Requests
 
@@ -59,7 +73,7 @@ final class ModelCluster {
             request.timeToLive > 0
             ? Duration.milliseconds(Int64((Double(request.timeToLive) * 1_000).rounded(.up))) : nil
         var expiry = (ownTime ?? shape.settings.defaultTimeToLive).map { now + $0 }
-        var (byteCount, missCount) = (Int(request.valueByteCount), 0)
+        var (byteCount, missCount) = (miniature.valueByteCount(of: request), 0)
         switch request.operation {
         case .read:
             guard !read(request, at: now) else { return 0 }
@@ -72,6 +86,10 @@ final class ModelCluster {
         case .expire:
             guard let held = held(request, at: now) else { return 0 }
             (byteCount, expiry) = (held.byteCount, ownTime.map { now + $0 })
+        }
+        if request.operation != .expire, request.valueByteCount > shape.settings.maximumValueByteCount {
+            refusedCount += 1
+            return missCount * Int(request.count)
         }
         latestStamp = max(latestStamp + 1, now.milliseconds << 16)
         let isDelete = request.operation == .delete
@@ -179,7 +197,8 @@ final class ModelCluster {
         let seconds = now.elapsed(since: exchange(&advancedAt, with: now) ?? now) / .seconds(1)
         guard var handoff = handoff.take() else { return }
         // Each receiver limits what it takes, and a join has one.
-        handoff.allowedByteCount += seconds * Double(shape.settings.handOverBytesPerSecond) * scale
+        handoff.allowedByteCount +=
+            seconds * Double(shape.settings.handOverBytesPerSecond) * scale * miniature.sizeScale
         while handoff.allowedByteCount > 0, let slot = handoff.pendingSlots.popLast() {
             let former = handoff.formerOwners[slot]
             let byteCount = copy(
@@ -194,7 +213,8 @@ final class ModelCluster {
     }
 
     private func keys(of slot: Int) -> some Sequence<SampledRequest> {
-        traffic.keysBySlot[slot].lazy.map { [traffic] in traffic.requests[Int($0)] }.filter { [share] in
+        traffic.keysBySlot[slot].lazy.map { [traffic] in traffic.requests[Int($0)] }.filter {
+            [share = miniature.share] in
             share.contains($0.keyHash)
         }
     }

@@ -15,7 +15,8 @@ final class ModelNode {
 
     private let store: ShardedStore
     private let isAlone: Bool
-    private let keepsDigests: Bool
+    /// Which part of its digests counts against the limit.
+    private let digestShare: Double
     private var key: [UInt8] = []
     private var zeros: [UInt8] = []
 
@@ -24,9 +25,9 @@ final class ModelNode {
         let limit = max(
             StoreConfiguration.minimumMemoryLimitInBytes, Int(Double(settings.memoryLimitInBytes) * scale))
         var shardCount = settings.effectiveShardCount
-        while scale < 1, shardCount > 1, limit / shardCount < 4 * Self.smallestFaithfulByteCount {
-            shardCount /= 2
-        }
+        let leastShardByteCount = min(
+            settings.memoryLimitInBytes / shardCount, 4 * Self.smallestFaithfulByteCount)
+        while shardCount > 1, limit / shardCount < leastShardByteCount * 3 / 4 { shardCount /= 2 }
         // The values are zeros, which stand for what is left after compression.
         store = ShardedStore(
             StoreConfiguration(
@@ -36,9 +37,9 @@ final class ModelNode {
                     : settings.maximumValueByteCount,
                 tombstoneGracePeriod: settings.tombstoneGracePeriod, hashSeed: seed))
         isAlone = shape.nodeCount == 1
-        // Their size depends on the slots, not on the keys, so it does not scale.
-        keepsDigests = !isAlone && scale > 0.5
-        if keepsDigests { _ = store.prepareDigests(at: WallTime(milliseconds: 0)) }
+        // Real digests are at least as large as these and at most in proportion to the keys; this is the geometric mean.
+        digestShare = scale.squareRoot()
+        if !isAlone { _ = store.prepareDigests(at: WallTime(milliseconds: 0)) }
     }
 
     var hasEvicted: Bool { store.hasEvicted }
@@ -62,11 +63,9 @@ final class ModelNode {
     @discardableResult
     func put(_ metadata: EntryMetadata, byteCount: Int, for request: SampledRequest, at now: WallTime) -> Bool
     {
-        let byteCount = max(0, byteCount - spellKey(of: request))
-        guard byteCount <= store.configuration.maximumValueByteCount else {
-            drop(request, upTo: metadata.version)
-            return false
-        }
+        // A value that the real node takes must fit into its miniature, too.
+        let byteCount = min(
+            max(0, byteCount - spellKey(of: request)), store.configuration.maximumValueByteCount)
         if zeros.count < byteCount { zeros = [UInt8](repeating: 0, count: byteCount + byteCount / 4) }
         let (key, zeros) = (key, zeros)
         let outcome = try? store.merge(
@@ -90,7 +89,8 @@ final class ModelNode {
         for _ in 0..<10_000 {
             if store.sweep(budget: 1 << 20, at: now).didCompleteRound { break }
         }
-        if keepsDigests { store.setAside(byteCount: 0, at: now) }
+        guard !isAlone else { return }
+        store.setAside(byteCount: Int(Double(store.statistics.digestByteCount) * (digestShare - 1)), at: now)
     }
 
     /// Makes ``key`` the hash, padded to the length of the real key; returns by how much it is longer than that.

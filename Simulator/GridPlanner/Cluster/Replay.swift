@@ -22,6 +22,8 @@ struct Replay {
     private static let aftermath = Duration.seconds(300)
     /// Bounds on the memory and the time of one replay; a smaller sample keeps them.
     private static let (maximumHeldByteCount, maximumWrittenByteCount) = (Double(256 << 20), Double(8 << 30))
+    /// Entries do not shrink to a smaller mean, at which their headers would weigh.
+    private static let leastMeanByteCount = 2_048.0
     private static let maximumSweepCount: Int64 = 20_000
     private static let beginning = WallTime(milliseconds: 1_700_000_000_000)
 
@@ -44,8 +46,8 @@ struct Replay {
     var steadyReadCount: Double { traffic.totalReadCount - traffic.totalReadCount(before: steadyStart) }
 
     func run(_ shape: ClusterShape, through course: IncidentCourse? = nil) -> Outcome {
-        let share = share(for: shape)
-        let cluster = ModelCluster(shape, serving: traffic, share: share)
+        let miniature = miniature(of: shape)
+        let cluster = ModelCluster(shape, serving: traffic, as: miniature)
         let sweepInterval = max(1_000, traffic.milliseconds * Int64(shape.nodeCount) / Self.maximumSweepCount)
         var (course, outcome) = (course, Outcome(scale: cluster.scale))
         var (missCount, warmUpMissCount) = (0, 0)
@@ -64,7 +66,7 @@ struct Replay {
                 }
                 advancesAt += 100
             }
-            guard share.contains(request.keyHash) else { continue }
+            guard miniature.share.contains(request.keyHash) else { continue }
             let now = WallTime(milliseconds: Self.beginning.milliseconds + UInt64(time))
             if time >= sweepsAt {
                 cluster.sweep(at: now)
@@ -85,7 +87,8 @@ struct Replay {
         return outcome
     }
 
-    private func share(for shape: ClusterShape) -> KeyShare {
+    /// Large values shrink first, because a sample of few keys is imprecise.
+    private func miniature(of shape: ClusterShape) -> Miniature {
         let (copyCount, nodeByteCount) = (
             Double(shape.copyCount), Double(shape.memoryLimitInBytes) * traffic.fraction
         )
@@ -93,6 +96,11 @@ struct Replay {
         let forTime = max(
             Self.maximumWrittenByteCount / (Double(traffic.writtenByteCount + 1) * copyCount),
             Double(4 * ModelNode.smallestFaithfulByteCount) / nodeByteCount)
-        return KeyShare(traffic.share.fraction * min(1, Self.maximumHeldByteCount / (held + 1), forTime))
+        let reduction = min(1, Self.maximumHeldByteCount / (held + 1), forTime)
+        let leastSizeScale =
+            Self.leastMeanByteCount * Double(traffic.sampledKeyCount) / Double(traffic.sampledByteCount + 1)
+        let sizeScale = min(1, max(reduction, leastSizeScale))
+        return Miniature(
+            share: KeyShare(traffic.share.fraction * reduction / sizeScale), sizeScale: sizeScale)
     }
 }

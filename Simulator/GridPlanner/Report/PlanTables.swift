@@ -15,13 +15,14 @@ struct PlanTables {
             ("trace", "\(name) (\(source.format))"),
             (
                 "traffic",
-                "\(Figure.count(traffic.requestCount, "request")) in \(Figure.time(milliseconds: traffic.milliseconds)), \(readShare) reads; "
+                "\(Figure.count(traffic.requestCount, traffic.recordedFraction < 1 ? "sampled request" : "request")) in \(Figure.time(milliseconds: traffic.milliseconds)), \(readShare) reads; "
                     + "\(traffic.fraction < 1 ? "about " : "")\(Figure.count(Int(plan.keyCount.rounded()), "key")), \(Figure.bytes(Int(plan.workingSetByteCount)))"
             ),
             (
                 "cluster",
-                "\(Figure.count(shape.nodeCount, "node")) of \(Figure.bytes(shape.memoryLimitInBytes)) in "
-                    + "\(Figure.count(min(shape.zoneCount ?? 3, shape.nodeCount), "zone")), \(Figure.count(shape.copyCount, "copy", "copies")); "
+                "\(Figure.count(shape.nodeCount, "node")) of \(Figure.bytes(shape.memoryLimitInBytes))"
+                    + (shape.zoneCount.map { " in \(Figure.count(min($0, shape.nodeCount), "zone"))" } ?? "")
+                    + ", \(Figure.count(shape.copyCount, "copy", "copies")); "
                     + "clients ask \(shape.asksPrimaries ? "the primary" : "any node")"
             ),
             (

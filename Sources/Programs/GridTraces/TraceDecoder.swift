@@ -5,11 +5,13 @@ package import GridDocument
 ///     var decoder = TraceDecoder(fileName: "traffic.csv")
 ///     try decoder.read(bytes, isLast: true) { request in … }
 package struct TraceDecoder {
-    /// The comments by which a recording says which share of the keys it has, and why it ended early.
-    package static let (sampleMark, cutMark) = ("# sample: ", "# cut: ")
+    /// The comments by which a recording says which share of the keys it has, and what it lacks.
+    package static let (sampleMark, noteMark) = ("# sample: ", "# note: ")
     /// The columns of a recording.
     package static let recordingHeader = "time_ms,operation,key,key_size,value_size,ttl_ms,slot,skipped_reads"
     private static let recognitionLineCount = 32
+    /// A time that goes back further is no jitter between threads or machines.
+    private static let maximumDisorderInSeconds: Int64 = 300
     private static let maximumNamedCommandCount = 64
 
     private let fileName: String
@@ -19,6 +21,7 @@ package struct TraceDecoder {
     private var layout: TraceLayout?
     private var latestNanoseconds = Int64.min
     private var (earlyCount, commentCount) = (0, 0)
+    private var firstEarlyLine: Int?
     private var skippedCommands: [String: Int] = [:]
     private var remarks: [String] = []
     package private(set) var requestCount = 0
@@ -58,6 +61,11 @@ package struct TraceDecoder {
         }
         guard isLast else { return }
         if layout == nil, !firstLines.isEmpty { try recognise(into: receive) }
+        if let firstEarlyLine, 3 * earlyCount > 2 * requestCount {
+            throw problem(
+                LineProblem("most requests are out of time order; sort the trace, oldest first"),
+                line: firstEarlyLine)
+        }
     }
 
     /// What was left out or taken for granted, a sentence each.
@@ -77,12 +85,15 @@ package struct TraceDecoder {
                 notes.append("Times are taken as \(unit); a heading such as 'time_ms' sets the unit.")
             }
         }
-        if earlyCount > 0 {
-            notes.append("Requests out of time order, taken in the order of the file: \(earlyCount).")
+        if let firstEarlyLine {
+            notes.append(
+                "Requests out of time order, taken in the order of the file: \(earlyCount), from line \(firstEarlyLine) on."
+            )
         }
         if commentCount > 0 {
             notes.append(
-                "Lines that begin with '#', taken as comments: \(commentCount); --format keys takes them as keys."
+                "Lines that begin with '#', taken as comments: \(commentCount)"
+                    + (format == .keys ? "; --format keys takes them as keys." : ".")
             )
         }
         let skipped = skippedCommands.sorted { ($1.value, $0.key) < ($0.value, $1.key) }
@@ -130,9 +141,9 @@ package struct TraceDecoder {
             }
             samplePartsPerMillion =
                 (try? ScalarParser.fraction(share.text, inPartsPerMillion: 1...1_000_000).get()) ?? 1_000_000
-        } else if line.starts(with: Self.cutMark.utf8), remarks.count < 10 {
+        } else if line.starts(with: Self.noteMark.utf8), remarks.count < 10 {
             remarks.append(
-                "The recording ended early: \(line.dropFirst(Self.cutMark.utf8.count).printable(upTo: 200)).")
+                "The recording \(line.dropFirst(Self.noteMark.utf8.count).printable(upTo: 200)).")
         }
     }
 
@@ -142,11 +153,12 @@ package struct TraceDecoder {
         let content = line.trimmed
         guard !content.isEmpty else { return }
         if content.first == UInt8(ascii: "#"), wantedFormat != .keys, isComment(content) {
-            if format == .keys { commentCount += 1 }
+            if format != .gridsim, !content.starts(with: Self.noteMark.utf8) { commentCount += 1 }
             return readComment(content)
         }
         do throws(LineProblem) {
             try readRequests(in: line, content, into: receive)
+            if earlyCount > 0, firstEarlyLine == nil { firstEarlyLine = number }
         } catch {
             guard splitter.isUnterminated, number == splitter.lineNumber, requestCount > 0, format != .gridsim
             else {
@@ -166,6 +178,7 @@ package struct TraceDecoder {
         in line: ArraySlice<UInt8>, _ content: ArraySlice<UInt8>, into receive: (TraceRequest) -> Void
     ) throws(LineProblem) {
         var (latest, earlyCount, count) = (latestNanoseconds, earlyCount, requestCount)
+        var disorderInSeconds: Int64 = 0
         defer { (latestNanoseconds, self.earlyCount, requestCount) = (latest, earlyCount, count) }
         func deliver(_ request: TraceRequest) {
             count += 1
@@ -174,6 +187,7 @@ package struct TraceDecoder {
                 return receive(request)
             }
             var request = request
+            disorderInSeconds = latest / 1_000_000_000 - time / 1_000_000_000
             (request.nanoseconds, earlyCount) = (latest, earlyCount + 1)
             receive(request)
         }
@@ -199,6 +213,11 @@ package struct TraceDecoder {
             }
         case .twitter(let reader), .table(let reader, _):
             try reader.read(line, into: deliver)
+        }
+        guard disorderInSeconds <= Self.maximumDisorderInSeconds else {
+            throw LineProblem(
+                "the time goes back by \(disorderInSeconds) s; sort the trace, oldest first, or remove the stray line"
+            )
         }
     }
 }

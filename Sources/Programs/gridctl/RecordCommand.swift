@@ -52,7 +52,7 @@ struct RecordCommand {
     }
 
     func run() throws(CommandProblem) -> CommandResult {
-        var nodes = try begin()
+        var (nodes, gap) = try begin()
         defer { for index in nodes.indices { try? nodes[index].fetch(ends: true) } }
         // The path outlives the call.
         let file =
@@ -61,8 +61,10 @@ struct RecordCommand {
         guard file >= 0 else { throw failure(ofFile: "create") }
         defer { close(file) }
         let sample = ScalarSpelling.fraction(partsPerMillion: partsPerMillion * 100) + "%"
+        if let gap { StandardStream.error.write("warning: the recording \(gap)\n") }
+        let note = gap.map { TraceDecoder.noteMark + $0.prefix(200) + "\n" } ?? ""
         let header = Array(
-            "\(TraceDecoder.sampleMark)\(sample) of the keys\n\(TraceDecoder.recordingHeader)\n".utf8)
+            "\(TraceDecoder.sampleMark)\(sample) of the keys\n\(note)\(TraceDecoder.recordingHeader)\n".utf8)
         try write(header, to: file)
         var (byteCount, rowCount, isFull, isOver, problem) = (
             header.count, 0, false, false, CommandProblem?.none
@@ -88,10 +90,14 @@ struct RecordCommand {
             try write(bytes, to: file)
             byteCount += bytes.count
         }
-        let reason = problem?.message ?? (isFull ? "the file reached --max-size" : nil)
+        let reason =
+            problem.map { String($0.message.prefix { $0 != ";" }) }
+            ?? (isFull ? "the file reached --max-size" : nil)
         if let reason {
             try write(
-                Array((TraceDecoder.cutMark + reason).utf8.prefix(Self.endingByteCount - 1)) + [10], to: file)
+                Array(
+                    (TraceDecoder.noteMark + "ended early: " + reason).utf8.prefix(Self.endingByteCount - 1))
+                    + [10], to: file)
         }
         StandardStream.error.write(
             "recorded \(rowCount) requests to \(sample) of the keys, at \(nodes.count) node\(nodes.count == 1 ? "" : "s")"
@@ -99,8 +105,8 @@ struct RecordCommand {
         return CommandResult(text: "", isSuccess: problem == nil)
     }
 
-    /// Begins to record at every member; a trace that lacks the clients of one would mislead.
-    private func begin() throws(CommandProblem) -> [RecordedNode] {
+    /// Begins to record at every member, or at those that were named; `gap` says whom that leaves out.
+    private func begin() throws(CommandProblem) -> (nodes: [RecordedNode], gap: String?) {
         let entry = addresses.map { NodeClient(address: $0[0], token: first.token) } ?? first
         let cluster = try entry.document("/v1/cluster")
         let members = cluster["members"].items.filter { !["dead", "left"].contains($0["state"].text) }
@@ -118,13 +124,12 @@ struct RecordCommand {
             }
             let missing = members.map { $0["name"].text }.filter { name in !nodes.contains { $0.name == name }
             }
-            guard !missing.isEmpty else { return nodes }
+            guard !missing.isEmpty else { return (nodes, nil) }
             let names = missing.map(JSONText.quoted).joined(separator: ", ")
             guard addresses != nil else {
                 throw CommandProblem(message: "cannot find the HTTP port of \(names)")
             }
-            StandardStream.error.write("warning: the clients of \(names) are not recorded\n")
-            return nodes
+            return (nodes, "lacks the clients of \(names)")
         } catch {
             for index in nodes.indices { try? nodes[index].fetch(ends: true) }
             guard addresses == nil, guessed.count > 1 else { throw error }

@@ -33,7 +33,7 @@ struct TraceRoute {
         case .rows(let rows, let end):
             return .text(.ok, String(decoding: rows, as: UTF8.self) + "\(end.milliseconds)")
         case .overrun:
-            return .text(.conflict, "requests came faster than they were fetched; lower the sample")
+            return .text(.conflict, "requests came faster than they were fetched, so the sample is too large")
         case .unknown:
             return .text(.conflict, "the recording has ended: the node restarted, or was not asked for 10 s")
         }
