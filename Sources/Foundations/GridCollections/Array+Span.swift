@@ -1,17 +1,8 @@
 extension Array where Element == UInt8 {
     /// Copies the bytes of `span`.
     package init(copying span: Span<UInt8>) {
-        guard !span.isEmpty else {
-            self = []
-            return
-        }
-        // The buffer is valid during this call, and all of the new array is written.
-        self = unsafe span.withUnsafeBytes { source in
-            unsafe [UInt8](unsafeUninitializedCapacity: source.count) { target, count in
-                unsafe UnsafeMutableRawBufferPointer(target).copyMemory(from: source)
-                count = source.count
-            }
-        }
+        // The buffer is valid during this call, and the initialiser copies it.
+        self = unsafe span.withUnsafeBufferPointer { buffer in unsafe [UInt8](buffer) }
     }
 
     /// Copies the bytes of `span` to the end.

@@ -101,7 +101,7 @@ extension Entry {
     /// A copy of the value, not compressed.
     func valueCopy(_ dictionary: LZ4Dictionary) -> [UInt8] {
         // As above; the array copies the bytes.
-        guard isCompressed else { return [UInt8](copying: unsafe storedBytes.span) }
+        guard isCompressed else { return unsafe [UInt8](storedBytes) }
         return unsafe [UInt8](unsafeUninitializedCapacity: uncompressedByteCount) { buffer, byteCount in
             byteCount = unsafe expandValue(dictionary, into: buffer)
         }
