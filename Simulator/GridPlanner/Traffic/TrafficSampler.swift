@@ -16,7 +16,7 @@ package struct TrafficSampler {
         var lastWrite: Int?
     }
 
-    package static let standardCapacity = 1_600_000
+    package static let standardCapacity = 1_200_000
     /// Of a key's requests among this many, the first ``keptCount`` are kept singly: enough for every owner to see some.
     private static let (burstLength, keptCount) = (4_096, 16)
     /// Requests that are further apart are not merged, because the entry may expire between them.
