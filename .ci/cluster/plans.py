@@ -52,7 +52,7 @@ class Shape:
 
 
 def storing(request: Request) -> Command:
-    return ["SET", request.key, VALUE[: request.size], *(["EX", request.ttl] if request.ttl else [])]
+    return ["SET", request.key, VALUE[: request.size], *(["EX", str(request.ttl)] if request.ttl else [])]
 
 
 def replay(trace: list[Request], cluster: Cluster, path: Path, kills: bool = False) -> tuple[float, int]:

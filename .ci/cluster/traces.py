@@ -51,6 +51,6 @@ def write(trace: Iterable[Request], path: Path) -> None:
             file.write(f"{seconds:.4f},{'set' if is_write else 'get'},{key},{size},{ttl}\n")
 
 
-def plan(binaries: Path, path: Path, *options: str) -> Any:
+def plan(binaries: Path, path: Path, *options: str) -> dict[str, Any]:
     command = [str(binaries / "gridsim"), "plan", str(path), "--json", *options]
-    return json.loads(subprocess.run(command, check=True, capture_output=True, timeout=600).stdout)
+    return dict(json.loads(subprocess.run(command, check=True, capture_output=True, timeout=600).stdout))

@@ -17,7 +17,7 @@ struct TraceDecoderTests {
         }
         try decoder.read([], isLast: true) { requests.append($0) }
         let lines = requests.map { request in
-            let time = request.nanoseconds.map { ($0 - requests[0].nanoseconds!) / 1_000_000 }
+            let time = request.nanoseconds.map { ($0 - (requests[0].nanoseconds ?? 0)) / 1_000_000 }
             let numbers = [
                 time.map(Int.init), request.valueByteCount, request.timeToLive.map { Int($0 / .seconds(1)) },
             ]

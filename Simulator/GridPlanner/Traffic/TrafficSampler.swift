@@ -31,6 +31,8 @@ package struct TrafficSampler {
     private var bursts = [Burst](repeating: Burst(), count: 1_024)
     private var firstNanoseconds: Int64?
 
+    /// Makes an empty sample.
+    ///
     /// `requestsPerSecond`: for a trace without times. `capacity`: how many requests are kept at most.
     package init(for settings: MemberSettings, requestsPerSecond: Int, capacity: Int = standardCapacity) {
         (self.capacity, self.requestsPerSecond) = (capacity, requestsPerSecond)
