@@ -140,7 +140,7 @@ struct Courier: ~Copyable {
         _ = sent.update(key) { $0.request = request }
         timetable.add((key, .handOver), at: now.instant + configuration.probeDelay)
         // Hedging a large bundle would multiply the load of a cluster that is merely busy.
-        if bundle.errands.contains(where: { $0.task == .read }) {
+        if bundle.errands.indices.contains(where: { bundle.errands[$0].task == .read }) {
             let delay = min(
                 reads.hedgeDelay(of: bundle.node, in: bundle.ownership) * bundle.errands.count,
                 configuration.hedgeDelay)
