@@ -27,7 +27,7 @@ extension GridcachedTests {
                             text.sendall(b'delete secret\\r\\n'), text.recv(99)
                         lines += [recorder.stdout.readline() for _ in range(4)]
                     finally:
-                        recorder.terminate()
+                        recorder.kill()
                 rows = [line.decode().split(',') for line in lines[2:]]
                 print(sorted((row[1], row[3]) for row in rows), [row[4:6] for row in rows if row[1] == 'write'])
                 trace = b''.join(lines)
