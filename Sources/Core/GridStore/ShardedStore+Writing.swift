@@ -52,48 +52,52 @@ extension ShardedStore {
         }
     }
 
-    /// Stores a value that was written here: compresses it if that pays, and merges it.
+    /// Stores a value of a given version: compresses it if that pays, and merges it.
     package func store(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, version: Version,
         expiry: WallTime? = nil, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
-        try store(
-            value, forKey: key, settings.fingerprint(of: key, in: slot), version: version, expiry: expiry,
-            at: now)
+        try store(value, forKey: key, settings.fingerprint(of: key, in: slot), expiry: expiry, at: now) {
+            version
+        } ?? .superseded
     }
 
-    /// The same for a key that was hashed before.
+    /// The same for a write that begins here; `stamp` gives its version within the lock of the shard, and must not call the store.
+    ///
+    /// - Returns: `nil`, having done nothing, when `stamp` does.
     package func store(
-        _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, version: Version,
-        expiry: WallTime?, at now: WallTime
-    ) throws(StoreError) -> MergeOutcome {
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
+        at now: WallTime, stamp: () -> Version?
+    ) throws(StoreError) -> MergeOutcome? {
         try check(key: key, valueByteCount: value.count)
         guard compressor.isWorthTrying(byteCount: value.count) || shared.keySpaces.isLimited(spaceOf: key)
         else {
             // Apart from the other merges, so that the compiler leaves out what a raw value does not need.
             @inline(always)
-            func mergeRaw(into shard: inout sending Shard) throws(StoreError) -> sending MergeOutcome {
-                try shard.merge(
+            func mergeRaw(into shard: inout sending Shard) throws(StoreError) -> sending MergeOutcome? {
+                guard let version = stamp() else { return nil }
+                return try shard.merge(
                     value, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint, at: now)
             }
             defer { memory.repayOverdraft(at: now) }
             return try shard(of: fingerprint.slot).withLock(mergeRaw)
         }
-        return try storeWithinLimit(
-            value, forKey: key, in: fingerprint.slot, version: version, expiry: expiry, at: now)
+        return try storeWithinLimit(value, forKey: key, fingerprint, expiry: expiry, at: now, stamp: stamp)
     }
 
     @inline(never)
     private func storeWithinLimit(
-        _ value: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, version: Version, expiry: WallTime?,
-        at now: WallTime
-    ) throws(StoreError) -> MergeOutcome {
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
+        at now: WallTime, stamp: () -> Version?
+    ) throws(StoreError) -> MergeOutcome? {
         // A refusal within the shard would count as an eviction, of what no other store has.
         let maximum = maximumValueByteCount(forKey: key)
         guard value.count <= maximum else {
             throw .valueTooLarge(byteCount: value.count, maximumByteCount: maximum)
         }
-        return try compressAndMerge(value, forKey: key, in: slot, version: version, expiry: expiry, at: now)
+        return try update(forKey: key, fingerprint, at: now, newValue: value, readsValue: false) { _, _ in
+            stamp().map { .store(version: $0, expiry: expiry) } ?? .none
+        }
     }
 
     @inline(never)

@@ -32,10 +32,11 @@ struct BundleServer: ~Copyable {
     )
         throws(WireError)
     {
-        let deadline = HybridTimestamp(packed: try reader.readUInt64())
+        let sentDeadline = HybridTimestamp(packed: try reader.readUInt64())
+        let deadline = PlantedDefect.lateOrder.isPlanted ? HybridTimestamp(packed: .max) : sentDeadline
         var count = try reader.readCount(of: "errands", maximum: Errand.maximumCount)
         var keys = WireReader(try reader.readCountedBytes("keys", maximum: Int(UInt32.max)))
-        let isInTime = replica.clock.stamp(at: now.wall) <= deadline || PlantedDefect.lateOrder.isPlanted
+        let mayUpdate = replica.clock.stamp(at: now.wall) <= deadline && message.isClockAcceptable
         var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
         answers.removeAll()
         (marks, hasToldMarks) = (replica.kinship.marks, false)
@@ -47,12 +48,9 @@ struct BundleServer: ~Copyable {
             }
             if groupCount > 1 { replica.prefetch(fingerprints.span.extracting(first: groupCount)) }
             for index in 0..<groupCount {
-                let mayUpdate =
-                    message.isClockAcceptable && isInTime
-                    && (replica.clock.latest < deadline || PlantedDefect.lateOrder.isPlanted)
                 try serve(
-                    try keys.readErrandKey(), fingerprints[index], &reader, mayUpdate: mayUpdate,
-                    at: now.wall,
+                    try keys.readErrandKey(), fingerprints[index], &reader,
+                    updatingBefore: mayUpdate ? deadline : nil, at: now.wall,
                     waking: &rpc.effects.wokenOutboxes)
             }
             count -= groupCount
@@ -65,8 +63,8 @@ struct BundleServer: ~Copyable {
     }
 
     private mutating func serve(
-        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ reader: inout WireReader, mayUpdate: Bool,
-        at wall: WallTime,
+        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ reader: inout WireReader,
+        updatingBefore deadline: HybridTimestamp?, at wall: WallTime,
         waking woken: inout [Outbox]
     ) throws(WireError) {
         let task: Errand.Task = try reader.readTag("errand")
@@ -79,10 +77,10 @@ struct BundleServer: ~Copyable {
         case .update, .updateAndCopy:
             let rule = try reader.readUpdateRule()
             let operand = try reader.readOperand(of: rule)
-            guard isWelcome, mayUpdate else { break }
+            guard isWelcome, let deadline else { break }
             do throws(OperationFailure) {
                 var decision = judge.decision(rule, operandByteCount: operand.count, at: wall)
-                guard try judge.decide(&decision, operand: operand, forKey: key, fingerprint, waking: &woken)
+                guard try judge.decide(&decision, operand: operand, forKey: key, fingerprint, before: deadline, waking: &woken)
                 else { break }
                 begin(.updated(decision.result))
                 if task == .updateAndCopy, let version = decision.written {

@@ -72,15 +72,16 @@ extension Replica {
         let slot = fingerprint.slot
         // The data plane says what is wrong.
         guard mayStamp(in: slot, concern), servesUsers, Self.isValid(keyByteCount: key.count),
-            !backPressure.isPossible(at: wall), slots.isAlone || concern == .local || !locks.mayHold(key)
+            !backPressure.isPossible(at: wall),
+            let version = try stampAndStore(
+                value, isDeletion: isDeletion, forKey: key, fingerprint, expiry: expiry, at: wall,
+                if: { concern == .local || mayStamp(in: slot, concern) && !locks.mayHold(key) })
         else { return nil }
-        let version = try stampAndStore(
-            value, isDeletion: isDeletion, forKey: key, fingerprint, expiry: expiry, at: wall)
         if isDeletion { recentWrites.noteRemoval() }
         commit(version, ofKey: key, in: slot, as: isDeletion ? .deleted : .stored)
         // Asked after the entry was stored: whoever joins later finds it there.
-        guard !slots.isAlone else { return version }
-        return try sendToOthers(version, ofKey: key, in: slot, concern, waking: &woken) ? version : nil
+        if !slots.isAlone { try sendToOthers(version, ofKey: key, in: slot, concern, waking: &woken) }
+        return version
     }
 
     @inline(always)
@@ -92,12 +93,11 @@ extension Replica {
         }
     }
 
-    /// Returns `false` when the data plane has to repeat the write.
     @inline(never)
     private func sendToOthers(
         _ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, _ concern: WriteConcern,
         waking woken: inout [Outbox]
-    ) throws(OperationFailure) -> Bool {
+    ) throws(OperationFailure) {
         let write = acceptedWrite(ofKey: key, version: version, in: slot, carried: nil)
         if concern == .local { recentWrites.noteUnordered(at: version.timestamp.wall) }
         // The slot may have gone to somebody else just now, who then has to be told.
@@ -105,8 +105,6 @@ extension Replica {
         let hasOthers = write.owners.contains { $0 != write.ownership.localIndex }
         woken +=
             hasOthers ? try replicate(write, key: [UInt8](copying: key), to: write.owners) : write.wokenByNews
-        // A new primary may have polled this node, or a transaction locked the key, a moment before the entry was stored.
-        return concern == .local || mayStamp(in: slot, concern) && !locks.mayHold(key)
     }
 
     // MARK: For a data plane
@@ -122,14 +120,15 @@ extension Replica {
         let (value, expiry) = update.blindContent(at: wall)
         let (key, bytes) = (update.key, value ?? [])
         try check(valueByteCount: bytes.count, forKey: key)
-        let version: Version
-        var carried: StoredForm?
+        var stored: Version?
         if ownership.owns(slot) {
-            version = try stampAndStore(
+            stored = try stampAndStore(
                 bytes.span, isDeletion: value == nil, forKey: key.span, store.fingerprint(of: key.span),
-                expiry: expiry, at: wall)
-        } else {
-            version = nextVersion(at: wall)
+                expiry: expiry, at: wall, if: { true })
+        }
+        let version = stored ?? nextVersion(at: wall)
+        var carried: StoredForm?
+        if stored == nil {
             let metadata =
                 value == nil ? .tombstone(version: version) : EntryMetadata(version: version, expiry: expiry)
             carried = StoredForm(metadata: metadata, bytes: bytes)
@@ -153,21 +152,38 @@ extension Replica {
         Version(timestamp: clock.stamp(at: wall), origin: origin)
     }
 
+    /// Asks for permission and takes the stamp within the lock of the shard, as an edit does; `nil` when it is not permitted.
+    ///
+    /// With an earlier stamp, an edit of the old value on another thread could get a later one and undo the write.
     @inline(__always)
     private func stampAndStore(
         _ value: Span<UInt8>, isDeletion: Bool, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
-        expiry: WallTime?, at wall: WallTime
-    ) throws(OperationFailure) -> Version {
-        let version = nextVersion(at: wall)
+        expiry: WallTime?, at wall: WallTime, if isPermitted: () -> Bool
+    ) throws(OperationFailure) -> Version? {
+        var version: Version?
+        func stamp() -> Version? {
+            guard isPermitted() else { return nil }
+            endAbsence(ofKey: key, in: fingerprint.slot)
+            version = nextVersion(at: wall)
+            return version
+        }
         do throws(StoreError) {
             _ =
                 isDeletion
-                ? try store.delete(key, in: fingerprint.slot, version: version, at: wall)
-                : try store.store(value, forKey: key, fingerprint, version: version, expiry: expiry, at: wall)
+                ? try store.update(
+                    forKey: key, fingerprint, at: wall, newValue: Span(), readsValue: false, compresses: false
+                ) { _, _ in stamp().map { .delete(version: $0) } ?? .none }
+                : try store.store(value, forKey: key, fingerprint, expiry: expiry, at: wall, stamp: stamp)
         } catch {
             throw OperationFailure(error)
         }
         return version
+    }
+
+    /// Called within the lock of the shard: a transaction that takes it next must not find the key untouched, even if it is gone again.
+    @inline(__always)
+    func endAbsence(ofKey key: Span<UInt8>, in slot: KeySlot) {
+        if _slowPath(audience.exists) { watchedAbsences.noteChange(ofKey: key, in: slot) }
     }
 
     /// Makes a write that was stamped here known to everything at this node that follows the key.

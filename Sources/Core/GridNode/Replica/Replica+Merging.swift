@@ -19,9 +19,11 @@ extension Replica {
 
     /// Forgets every entry and gives the memory back at once, as a node may that is the whole cluster.
     package func removeAll(at wall: WallTime) {
+        // Stamped first, or the fence would flush a second time what is written to a shard that is empty already.
+        let fences = FlushFences(flushing: nil, upTo: clock.stamp(at: wall))
         store.removeAll()
         // Members that are only cut off learn of it later.
-        _ = raise(FlushFences(flushing: nil, upTo: clock.stamp(at: wall)), at: wall)
+        _ = raise(fences, at: wall)
     }
 
     /// Joins the fences of a flush with those that are known; returns `false` when they are too far ahead of the clock.

@@ -86,7 +86,7 @@ package struct LocalJudge: Sendable {
             Replica.isValid(keyByteCount: key.count)
         else { return nil }
         var decision = decision(rule, operandByteCount: operand.count, at: wall)
-        _ = try make(&decision, operand: operand, forKey: key, fingerprint) { _ in true }
+        _ = try make(&decision, operand: operand, forKey: key, fingerprint) { _, _, _ in true }
         return decision.result
     }
 
@@ -111,10 +111,10 @@ package struct LocalJudge: Sendable {
             maximumValueByteCount: replica.store.configuration.maximumValueByteCount)
     }
 
-    /// Decides an update of concern `one`; returns `false` when its answer would have to be held back.
+    /// Decides an update of concern `one`; returns `false` when its answer would have to be held back, or `deadline` has passed.
     func decide(
         _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
-        _ fingerprint: KeyFingerprint,
+        _ fingerprint: KeyFingerprint, before deadline: HybridTimestamp = HybridTimestamp(packed: .max),
         waking woken: inout [Outbox]
     ) throws(OperationFailure) -> Bool {
         let (slot, primacy, rule) = (fingerprint.slot, replica.primacy, decision.rule)
@@ -127,8 +127,9 @@ package struct LocalJudge: Sendable {
             isRead
                 || replica.backPressure.percentage(in: slot, replica.ownership, at: decision.wall) == 0
         else { return false }
-        let isMade = try make(&decision, operand: operand, forKey: key, fingerprint) { lacksEntry in
+        let isMade = try make(&decision, operand: operand, forKey: key, fingerprint) { _, _, lacksEntry in
             primacy.confirmed.contains(slot) && (!primacy.mayBeHeld || rule.isBlind)
+                && (deadline.packed == .max || replica.clock.latest < deadline)
                 && (!lacksEntry || replica.slots.isAlone) && (isRead || !replica.locks.mayHold(key))
         }
         guard let version = decision.written else { return isMade }
@@ -166,7 +167,7 @@ package struct LocalJudge: Sendable {
                     ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
                 readsValue: rule.readsValue, compresses: rule.stores
             ) { held, value in
-                guard let change = change(&decision, of: held, value, in: fingerprint.slot, if: isPermitted)
+                guard let change = change(&decision, of: key, held, value, in: fingerprint.slot, if: isPermitted)
                 else { return .none }
                 isMade = true
                 return change
@@ -180,13 +181,15 @@ package struct LocalJudge: Sendable {
     /// `nil` when a decision is not permitted.
     @inline(__always)
     private func change(
-        _ decision: inout UpdateDecision, of held: EntryMetadata?, _ value: Span<UInt8>?, in slot: KeySlot,
-        if isPermitted: OrderJudge.Permission
+        _ decision: inout UpdateDecision, of key: Span<UInt8>, _ held: EntryMetadata?, _ value: Span<UInt8>?,
+        in slot: KeySlot, if isPermitted: OrderJudge.Permission
     ) -> EntryChange? {
         let wall = decision.wall
-        guard isPermitted(held == nil && !decision.rule.isBlind && replica.store.hasEvicted(near: slot))
-        else { return nil }
-        return decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
+        let lacksEntry = held == nil && !decision.rule.isBlind && replica.store.hasEvicted(near: slot)
+        guard isPermitted(key, held?.version, lacksEntry) else { return nil }
+        let change = decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
+        if decision.effect.isVisible { replica.endAbsence(ofKey: key, in: slot) }
+        return change
     }
 
     @inline(never)
@@ -203,8 +206,10 @@ package struct LocalJudge: Sendable {
                 forKey: key, fingerprint, at: wall, operand: operand, countsAsRead: isRead
             ) { head, held, isLive in
                 // Like any plain read, one of a collection may miss what was evicted here.
-                isMade = isPermitted(held == nil && !isRead && store.hasEvicted(near: fingerprint.slot))
+                isMade = isPermitted(
+                    key, held?.version, held == nil && !isRead && store.hasEvicted(near: fingerprint.slot))
                 guard isMade else { return nil }
+                if isLive { replica.endAbsence(ofKey: key, in: fingerprint.slot) }
                 return decision.decide(head, held: held, isLive: isLive) { replica.nextVersion(at: wall) }
             }
             if let report = consume report { decision.conclude(report) }
@@ -225,7 +230,7 @@ package struct LocalJudge: Sendable {
             try LabelledEntries(of: store).update(
                 forKey: key, fingerprint, at: wall, operand: operand, seesKept: rule.labelling == .leasing
             ) { held, value in
-                guard let change = change(&decision, of: held, value, in: fingerprint.slot, if: isPermitted)
+                guard let change = change(&decision, of: key, held, value, in: fingerprint.slot, if: isPermitted)
                 else { return .none }
                 isMade = true
                 return change

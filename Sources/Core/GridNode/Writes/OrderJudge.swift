@@ -1,7 +1,6 @@
 import GridCollections
 import GridDeterminism
 import GridIdentity
-import GridPlacement
 import GridReplication
 import GridStore
 import GridVersioning
@@ -23,8 +22,10 @@ struct OrderJudge: Sendable {
         let writes: [DecidedWrite]
     }
 
-    /// Says within the locks of the shards whether a decision may be made; `lacksEntry` if it depends on one that may have been evicted.
-    typealias Permission = (_ lacksEntry: Bool) -> Bool
+    /// Says within the lock of a key's shard whether a decision may be made on the version that is `held`.
+    ///
+    /// It `lacksEntry` if it depends on one that may have been evicted.
+    typealias Permission = (_ key: Span<UInt8>, _ held: Version?, _ lacksEntry: Bool) -> Bool
 
     /// What came of trying to decide an order here.
     enum Verdict: Sendable {
@@ -86,20 +87,21 @@ struct OrderJudge: Sendable {
         throws(OperationFailure) -> Verdict
     {
         guard !primacy.hasResigned else { return .refused(.notPrimary) }
-        if order.decision.isUpdate, order.terms.deadline.packed != .max,
-            replica.clock.stamp(at: now.wall) > order.terms.deadline,
-            !PlantedDefect.lateOrder.isPlanted
-        {
-            return .refused(.again)
-        }
+        if order.terms.deadline.packed != .max { _ = replica.clock.stamp(at: now.wall) }
         // Asked once without the lock, so that no value is compressed in vain.
         var obstacle = obstacle(to: order, after: findings, lacksEntry: false, at: now)
-        if obstacle == nil, mayHaveBeenMade(order) { obstacle = .refused(.inDoubt) }
         if let obstacle { return obstacle }
-        if findings != nil, order.decision.isUpdate { noteCovered(order.decision.keys, at: now) }
-        let order = copy order
-        func isPermitted(lacksEntry: Bool) -> Bool {
+        let (order, earlierAttempt) = (copy order, EarlierAttempt(of: order, at: replica))
+        let notesCovered = findings != nil && order.decision.isUpdate
+        func isPermitted(_ key: Span<UInt8>, held: Version?, lacksEntry: Bool) -> Bool {
             obstacle = self.obstacle(to: order, after: findings, lacksEntry: lacksEntry, at: now)
+            if obstacle == nil, let earlierAttempt,
+                earlierAttempt.mayHaveWritten(held)
+                    || earlierAttempt.mayHaveWritten(primacy.covered.version(ofKey: key))
+            {
+                obstacle = .refused(.inDoubt)
+            }
+            if obstacle == nil, notesCovered, let held { noteCovered(held, ofKey: key, at: now) }
             return obstacle == nil
         }
         let ruling: Ruling?
@@ -116,14 +118,16 @@ struct OrderJudge: Sendable {
             let limit =
                 order.isForUser
                 ? SlotTransaction.maximumAnswerByteCount : store.configuration.maximumValueByteCount
-            ruling = decide(transaction, at: now.wall, maximumAnswerByteCount: limit, if: isPermitted)
+            ruling = decide(
+                transaction, at: now.wall, maximumAnswerByteCount: limit,
+                asksForEachKey: earlierAttempt != nil || notesCovered, if: isPermitted)
         case .read(let key, let isThorough):
             let absentSince = order.terms.watches ? watchAbsence(of: key, in: order.slot, at: now.wall) : nil
             let (marks, held) = (
                 replica.kinship.marks, replica.answer(forKey: key.span, in: order.slot, readAt: now.wall)
             )
             let lacksEntry = isThorough && held.form == nil && store.hasEvicted(near: order.slot)
-            guard isPermitted(lacksEntry: lacksEntry) else { return obstacle ?? .refused(.again) }
+            guard isPermitted(key.span, held: nil, lacksEntry: lacksEntry) else { return obstacle ?? .refused(.again) }
             guard isThorough || held != .nothing(isSettled: false) else { return .read(.unsettled) }
             let isOld = held.form.map { replica.kinship.isOld($0.metadata.version, at: now.wall) } ?? false
             return .read(.read(held.form, marks: isOld ? marks : [], absentSince: absentSince))
@@ -141,6 +145,11 @@ struct OrderJudge: Sendable {
     private func obstacle(
         to order: borrowing Order, after findings: WitnessPoll.Findings?, lacksEntry: Bool, at now: Moment
     ) -> Verdict? {
+        if replica.clock.latest > order.terms.deadline, order.decision.isUpdate,
+            !PlantedDefect.lateOrder.isPlanted
+        {
+            return .refused(.again)
+        }
         if primacy.isHeld(at: now.instant), order.decision.isUpdate, !order.decision.isBlind {
             return .refused(.again)
         }
@@ -162,32 +171,10 @@ struct OrderJudge: Sendable {
         return .needs(.eviction)
     }
 
-    /// Whether the member that an earlier attempt went to has written one of the keys since.
-    private func mayHaveBeenMade(_ order: borrowing Order) -> Bool {
-        guard let doubt = order.history.doubt(inheriting: order.terms) else { return false }
-        // One that has left, or is a member but not the primary here, may have passed the order on to any other.
-        let ownership = replica.ownership
-        let mayHavePassedOn =
-            ownership.table.members.firstIndex { OriginTag(of: $0.id) == doubt.suspect }
-            .map { UInt16($0) != ownership.ordering.primary(of: order.slot) }
-            ?? !replica.completeness.absentees.contains { OriginTag(of: $0) == doubt.suspect }
-        return order.decision.keys.contains { key in
-            let held = store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version
-            return [held, primacy.covered.version(ofKey: key.span)].contains { version in
-                version.map { (mayHavePassedOn || $0.origin == doubt.suspect) && $0.timestamp > doubt.since }
-                    ?? false
-            }
-        }
-    }
-
-    /// The keys are about to be changed; what another member has just written may be the first attempt of an order that is yet to come.
-    private func noteCovered(_ keys: [[UInt8]], at now: Moment) {
-        for key in keys {
-            guard let held = store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version,
-                held.origin != replica.origin, now.wall < held.timestamp.wall + writeTimeout * 2
-            else { continue }
-            primacy.covered.note(held, ofKey: key.span, until: now.instant + writeTimeout)
-        }
+    /// The key is about to be changed; what another member has just written may be the first attempt of an order that is yet to come.
+    private func noteCovered(_ held: Version, ofKey key: Span<UInt8>, at now: Moment) {
+        guard held.origin != replica.origin, now.wall < held.timestamp.wall + writeTimeout * 2 else { return }
+        primacy.covered.note(held, ofKey: key, until: now.instant + writeTimeout)
     }
 
     /// The entries that a ruling made, as far as they fit into one answer; of the others the entry node drops what is older.
@@ -223,7 +210,7 @@ struct OrderJudge: Sendable {
 
     /// Decides an update and makes it; returns `nil`, having done nothing, when that is not permitted.
     func decide(
-        _ update: EntryUpdate, at wall: WallTime, if isPermitted: Permission = { _ in true }
+        _ update: EntryUpdate, at wall: WallTime, if isPermitted: Permission = { _, _, _ in true }
     ) throws(OperationFailure) -> Ruling? {
         let operand = update.operand
         let judge = LocalJudge(replica)
@@ -247,7 +234,7 @@ struct OrderJudge: Sendable {
     /// `maximumAnswerByteCount` bytes of values.
     func decide(
         _ transaction: SlotTransaction, at wall: WallTime, maximumAnswerByteCount: Int,
-        if isPermitted: Permission = { _ in true }
+        asksForEachKey: Bool = false, if isPermitted: Permission = { _, _, _ in true }
     ) -> Ruling? {
         if Decision.transaction(transaction).needsCollections { replica.collections.noteUse() }
         var course = TransactionCourse(
@@ -256,23 +243,26 @@ struct OrderJudge: Sendable {
             maximumAnswerByteCount: maximumAnswerByteCount)
         // Once a step has been taken it is too late to find that a later one lacks its entry.
         let mayLack = transaction.slots.contains(where: store.hasEvicted)
-        let looks = (mayLack ? Decision.transaction(transaction).consultedKeys : []).map {
+        let consulted = mayLack ? Decision.transaction(transaction).consultedKeys : []
+        let looks = (consulted + (asksForEachKey ? transaction.keys : [])).map {
             PlannedUpdate(key: $0, readsValue: false)
         }
         var isAllowed: Bool?
         let failures = store.updateTogether(looks + course.plannedUpdates, at: wall) {
             course.conclude($0)
         } decide: { index, held, value in
-            if isAllowed == nil || isAllowed == true && index < looks.count {
-                isAllowed = isPermitted(index < looks.count && held == nil)
+            if isAllowed != false, index < looks.count {
+                let key = looks[index].key
+                isAllowed = isPermitted(key.span, held?.version, index < consulted.count && held == nil)
             }
+            if isAllowed == nil { isAllowed = isPermitted(Span(), nil, false) }
             guard isAllowed == true, index >= looks.count else { return .none }
             return course.decide(index - looks.count, held: held, value: value) {
                 replica.nextVersion(at: wall)
             }
         }
         // Locks without requirements look at no entry.
-        guard isAllowed ?? isPermitted(false) else { return nil }
+        guard isAllowed ?? isPermitted(Span(), nil, false) else { return nil }
         let answers = course.answers(
             failures: failures.dropFirst(looks.count).map { $0.map(OperationFailure.init) })
         guard let answers else { return Ruling(answer: .decided(nil), writes: []) }

@@ -1,5 +1,6 @@
 import GridCollections
 import GridDeterminism
+import GridIdentity
 import GridReplication
 import GridStore
 import GridVersioning
@@ -87,6 +88,10 @@ struct TransactionCourse {
     }
 
     private mutating func note(_ decision: UpdateDecision, ofStep step: Int) {
+        if decision.effect.isVisible, !absences.isEmpty {
+            let key = transaction.steps[step].key
+            absences.noteChange(ofKey: key.span, in: KeySlot(of: key.span))
+        }
         if let version = decision.written {
             written.append(
                 (

@@ -32,6 +32,8 @@ final class WatchedAbsences: Sendable {
     /// A write to another slot pays for one look.
     private let slots = AtomicSlotSet()
 
+    var isEmpty: Bool { slots.count == 0 }
+
     /// Returns the stamp of the key's absence, which is `now` unless it has one.
     ///
     /// Look at the key after this call: every change that is stored later ends the absence.
@@ -52,7 +54,7 @@ final class WatchedAbsences: Sendable {
         }
     }
 
-    /// Takes note that a change of the key has been stored.
+    /// Takes note that a change of the key has been stored, or is about to be within the lock of its shard.
     @inline(__always)
     func noteChange(ofKey key: Span<UInt8>, in slot: KeySlot) {
         if slots.contains(slot) { endAbsence(of: key) }
