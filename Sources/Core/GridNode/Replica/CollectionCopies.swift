@@ -24,21 +24,6 @@ struct CollectionCopies {
                     $0.enqueue(name, in: slot, version: version, isRepetition: true) == .wakesFlusher
                 })
     }
-
-    /// Merges the copies that are patches of collections; returns `false` when one does not follow what is held here.
-    func mergePatches(among copies: [OrderedCopy], of order: borrowing Order, at wall: WallTime) -> Bool {
-        for copy in copies where copy.metadata.isCollection && replica.owns(order.slot) {
-            guard let bytes = copy.bytes, CollectionExtent.isPatch(bytes.span),
-                let key = order.decision.update(atStep: copy.step)?.key
-            else { continue }
-            if replica.merge(key: key.span, metadata: copy.metadata, stored: bytes.span, at: wall)
-                == .lacksBase
-            {
-                return false
-            }
-        }
-        return true
-    }
 }
 
 extension CacheAnswer {

@@ -80,12 +80,7 @@ extension Replica {
                 waits.noteChange(ofKeysOf: order.decision)
             }
             guard !isDecidedHere, !PlantedDefect.unappliedOwnWrite.isPlanted else { return decided }
-            for copy in copies where owns(order.slot) {
-                guard let update = order.decision.update(atStep: copy.step) else { continue }
-                let sent: [UInt8]? = if case .store(let value) = update.value { value } else { nil }
-                guard let stored = copy.bytes ?? sent else { continue }
-                _ = merge(key: update.key.span, metadata: copy.metadata, stored: stored.span, at: wall)
-            }
+            for copy in copies where owns(order.slot) { _ = merge(copy, of: order, at: wall) }
             hearNews(of: order.decision, decided, isWatchTold: !copies.isEmpty)
             return decided
         case .read(let form, _, let absentSince):
@@ -109,6 +104,25 @@ extension Replica {
         case .unsettled, .again, .notPrimary, .inDoubt:
             return nil
         }
+    }
+
+    /// Merges the copies that are patches or deltas; returns `false` when one does not follow what is held here.
+    func mergeDifferences(among copies: [OrderedCopy], of order: borrowing Order, at wall: WallTime) -> Bool {
+        for copy in copies where (copy.delta != nil || copy.metadata.isCollection) && owns(order.slot) {
+            guard merge(copy, of: order, at: wall) else { return false }
+        }
+        return true
+    }
+
+    /// Returns `false` when the copy needs a base that is not held here.
+    private func merge(_ copy: OrderedCopy, of order: borrowing Order, at wall: WallTime) -> Bool {
+        guard let update = order.decision.update(atStep: copy.step) else { return true }
+        let sent: [UInt8]? = if case .store(let value) = update.value { value } else { nil }
+        guard let stored = copy.bytes ?? sent else { return true }
+        guard let delta = copy.delta else {
+            return merge(key: update.key.span, metadata: copy.metadata, stored: stored.span, at: wall) != .lacksBase
+        }
+        return DeltaMerger(replica: self).merge(delta, copy.metadata, stored.span, forKey: update.key.span, at: wall)
     }
 
     /// Near copies of what was changed elsewhere are out of date.

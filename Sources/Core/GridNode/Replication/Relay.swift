@@ -42,10 +42,12 @@ struct Relay {
         isAgreed && senderIndex.map { ownership.table.owns($0, slot) } == true
     }
 
-    /// Whether the sender is no owner, and holds the entry all the same: it passes on what another member has stamped.
-    func comesFromLeftover(_ version: Version, in slot: KeySlot) -> Bool {
-        guard version.origin != senderOrigin, let senderIndex else { return false }
-        return !ownership.table.owns(senderIndex, slot)
+    /// If the sender is no owner and passes on what another member has stamped, it holds a copy that the next change has to reach, too.
+    func noteArrival(of version: Version, in slot: KeySlot, at replica: Replica) {
+        guard version.origin != senderOrigin, let senderIndex, !ownership.table.owns(senderIndex, slot),
+            replica.primacy.confirmed.contains(slot)
+        else { return }
+        replica.primacy.doubt(slot, at: replica.clock.latest)
     }
 
     /// Puts an entry that was merged into the outboxes of the owners; returns those to be woken.
@@ -55,13 +57,11 @@ struct Relay {
         _ key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>, isNews: Bool
     ) -> [Outbox] {
         let slot = KeySlot(of: key)
-        let owners = ownership.table.owners(of: slot)
-        let isLocal = ownership.isLocal(owners)
-        guard isNews || (isLocal && senderIndex.map(owners.contains) != true) else { return [] }
+        let recipients = recipients(in: slot, isNews: isNews)
+        guard !recipients.isEmpty else { return [] }
         let copy = [UInt8](copying: key)
-        let form = isLocal ? nil : StoredForm(metadata: metadata, copying: stored)
-        return owners.compactMap { ownership.outboxes[Int($0)] }.filter { outbox in
-            guard !(isLocal && outbox.peer == sender) else { return false }
+        let form = ownership.owns(slot) ? nil : StoredForm(metadata: metadata, copying: stored)
+        return recipients.filter { outbox in
             let admission =
                 form.map { outbox.enqueue(copy, in: slot, carrying: $0, isRepetition: true) } ?? .full
             // It is held here all the same, so where there is no room for it the key will do.
@@ -73,4 +73,18 @@ struct Relay {
         }
     }
 
+    /// The same for a change of a large entry, which is taken from the store when it is sent.
+    func passOn(_ key: Span<UInt8>, _ version: Version, as delta: ValueDelta, isNews: Bool) -> [Outbox] {
+        let (slot, copy) = (KeySlot(of: key), [UInt8](copying: key))
+        return recipients(in: slot, isNews: isNews).filter {
+            $0.enqueue(copy, in: slot, version: version, delta: delta, isRepetition: true) == .wakesFlusher
+        }
+    }
+
+    private func recipients(in slot: KeySlot, isNews: Bool) -> [Outbox] {
+        let owners = ownership.table.owners(of: slot)
+        let isLocal = ownership.isLocal(owners)
+        guard isNews || (isLocal && senderIndex.map(owners.contains) != true) else { return [] }
+        return owners.compactMap { ownership.outboxes[Int($0)] }.filter { !(isLocal && $0.peer == sender) }
+    }
 }

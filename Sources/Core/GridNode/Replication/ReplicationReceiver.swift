@@ -37,11 +37,9 @@ struct ReplicationReceiver: ~Copyable {
         let lateBound = now.wall - relayLimit
         let isOverdue = isOverdue(message, at: now)
         let (marks, byteCount) = (try reader.readMarks(), reader.remainingByteCount)
-        if message.kind == DataKind.replicateWithDeltas,
-            try !mergeDeltas(&reader, relay, if: isClockAcceptable, at: now.wall, waking: &relayed),
-            isClockAcceptable
-        {
-            receipt = .lacksBase
+        var missing: [MissingBase] = []
+        if message.kind == DataKind.replicateWithDeltas {
+            missing = try mergeDeltas(&reader, relay, if: isClockAcceptable, at: now.wall, waking: &relayed)
         }
 
         let slots = try reader.readBatch(prefetchingIn: replica.store) { key, slot, metadata, stored in
@@ -54,18 +52,15 @@ struct ReplicationReceiver: ~Copyable {
                 return
             }
             if !replica.countsAsOwner(of: slot) { isOwner = false }
-            if relay.comesFromLeftover(metadata.version, in: slot), replica.primacy.confirmed.contains(slot) {
-                // The next change of the key has to reach that copy, too.
-                replica.primacy.doubt(slot, at: replica.clock.latest)
-            }
-            var isRelayed = relay.isNeeded(for: slot)
+            relay.noteArrival(of: metadata.version, in: slot, at: replica)
+            var (isRelayed, isPatch) = (relay.isNeeded(for: slot), false)
             if isRelayed, metadata.isCollection, CollectionExtent.isPatch(stored) {
-                // A patch cannot be passed on. One from an owner only keeps the copy of a former owner current.
-                guard relay.comesFromOwner(of: slot) else { return receipt = .lacksBase }
-                isRelayed = false
+                // One from an owner only keeps the copy of a former owner current.
+                (isRelayed, isPatch) = (!relay.comesFromOwner(of: slot), true)
             }
             let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
             let outcome = replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)
+            guard outcome != .lacksBase else { return missing.append(Self.missingBase(of: key, at: replica)) }
             if outcome.rawValue > receipt.rawValue { receipt = outcome }
             if metadata.version.timestamp.wall < lateBound, replica.isSettled(slot) { late.append(slot) }
             if outcome == .merged, replica.copyHolders.mayHaveAny {
@@ -76,8 +71,17 @@ struct ReplicationReceiver: ~Copyable {
             // What is not kept would be news every time that it comes by, so only its age ends its way.
             let isKept = replica.store.metadata(forKey: key, in: slot) != nil
             guard isKept || now.wall < metadata.version.timestamp.wall + relayLimit else { return }
-            relayed += relay.passOn(
-                key, metadata, stored, isNews: held.map { $0 < metadata.version } ?? true)
+            let isNews = held.map { $0 < metadata.version } ?? true
+            guard isPatch || isKept && metadata.isCollection && stored.count > CollectionExtent.briefByteCount
+            else { return relayed += relay.passOn(key, metadata, stored, isNews: isNews) }
+            // The owners mostly have a large collection already, so they are offered no more than what has changed here.
+            let base = isPatch || !isNews ? held ?? metadata.version : metadata.version
+            relayed += relay.passOn(key, metadata.version, as: .ofCollection(since: base), isNews: isNews)
+        }
+        if !missing.isEmpty {
+            // Without names all of the batch is sent again.
+            if receipt.isForNow { missing = [] }
+            receipt = .lacksBase
         }
         rpc.effects.wokenOutboxes += relayed
 
@@ -93,7 +97,7 @@ struct ReplicationReceiver: ~Copyable {
         } else {
             replica.slots.receivedWhole(slots, at: now.instant)
         }
-        let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause ?? .zero)
+        let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause ?? .zero, missing: missing)
         self.answer(message.header.request, on: message.link, with: answer, over: &rpc, at: now)
     }
 
@@ -102,24 +106,35 @@ struct ReplicationReceiver: ~Copyable {
         message.header.clock.wall + configuration.batchTimeout < now.wall
     }
 
-    /// Returns whether all deltas of a batch were merged; what has to be passed on needs its whole value.
+    private static func missingBase(of key: Span<UInt8>, at replica: Replica) -> MissingBase {
+        MissingBase(
+            key: [UInt8](copying: key), held: replica.store.metadata(forKey: key, in: KeySlot(of: key))?.version)
+    }
+
+    /// Merges the deltas of a batch; returns those that do not apply.
     private func mergeDeltas(
         _ reader: inout WireReader, _ relay: Relay, if isWelcome: Bool, at wall: WallTime,
         waking woken: inout [Outbox]
-    ) throws(WireError) -> Bool {
-        var areMerged = true
+    ) throws(WireError) -> [MissingBase] {
+        var missing: [MissingBase] = []
         for _ in 0..<(try reader.readCount(of: "deltas", maximum: WireReader.maximumBatchCount)) {
             let key = try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
             let slot = KeySlot(of: key)
             try reader.readDelta { delta, metadata, bytes in
-                guard isWelcome, !relay.isNeeded(for: slot),
-                    !relay.comesFromLeftover(metadata.version, in: slot),
-                    DeltaMerger(replica: replica).merge(delta, metadata, bytes, forKey: key, at: wall)
-                else { return areMerged = false }
+                guard isWelcome else { return }
+                relay.noteArrival(of: metadata.version, in: slot, at: replica)
+                let isRelayed = relay.isNeeded(for: slot) && !relay.comesFromOwner(of: slot)
+                let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
+                guard DeltaMerger(replica: replica).merge(delta, metadata, bytes, forKey: key, at: wall) else {
+                    return missing.append(Self.missingBase(of: key, at: replica))
+                }
                 woken += replica.tellCopyHolders(ofKey: key, version: metadata.version)
+                guard isRelayed, held.map({ $0 < metadata.version }) ?? true else { return }
+                if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
+                woken += relay.passOn(key, metadata.version, as: delta, isNews: true)
             }
         }
-        return areMerged
+        return missing
     }
 
     /// Takes a batch that another member sends through this node, or has sent through a third one.
@@ -160,7 +175,10 @@ struct ReplicationReceiver: ~Copyable {
         rpc.reply(kind: DataKind.replicated, to: request, on: link, at: now) {
             $0.write(answer.receipt.rawValue)
             $0.write(ownerMark: answer.isOwner)
-            $0.write(pause: answer.pause)
+            guard !answer.missing.isEmpty else { return $0.write(pause: answer.pause) }
+            // What follows needs a pause in front of it.
+            $0.write(pause: max(answer.pause, .nanoseconds(1)))
+            $0.write(answer.missing)
         }
     }
 
@@ -168,7 +186,8 @@ struct ReplicationReceiver: ~Copyable {
     func readAnswer(_ reader: inout WireReader) throws(WireError) -> BatchAnswer {
         BatchAnswer(
             receipt: ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries,
-            isOwner: try reader.readOwnerMark() || replica.isLeaving, pause: try reader.readPause())
+            isOwner: try reader.readOwnerMark() || replica.isLeaving, pause: try reader.readPause(),
+            missing: try reader.readMissingBases())
     }
 
     /// Keys have changed of which this node keeps copies.
@@ -188,4 +207,6 @@ struct BatchAnswer: Hashable, Sendable {
     var isOwner = true
     /// After how long further slots are wanted.
     var pause = Duration.zero
+    /// The only keys that have to be sent again, if the receiver names them.
+    var missing: [MissingBase] = []
 }

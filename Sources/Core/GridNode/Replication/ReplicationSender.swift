@@ -109,7 +109,7 @@ struct ReplicationSender: ~Copyable {
             }
             flush(index, over: &rpc, at: now)
         case .lacksBase:
-            outbox.retry(batch.rawValue)
+            outbox.retry(batch.rawValue, only: answer.missing)
             rpc.statistics.retriedBatchCount += 1
             guard let index else { return }
             flushes[index].inFlightCount -= 1

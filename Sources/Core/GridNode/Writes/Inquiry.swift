@@ -20,6 +20,8 @@ struct Inquiry: Hashable, Sendable {
     var isOfStandIn = false
     /// Whether the asker commits a transaction that may have locked the key at the witness.
     var isOfCommit = false
+    /// Whether the version will do in place of a large entry.
+    var isBrief = false
 }
 
 /// What a witness answers to an ``Inquiry``.
@@ -44,6 +46,8 @@ struct Testimony: Hashable, Sendable {
     var holdsKey = false
     /// What it holds, if that is wanted and newer.
     var entry: StoredForm?
+    /// The version of that, if the inquiry was brief and the entry is large.
+    var withheld: Version?
     /// Those of its lineage, if the entry is old.
     var marks: [Lineage.Mark] = []
     /// Whether it would know of an entry.
@@ -93,12 +97,18 @@ extension Testimony {
         let held = replica.store.metadata(forKey: inquiry.key.span, in: slot)
         let isNews =
             inquiry.wantsEntry && held.flatMap { held in inquiry.known.map { $0 < held.version } } ?? true
-        let extent = isNews ? inquiry.known.map { CollectionExtent.changes(since: $0) } ?? .whole : .outline
+        let extent: CollectionExtent =
+            !isNews
+            ? .outline : inquiry.isBrief ? .brief(since: inquiry.known) : inquiry.known.map { .changes(since: $0) } ?? .whole
         replica.store.visitStoredEntry(forKey: inquiry.key.span, in: slot, extent: extent) {
             metadata, stored in
             testimony.holdsKey = true
             guard inquiry.wantsEntry, inquiry.known.map({ $0 < metadata.version }) ?? true else { return }
-            testimony.entry = StoredForm(metadata: metadata, copying: stored)
+            if inquiry.isBrief, stored.count > CollectionExtent.briefByteCount || metadata.isCollection && stored.isEmpty {
+                testimony.withheld = metadata.version
+            } else {
+                testimony.entry = StoredForm(metadata: metadata, copying: stored)
+            }
             if replica.kinship.isOld(metadata.version, at: wall) { testimony.marks = marks }
         }
         if !testimony.holdsKey, inquiry.wantsEntry, let known = inquiry.known,
@@ -117,6 +127,7 @@ private enum InquiryFlags {
     static let wantsWatermark: UInt8 = 4
     static let isOfStandIn: UInt8 = 8
     static let isOfCommit: UInt8 = 16
+    static let isBrief: UInt8 = 32
 
     static let holdsKey: UInt8 = 1
     static let hasEntry: UInt8 = 2
@@ -137,7 +148,8 @@ extension WireWriter {
             InquiryFlags.byte(
                 (InquiryFlags.wantsEntry, inquiry.wantsEntry), (InquiryFlags.hasKnown, inquiry.known != nil),
                 (InquiryFlags.wantsWatermark, inquiry.wantsWatermark),
-                (InquiryFlags.isOfStandIn, inquiry.isOfStandIn), (InquiryFlags.isOfCommit, inquiry.isOfCommit)
+                (InquiryFlags.isOfStandIn, inquiry.isOfStandIn), (InquiryFlags.isOfCommit, inquiry.isOfCommit),
+(InquiryFlags.isBrief, inquiry.isBrief)
             ))
         if let known = inquiry.known { write(known) }
     }
@@ -166,6 +178,9 @@ extension WireWriter {
         if let entry = testimony.entry {
             writeStoredForm(metadata: entry.metadata, stored: entry.bytes.span)
             write(marks: testimony.marks)
+        } else if let version = testimony.withheld {
+            write(version)
+            write(marks: testimony.marks)
         }
     }
 }
@@ -180,7 +195,7 @@ extension WireReader {
             known: flags & InquiryFlags.hasKnown != 0 ? try readVersion() : nil,
             wantsWatermark: flags & InquiryFlags.wantsWatermark != 0,
             isOfStandIn: flags & InquiryFlags.isOfStandIn != 0,
-            isOfCommit: flags & InquiryFlags.isOfCommit != 0)
+            isOfCommit: flags & InquiryFlags.isOfCommit != 0, isBrief: flags & InquiryFlags.isBrief != 0)
     }
 
     @_lifetime(self: copy self)
@@ -199,6 +214,9 @@ extension WireReader {
         }
         if flags & InquiryFlags.hasEntry != 0 {
             testimony.entry = try readStoredForm()
+            testimony.marks = try readMarks()
+        } else if remainingByteCount > 0 {
+            testimony.withheld = try readVersion()
             testimony.marks = try readMarks()
         }
         return testimony

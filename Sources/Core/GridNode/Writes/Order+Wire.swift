@@ -27,6 +27,9 @@ private enum OrderTag {
     static let hasDoubt: UInt8 = 8
     static let watches: UInt8 = 16
     static let awaitsChange: UInt8 = 32
+    static let takesDeltas: UInt8 = 64
+
+    static let deltaCopy: UInt8 = 2
 
     static let update: UInt8 = 0
     static let transaction: UInt8 = 1
@@ -53,6 +56,7 @@ extension WireWriter {
         if terms.wantsNews { flags |= OrderTag.wantsNews }
         if terms.watches { flags |= OrderTag.watches }
         if terms.awaitsChange { flags |= OrderTag.awaitsChange }
+        if terms.takesDeltas { flags |= OrderTag.takesDeltas }
         write(message.concern.rawValue)
         write(flags)
         write(terms.hopCount)
@@ -101,7 +105,8 @@ extension WireWriter {
             for copy in copies {
                 let stored = copy.bytes ?? []
                 writeCount(copy.step)
-                write(UInt8(copy.bytes == nil ? 0 : 1))
+                write(copy.delta != nil ? OrderTag.deltaCopy : copy.bytes == nil ? 0 : 1)
+                if let delta = copy.delta { write(headOf: delta) }
                 writeStoredForm(metadata: copy.metadata, stored: stored.span)
             }
         case .read(let form, let marks, let absentSince?):
@@ -135,6 +140,7 @@ extension WireReader {
         terms.wantsNews = flags & OrderTag.wantsNews != 0
         terms.watches = flags & OrderTag.watches != 0
         terms.awaitsChange = flags & OrderTag.awaitsChange != 0
+        terms.takesDeltas = flags & OrderTag.takesDeltas != 0
         terms.hopCount = try readUInt8()
         terms.deadline = HybridTimestamp(packed: try readUInt64())
         let timeout = Duration.milliseconds(try readCount(of: "timeout", maximum: Int(UInt32.max)))
@@ -171,9 +177,7 @@ extension WireReader {
             var copies: [OrderedCopy] = []
             for _ in 0..<(try readCount(of: "copies", maximum: SlotTransaction.maximumStepCount)) {
                 let step = try readCount(of: "step", maximum: SlotTransaction.maximumStepCount)
-                let (hasBytes, form) = (try readUInt8() == 1, try readStoredForm())
-                copies.append(
-                    OrderedCopy(step: step, metadata: form.metadata, bytes: hasBytes ? form.bytes : nil))
+                copies.append(try readCopy(ofStep: step))
             }
             return .decided(answer, copies: copies)
         case OrderTag.found, OrderTag.missing: return try readEntry(tag: tag, absentSince: nil)
@@ -186,6 +190,16 @@ extension WireReader {
         case OrderTag.unsettled: return .unsettled
         default: throw .invalidValue(field: "order answer", value: UInt64(tag))
         }
+    }
+
+    @_lifetime(self: copy self)
+    private mutating func readCopy(ofStep step: Int) throws(WireError) -> OrderedCopy {
+        let tag = try readUInt8()
+        guard tag != OrderTag.deltaCopy else {
+            return try readDelta { OrderedCopy(step: step, metadata: $1, bytes: [UInt8](copying: $2), delta: $0) }
+        }
+        let form = try readStoredForm()
+        return OrderedCopy(step: step, metadata: form.metadata, bytes: tag == 1 ? form.bytes : nil)
     }
 
     @_lifetime(self: copy self)

@@ -75,6 +75,8 @@ struct OrderTerms: Hashable, Sendable {
     var insists = false
     /// Whether the entry node owns the key, and wants the new entry with the answer.
     var wantsCopies = false
+    /// Whether a delta will do for that.
+    var takesDeltas = false
     /// Whether the entry node keeps a copy without owning the key, and wants to hear when it changes.
     var wantsNews = false
     /// Whether somebody at the entry node waits for a load of the key, and is to be woken when it changes.
@@ -90,6 +92,8 @@ struct OrderedCopy: Hashable, Sendable {
     let metadata: EntryMetadata
     /// The value as stored; `nil` when it is the one that the step brought along.
     let bytes: [UInt8]?
+    /// Where the bytes belong, if they are only those that differ from an earlier version.
+    var delta: ValueDelta?
 }
 
 /// What came of an order.
@@ -118,7 +122,7 @@ enum OrderStep: Sendable {
     case route(Order, rival: UInt16? = nil)
     /// Decide here, with what a poll has found if there was one.
     case decide(Order, after: WitnessPoll.Findings? = nil)
-    /// Read the new entries from the member of wire 1.0 that has decided, then answer.
+    /// Read the new entries from the member that has decided, then answer.
     case fetchCopies(Order, CacheAnswer, from: NodeID)
     /// It was decided here: answer, at the pace of the slowest owner.
     case pace(Order, OrderAnswer)

@@ -181,7 +181,7 @@ struct OrderForwarder: ~Copyable {
                 order.terms.wantsCopies
                 ? sent.isLegacy
                     || order.isForUser
-                        && !CollectionCopies(replica).mergePatches(among: copies, of: order, at: now.wall)
+                        && !replica.mergeDifferences(among: copies, of: order, at: now.wall)
                 : replica.owns(order.slot)
             guard lacksCopies, order.decision.isUpdate, order.isForUser else {
                 return .answer(order, answer)
@@ -265,6 +265,7 @@ struct OrderForwarder: ~Copyable {
         )
         var terms = order.terms
         terms.doubt = order.history.doubt(inheriting: terms)
+        if order.isForUser { terms.takesDeltas = terms.wantsCopies }
         // A millisecond less, because the clock counts whole ones.
         let deadline = max(stamp, order.history.peerClock).wall + min(timeout, allowance) - .milliseconds(1)
         terms.deadline = min(terms.deadline, HybridTimestamp(wall: deadline, counter: 0))

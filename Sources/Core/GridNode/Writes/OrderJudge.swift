@@ -178,7 +178,8 @@ struct OrderJudge: Sendable {
     }
 
     /// The entries that a ruling made, as far as they fit into one answer; of the others the entry node drops what is older.
-    func copies(of ruling: Ruling, _ decision: Decision) -> [OrderedCopy] {
+    func copies(of ruling: Ruling, for order: borrowing Order) -> [OrderedCopy] {
+        let (decision, takesDeltas) = (order.decision, order.terms.takesDeltas)
         var room = 2 * store.configuration.maximumValueByteCount - ruling.answer.valueByteCount
         var copiedKeys = OrderedKeyMap<Bool>()
         // The first change of a key brings all that follow.
@@ -192,6 +193,14 @@ struct OrderJudge: Sendable {
                     case .store = decision.update(atStep: made.step)?.value
                 {
                     copy = OrderedCopy(step: made.step, metadata: metadata, bytes: nil)
+                    return
+                }
+                if takesDeltas, metadata.version == made.write.version, let delta = made.write.delta,
+                    delta.canBeTaken(from: metadata, storedByteCount: stored.count)
+                {
+                    copy = OrderedCopy(
+                        step: made.step, metadata: EntryMetadata(version: metadata.version, expiry: metadata.expiry),
+                        bytes: [UInt8](copying: stored.extracting(delta.range)), delta: delta)
                     return
                 }
                 guard stored.count <= room else { return }

@@ -12,6 +12,9 @@ import GridWire
 ///
 /// The newest entries are merged here, and the answers bring the clocks of the witnesses, so the decision sees and follows every change
 /// that they know of.
+///
+/// Of a large entry the witnesses tell only the version. The order then *fetches* it from one of them, in a poll that decides nothing,
+/// and begins again. Other orders for the key wait meanwhile, or each of them would be sent the entry by every witness.
 struct WitnessPoll: ~Copyable {
     typealias Key = GenerationalTable<Poll>.Key
 
@@ -23,7 +26,7 @@ struct WitnessPoll: ~Copyable {
         case takeover
         /// The primary is out of reach.
         case standIn
-        /// A member of wire 1.0 has given this answer, and does not send the new entries with it.
+        /// A member has given this answer, and the new entries did not come with it.
         case copying(CacheAnswer)
     }
 
@@ -38,6 +41,8 @@ struct WitnessPoll: ~Copyable {
         let order: Order
         let reason: Reason
         let inquiries: [Inquiry]
+        /// Whether it asks for large entries as a whole.
+        let isFetch: Bool
         let beganAt: Instant
         let stamp: HybridTimestamp
         let kinshipRevision: UInt32
@@ -47,6 +52,8 @@ struct WitnessPoll: ~Copyable {
         var entries: [StoredForm?]
         /// The inquiries about whose entry here a witness has said that it may be outdated.
         var doubtful: [Int] = []
+        /// The large entries of which only the version came.
+        var withheld: [(index: Int, version: Version, node: UInt16)] = []
         /// Whether anybody who answered would know of an entry.
         var isSettled: Bool
         var tally: TakeoverTally
@@ -59,27 +66,37 @@ struct WitnessPoll: ~Copyable {
     private let configuration: DataPlaneConfiguration
     private var polls = GenerationalTable<Poll>()
     private var timetable = Timetable<Key>()
+    private var fetches: [Key] = []
+    /// How the orders go on that wait for a fetch.
+    private var postponed = Timetable<OrderStep>()
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
         self.replica = replica
         self.configuration = configuration
     }
 
-    var count: Int { polls.count }
+    var count: Int { polls.count + postponed.count }
 
-    var nextDeadline: Instant { timetable.next }
+    var nextDeadline: Instant { min(timetable.next, postponed.next) }
 
-    /// Begins a poll; `source` is the only member to be asked for copies.
+    /// Begins a poll; `source` is the only member to be asked.
     mutating func begin(
-        _ order: Order, because reason: Reason, source: NodeID? = nil, over rpc: inout PeerRPC, at now: Moment
+        _ order: Order, because reason: Reason, source: NodeID? = nil, isFetch: Bool = false,
+        over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
+        if !fetches.isEmpty, now.instant < order.endsAt, isFetching(anyOf: order.decision.keys) {
+            var step = OrderStep.route(order)
+            if case .copying(let answer) = reason, let source { step = .fetchCopies(order, answer, from: source) }
+            postponed.add(step, at: now.instant + Self.pause * 4)
+            return nil
+        }
         let ownership = replica.ownership
         let stamp = replica.clock.stamp(at: now.wall)
-        let inquiries = inquiries(for: order, reason)
+        let inquiries = inquiries(for: order, reason, isBrief: !isFetch)
         var nodes =
             source.map { [ownership.table.index(of: $0)].compactMap { $0 } }
             ?? witnesses(of: order, reason, ownership)
-        if reason == .standIn, let primary = ownership.ordering.primary(of: order.slot) {
+        if reason == .standIn, !isFetch, let primary = ownership.ordering.primary(of: order.slot) {
             // It is not waited for once more, but hears of this when it is back.
             nodes.removeAll { $0 == primary }
             if rpc.member(primary, of: ownership, supports: .ordering) {
@@ -90,11 +107,12 @@ struct WitnessPoll: ~Copyable {
         }
         let key = polls.insert(
             Poll(
-                order: order, reason: reason, inquiries: inquiries, beganAt: now.instant, stamp: stamp,
+                order: order, reason: reason, inquiries: inquiries, isFetch: isFetch, beganAt: now.instant, stamp: stamp,
                 kinshipRevision: replica.kinship.revision,
                 round: PeerRound(asking: nodes, in: ownership), findings: Findings(ownership: ownership),
                 entries: inquiries.map { _ in nil }, isSettled: order.slots.allSatisfy(replica.isSettled),
                 tally: TakeoverTally(ownership, witnessCount: nodes.count)))
+        if isFetch { fetches.append(key) }
         return advance(key, over: &rpc, at: now)
     }
 
@@ -122,27 +140,39 @@ struct WitnessPoll: ~Copyable {
             let isDoubted =
                 poll.inquiries[index].known == nil
                 && poll.round.ownership.outboxes[Int(node)]?.isDoubted(slot) == true
-            if let entry = testimony.entry, testimony.marks.isEmpty || kinship.trusts(testimony.marks),
-                !isDoubted || entry.metadata.version.timestamp.packed > store.evictedStamp(in: slot),
+            func isBelieved(_ version: Version) -> Bool {
+                (testimony.marks.isEmpty || kinship.trusts(testimony.marks))
+                    && (!isDoubted || version.timestamp.packed > store.evictedStamp(in: slot))
+            }
+            if let version = testimony.withheld, isBelieved(version) { poll.withheld.append((index, version, node)) }
+            if let entry = testimony.entry, isBelieved(entry.metadata.version),
                 poll.entries[index].map({ $0.metadata.version < entry.metadata.version }) ?? true
             {
                 poll.entries[index] = entry
             }
             return poll.round.isOver
         }
-        return isOver == true ? conclude(key, at: now, into: &rpc.effects) : nil
+        return isOver == true ? conclude(key, over: &rpc, at: now) : nil
     }
 
     /// Does one thing that is due; returns `false` when there is none.
     mutating func takeDue(into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
-        guard let key = timetable.takeDue(at: now.instant) else { return false }
+        guard let key = timetable.takeDue(at: now.instant) else {
+            step = postponed.takeDue(at: now.instant)
+            return step != nil
+        }
         step = advance(key, over: &rpc, at: now)
         return true
     }
 
     // MARK: Asking
 
-    private func inquiries(for order: Order, _ reason: Reason) -> [Inquiry] {
+    private mutating func isFetching(anyOf keys: [[UInt8]]) -> Bool {
+        fetches.removeAll { [polls] in !polls.contains($0) }
+        return fetches.contains { polls.read($0) { $0.inquiries.contains { keys.contains($0.key) } } == true }
+    }
+
+    private func inquiries(for order: Order, _ reason: Reason, isBrief: Bool) -> [Inquiry] {
         let sorted = (reason == .eviction ? order.decision.consultedKeys : order.decision.keys).sorted {
             $0.lexicographicallyPrecedes($1)
         }
@@ -152,7 +182,8 @@ struct WitnessPoll: ~Copyable {
             return Inquiry(
                 key: key, wantsEntry: wantsEntries,
                 known: replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version,
-                wantsWatermark: reason == .takeover, isOfCommit: order.decision.locking?.act == .commit)
+                wantsWatermark: reason == .takeover, isOfCommit: order.decision.locking?.act == .commit,
+                isBrief: isBrief && wantsEntries)
         }
     }
 
@@ -192,7 +223,7 @@ struct WitnessPoll: ~Copyable {
                 inquiries, of: node, in: ownership, for: key, tracedBy: trace, over: &rpc, at: now)
         }
         polls[key] = poll
-        guard !poll.round.isOver else { return conclude(key, at: now, into: &rpc.effects) }
+        guard !poll.round.isOver else { return conclude(key, over: &rpc, at: now) }
         let delay = poll.round.hasUnasked ? Self.pause : configuration.probeDelay / 2
         timetable.add(key, at: min(now.instant + delay, poll.order.endsAt))
         return nil
@@ -221,23 +252,27 @@ struct WitnessPoll: ~Copyable {
 
     // MARK: Concluding
 
-    private mutating func conclude(_ key: Key, at now: Moment, into effects: inout DataPlaneEffects)
+    private mutating func conclude(_ key: Key, over rpc: inout PeerRPC, at now: Moment)
         -> OrderStep?
     {
         guard let poll = polls.remove(key) else { return nil }
         timetable.skip { [polls] in !polls.contains($0) }
         let (order, ownership) = (poll.order, poll.round.ownership)
-        if poll.reason == .takeover || poll.reason == .standIn, !order.terms.insists,
+        if poll.reason == .takeover || poll.reason == .standIn, !poll.isFetch, !order.terms.insists,
             let dispute = poll.tally.dispute
         {
-            effects.dissenter = ownership.addresses[Int(dispute.node)]
+            rpc.effects.dissenter = ownership.addresses[Int(dispute.node)]
             guard dispute.isConfirmed, ownership === replica.ownership else {
                 return .retry(order, after: .notPrimary)
             }
             return .route(order, rival: dispute.node)
         }
         let isCurrent = mergeEntries(of: poll, at: now.wall)
+        if let source = holderOfWithheld(in: poll) {
+            return begin(order, because: poll.reason, source: source, isFetch: true, over: &rpc, at: now)
+        }
         if case .copying(let answer) = poll.reason { return .answer(order, .decided(answer)) }
+        guard !poll.isFetch else { return .retry(order, after: .again) }
         // After a stall the others have closed their connections, and they alone know what has happened meanwhile.
         let isHasty =
             !poll.round.missed.isEmpty && !order.decision.isBlind && replica.stalls.isRecovering(at: now.wall)
@@ -258,6 +293,16 @@ struct WitnessPoll: ~Copyable {
             poll.tally.confirm(order.slots, at: replica)
         }
         return .decide(order, after: poll.findings)
+    }
+
+    /// The witness with the newest of the large entries that this node still lacks.
+    private func holderOfWithheld(in poll: Poll) -> NodeID? {
+        let lacking = poll.withheld.filter { index, version, _ in
+            let key = poll.inquiries[index].key
+            let held = replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version
+            return held.map { $0 < version } ?? true
+        }
+        return lacking.max { $0.version < $1.version }.map { poll.round.ownership.table.members[Int($0.node)].id }
     }
 
     /// Returns `false` when an entry has left the store during the poll, which may have been newer than what the witnesses told.

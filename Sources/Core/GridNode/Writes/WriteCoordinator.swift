@@ -187,8 +187,9 @@ struct WriteCoordinator: ~Copyable {
         case (.confirmation(let key, let node, let index), DataKind.replicated):
             let receipt = ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries
             let isOwner = try reader.readOwnerMark() || replica.isLeaving
+            let (_, missing) = (try reader.readPause(), try reader.readMissingBases())
             step = confirmer.receive(
-                receipt, isOwner: isOwner, from: node, about: index, for: key, over: &rpc, at: now)
+                receipt, isOwner: isOwner, missing: missing.first, from: node, about: index, for: key, over: &rpc, at: now)
         case (.order, _), (.inquiry, _), (.confirmation, _):
             return false
         }
@@ -300,11 +301,10 @@ struct WriteCoordinator: ~Copyable {
         for made in ruling.writes {
             for holder in findings?.holders ?? [] where holder.key == made.key {
                 guard let outbox = findings?.ownership.outboxes[Int(holder.node)] else { continue }
-                let delta = made.write.delta?.isOfCollection == true ? made.write.delta : nil
                 rpc.effects.wake(
                     outbox,
                     after: outbox.enqueue(
-                        made.key, in: made.write.slot, version: made.write.version, delta: delta))
+                        made.key, in: made.write.slot, version: made.write.version, delta: made.write.delta))
             }
             if made.write.needsConfirmation(for: order.concern) {
                 unconfirmed.append(made)
@@ -314,7 +314,7 @@ struct WriteCoordinator: ~Copyable {
             }
         }
         let copies =
-            order.terms.wantsCopies && !order.isForUser ? judge.copies(of: ruling, order.decision) : []
+            order.terms.wantsCopies && !order.isForUser ? judge.copies(of: ruling, for: order) : []
         let answer = OrderAnswer.decided(ruling.answer, copies: copies)
         guard !unconfirmed.isEmpty else { return .pace(order, answer) }
         return confirmer.begin(order, unconfirmed, answer: answer, over: &rpc, at: now)

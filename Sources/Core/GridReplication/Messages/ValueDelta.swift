@@ -71,11 +71,16 @@ extension ValueDelta? {
 extension WireWriter {
     /// - Precondition: the delta can be taken from the entry.
     package mutating func write(_ delta: ValueDelta, of metadata: EntryMetadata, stored: Span<UInt8>) {
-        write(delta.base)
-        writeCount(delta.range.lowerBound)
+        write(headOf: delta)
         writeStoredForm(
             metadata: EntryMetadata(version: metadata.version, expiry: metadata.expiry),
             stored: stored.extracting(delta.range))
+    }
+
+    /// What lies in front of the stored form.
+    package mutating func write(headOf delta: ValueDelta) {
+        write(delta.base)
+        writeCount(delta.range.lowerBound)
     }
 }
 

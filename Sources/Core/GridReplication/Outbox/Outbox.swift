@@ -298,8 +298,10 @@ package final class Outbox: Sendable {
     }
 
     /// A batch may not have arrived: its entries wait again.
-    package func retry(_ batch: UInt64) {
-        state.withLock { $0.retry(batch) }
+    ///
+    /// If the owner has named the keys whose bases are `missing`, it has merged the others.
+    package func retry(_ batch: UInt64, only missing: [MissingBase] = []) {
+        state.withLock { $0.retry(batch, only: missing) }
     }
 
     /// How many keys, and how many whole slots, the owner needs and has not confirmed.
@@ -347,6 +349,9 @@ package final class Outbox: Sendable {
     package func pressure(confirmingSince bound: WallTime) -> Int {
         state.withLock { $0.confirmedAt < bound ? 0 : max(0, min(100, $0.filledPercentage) * 2 - 100) }
     }
+
+    /// Whether slots wait to be handed over, or entries of slots to be sent.
+    package var isHandingOver: Bool { state.withLock { $0.isHandingOver } }
 
     /// Whether nothing waits but what the owner lacks of slots.
     package var holdsOnlySlots: Bool {

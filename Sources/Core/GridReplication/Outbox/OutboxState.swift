@@ -59,6 +59,18 @@ struct OutboxState: Sendable {
         /// The stamp of its oldest change.
         var oldestChange: HybridTimestamp?
 
+        /// Whether it may give the owner the version that `delta` begins with.
+        func bringsBase(of delta: ValueDelta?, forKey key: [UInt8], in slot: KeySlot) -> Bool {
+            guard let delta else { return false }
+            return items.contains { item in
+                switch item {
+                case .held(let sent, _, _, let other, _): sent == key && other.map { $0.base < delta.base } ?? true
+                case .slot(let delivery, _): delivery.slot == slot
+                case .carried, .complete, .gaps: false
+                }
+            }
+        }
+
         var hasSlots: Bool {
             items.contains { item in
                 switch item {
@@ -127,6 +139,8 @@ struct OutboxState: Sendable {
             keys.count * 100 / max(1, limits.keyCount), keyByteCount * 100 / max(1, limits.keyByteCount),
             carriedByteCount * 100 / max(1, limits.carriedByteCount))
     }
+
+    var isHandingOver: Bool { !slots[.handOver].isEmpty || slotCountToSend > 0 }
 
     var holdsOnlySlots: Bool { keys.isEmpty && (scan != nil || deliveries.count > 0) }
 
@@ -482,11 +496,24 @@ struct OutboxState: Sendable {
         if let oldest = flight.oldestChange { lag.add(wall.elapsed(since: oldest.wall)) }
     }
 
-    mutating func retry(_ batch: UInt64) {
+    mutating func retry(_ batch: UInt64, only missing: [MissingBase]) {
         guard let index = flights.firstIndex(where: { $0.batch == batch }) else { return }
         let items = flights.remove(at: index).items
         if PlantedDefect.lostHint.isPlanted { return }
-        for item in items { putBack(item) }
+        var bases = OrderedKeyMap<MissingBase>()
+        for base in missing { _ = bases.insert(base, forKey: base.key) }
+        for item in items {
+            guard !missing.isEmpty, case .held(let key, let slot, let version, let delta, let isRepetition) = item
+            else {
+                putBack(item)
+                continue
+            }
+            guard let base = bases[key] else { continue }
+            let isCatchingUp = flights[index...].contains { $0.bringsBase(of: delta, forKey: key, in: slot) }
+            let next = isCatchingUp ? delta : base.catchUp(after: delta)
+            _ = enqueue(
+                key, Waiting(slot: slot, isHeld: true, version: version, delta: next, isRepetition: isRepetition))
+        }
         renumberedBelow = mark
         // Whoever says that the batch has to be sent again does it.
         isFlusherAwake = true

@@ -71,6 +71,11 @@ package enum CollectionExtent: Hashable, Sendable {
     case outline
     /// A patch for whoever holds this version, if there is one; otherwise all.
     case changes(since: Version)
+    /// The same, but no elements in place of more than ``briefByteCount`` bytes.
+    case brief(since: Version?)
+
+    /// More than this is costly to send: an entry of that size travels only to a member that has no other way to get it.
+    package static var briefByteCount: Int { 64 << 10 }
 
     /// Whether these bytes of a collection are a patch.
     package static func isPatch(_ stored: Span<UInt8>) -> Bool {
@@ -158,7 +163,15 @@ extension Entry {
         guard unsafe stored[0] == CollectionForm.paged.rawValue else { return body(unsafe stored.span) }
         guard extent != .outline, let collection = collectionBody() else { return body(Span()) }
         var patch: [UInt8]?
-        if case .changes(let base) = extent { patch = collection.patch(from: base, to: version) }
+        switch extent {
+        case .changes(let base), .brief(let base?): patch = collection.patch(from: base, to: version)
+        case .whole, .outline, .brief(nil): break
+        }
+        if case .brief = extent,
+            patch?.count ?? collection.header.elements.byteCount > CollectionExtent.briefByteCount
+        {
+            return body(Span())
+        }
         let bytes = patch ?? collection.flatForm
         return body(bytes.span)
     }

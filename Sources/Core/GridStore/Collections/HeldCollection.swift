@@ -60,7 +60,7 @@ struct HeldCollection {
         }
         concludeWrite(to: &editor.body, in: shard)
         if let held, let effects = editor.effects {
-            note(effects, from: held, to: version, in: &editor.body)
+            ByteView.lend(effects.span) { note($0, from: held, to: version, in: &editor.body) }
         }
         try store(&editor.body, version, change.expiry, in: &shard)
         return CollectionReport(result: result, version: version)
@@ -70,17 +70,15 @@ struct HeldCollection {
     func changeExpiry(to expiry: WallTime?, version: Version, in shard: inout Shard) throws(StoreError) {
         guard let entry = location?.entry, var body = entry.collectionBody() else { return }
         body.header.inheritedExpiry = InheritedExpiry()
-        note([], from: entry.version, to: version, in: &body)
+        note(.empty, from: entry.version, to: version, in: &body)
         try store(&body, version, expiry, in: &shard)
     }
 
     private func note(
-        _ effects: [UInt8], from base: Version, to version: Version, in body: inout CollectionBody
+        _ effects: ByteView, from base: Version, to version: Version, in body: inout CollectionBody
     ) {
         guard body.header.journal.capacity > 0 else { return }
-        ByteView.lend(effects.span) {
-            body.header.journal.append($0, from: base, to: version, in: body.memory)
-        }
+        body.header.journal.append(effects, from: base, to: version, in: body.memory)
     }
 
     /// What an operation works on: the live collection, what is remembered of an emptied one, or a new one.
@@ -120,7 +118,13 @@ struct HeldCollection {
         guard let kind = metadata.collectionKind, !bytes.isEmpty else { return .superseded }
         let held = location?.entry.metadata
         if held?.version == metadata.version { return .alreadyHeld }
-        if CollectionForm(of: bytes) == .patch { return try apply(bytes.dropping(1), metadata, in: &shard) }
+        let isPatch = CollectionForm(of: bytes) == .patch
+        if let held, held.version > metadata.version, let descends = descends(from: metadata.version) {
+            if descends { return .superseded }
+            // The copies have diverged, and only the whole of the other one can be merged.
+            if isPatch, kind.mergesElements { return .lacksBase }
+        }
+        if isPatch { return try apply(bytes.dropping(1), metadata, in: &shard) }
         guard var body = CollectionBody(kind, flat: bytes), body.count > 0 || kind.mergesElements else {
             throw .corruptCompression(claimedByteCount: bytes.count)
         }
@@ -143,6 +147,12 @@ struct HeldCollection {
         body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenStamp(at: now))
         try store(&body, join.version, join.expiry, in: &shard)
         return join.version == metadata.version ? .applied : .joined
+    }
+
+    /// Whether the collection was made from an earlier version; `nil` when its journal does not tell.
+    private func descends(from earlier: Version) -> Bool? {
+        guard let entry = location?.entry, let body = entry.collectionBody() else { return nil }
+        return body.header.journal.leads(from: earlier, to: entry.version, in: body.memory)
     }
 
     /// Merges a state that is older than the one that is held, with its elements if it has any.
@@ -183,6 +193,7 @@ struct HeldCollection {
         while let change = ChangeJournal.Change(in: changes, at: offset), change.base == version {
             editor.stamp = change.version.timestamp.packed
             guard editor.apply(change.effects) else { break }
+            note(change.effects, from: version, to: change.version, in: &editor.body)
             (version, offset) = (change.version, offset + change.byteCount)
         }
         // Whoever hears of the error drops the entry, which has changed in part.

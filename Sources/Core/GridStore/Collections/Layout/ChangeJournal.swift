@@ -99,6 +99,17 @@ struct ChangeJournal: BitwiseCopyable {
         return memory.view(at: offset + start, count: used - start)
     }
 
+    /// Whether `version`, the latest, was made from `earlier`; `nil` when the journal does not reach back so far.
+    func leads(from earlier: Version, to version: Version, in memory: borrowing ImageMemory) -> Bool? {
+        guard change(endingAt: used, in: memory)?.version == version else { return nil }
+        var start = used
+        while let change = change(endingAt: start, in: memory) {
+            if change.base <= earlier { return change.base == earlier }
+            start -= change.byteCount
+        }
+        return nil
+    }
+
     /// The same journal in other memory, if it fits into `capacity`; otherwise an empty one.
     func packed(from source: borrowing ImageMemory, into target: inout ImageMemory, capacity: Int)
         -> ChangeJournal

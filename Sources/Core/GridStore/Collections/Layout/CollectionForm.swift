@@ -80,8 +80,9 @@ extension CollectionBody {
 
     /// The changes since `base` as a patch; `nil` when the journal does not have them all.
     func patch(from base: Version, to version: Version) -> [UInt8]? {
-        guard let changes = header.journal.changes(from: base, to: version, in: memory) else { return nil }
         var bytes = [CollectionForm.patch.rawValue]
+        guard base != version else { return bytes }
+        guard let changes = header.journal.changes(from: base, to: version, in: memory) else { return nil }
         bytes.append(changes)
         return bytes
     }

@@ -1,0 +1,48 @@
+private import GridCollections
+import GridStore
+package import GridVersioning
+package import GridWire
+
+/// A key of a batch whose patch or delta did not apply at the receiver.
+package struct MissingBase: Hashable, Sendable {
+    package let key: [UInt8]
+    /// The version that the receiver holds.
+    package let held: Version?
+
+    package init(key: [UInt8], held: Version?) {
+        self.key = key
+        self.held = held
+    }
+
+    /// What to send in place of `refused`: the changes since the receiver's version if that is merely behind, or `nil` for the whole entry.
+    package func catchUp(after refused: ValueDelta?) -> ValueDelta? {
+        guard let refused, refused.isOfCollection, let held, held < refused.base else { return nil }
+        return .ofCollection(since: held)
+    }
+}
+
+extension WireWriter {
+    /// Ends the answer to a batch, behind the pause.
+    package mutating func write(_ missing: [MissingBase]) {
+        writeCount(missing.count)
+        for base in missing {
+            writeCountedBytes(base.key.span)
+            write(UInt8(base.held == nil ? 0 : 1))
+            if let held = base.held { write(held) }
+        }
+    }
+}
+
+extension WireReader {
+    /// None when the receiver of the batch does not name them.
+    @_lifetime(self: copy self)
+    package mutating func readMissingBases() throws(WireError) -> [MissingBase] {
+        guard remainingByteCount > 0 else { return [] }
+        var missing: [MissingBase] = []
+        for _ in 0..<(try readCount(of: "missing bases", maximum: Self.maximumBatchCount)) {
+            let key = try readKey()
+            missing.append(MissingBase(key: key, held: try readUInt8() == 1 ? try readVersion() : nil))
+        }
+        return missing
+    }
+}
