@@ -36,6 +36,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private var invalidations: InvalidationCoordinator
     private var fenceExchange: FenceExchange
     private var changes: ChangeQueries
+    private var removals: RemovalHorizon
     private var traces = RequestTraces()
     private var ownership = Ownership.none
     /// Names the next operation or survey of a user.
@@ -55,6 +56,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         invalidations = InvalidationCoordinator(replica: replica, configuration: configuration)
         fenceExchange = FenceExchange(replica: replica, configuration: configuration)
         changes = ChangeQueries(replica: replica, configuration: configuration)
+        removals = RemovalHorizon(replica: replica, configuration: configuration)
         sender = ReplicationSender(replica: replica, configuration: configuration)
         receiver = ReplicationReceiver(replica: replica, configuration: configuration)
         queries = ClusterQueries(replica: replica, configuration: configuration)
@@ -79,6 +81,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             next = min(next, min(writes.nextDeadline, min(fences.nextDeadline, queries.nextDeadline)))
             next = min(
                 min(next, changes.nextDeadline), min(invalidations.nextDeadline, fenceExchange.nextDeadline))
+            next = min(next, removals.nextDeadline)
             return next == .distantFuture ? nil : next
         }
     }
@@ -134,6 +137,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         invalidations.reachedDeadline(over: &rpc, at: now)
         fenceExchange.reachedDeadline(over: &rpc, at: now)
         changes.reachedDeadline(over: &rpc, at: now)
+        removals.reachedDeadline(over: &rpc, at: now)
+        removals.claim(at: now)
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
         rpc.flush()
     }
@@ -152,6 +157,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
         sender.wake(outbox, over: &rpc, at: now)
+        removals.claim(at: now)
     }
 
     /// Another ownership was published.
@@ -456,6 +462,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         default: rpc.decline(kind: kind, header, on: link, at: now)
         }
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
+        removals.claim(at: now)
         resumeDegradedReads(at: now)
     }
 
@@ -486,6 +493,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
             boundedReads.receive(try reader.readBoundedAnswer(), from: node, for: read, over: &rpc, at: now)
         case .watermark where kind == DataKind.watermarkAnswer:
             boundedReads.receive(try reader.readWatermark(), to: key, over: &rpc, at: now)
+        case .removalHorizon where kind == DataKind.watermarkAnswer:
+            removals.receive(try reader.readWatermark(), to: key)
         case .flush(let flush, let node) where kind == DataKind.flushAnswer:
             fences.receive(try reader.readFlushAnswer(), from: node, for: flush, over: &rpc, at: now)
         case .invalidation(let invalidation, let node) where kind == DataKind.invalidationAnswer:
@@ -512,7 +521,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .comparison(let outbox) where kind == DataKind.discardAnswer:
             sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .bundle, .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch, .indirectBatch,
-            .comparison, .invalidation, .fences, .changes:
+            .comparison, .invalidation, .fences, .changes, .removalHorizon:
             return
         }
         isTaken = true
@@ -529,6 +538,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .boundedRead(let read, let node):
             boundedReads.receive(nil, from: node, for: read, over: &rpc, at: now)
         case .watermark: boundedReads.receive(nil, to: key, over: &rpc, at: now)
+        case .removalHorizon: removals.receive(nil, to: key)
         case .write(let question):
             writes.fail(question, wasSent: wasSent, over: &rpc, at: now)
         case .flush(let flush, let node):
@@ -573,6 +583,8 @@ extension PeerRequest {
         case boundedRead(BoundedReadCoordinator.Key, node: UInt16)
         /// The question of a bounded read to another member.
         case watermark
+        /// The same question of the ``RemovalHorizon``.
+        case removalHorizon
         case write(WriteCoordinator.Question)
         case flush(FlushCoordinator.Key, node: UInt16)
         case invalidation(InvalidationCoordinator.Key, node: UInt16)

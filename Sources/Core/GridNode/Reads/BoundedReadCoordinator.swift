@@ -113,11 +113,12 @@ struct BoundedReadCoordinator: ~Copyable {
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         let placedAt = HybridTimestamp(packed: try reader.readUInt64())
+        let wantsComparison = try reader.remainingByteCount == 0 || reader.readUInt8() != 0
         var watermark = Watermark.none
         if let outbox = rpc.outbox(behind: message.link, in: replica.ownership) {
             watermark = Watermarks(replica: replica).watermark(for: outbox, at: now.wall)
             let since = max(placedAt, watermark.placedAt)
-            if watermark.placement != 0 {
+            if watermark.placement != 0, wantsComparison {
                 rpc.effects.wake(
                     outbox,
                     after: Watermarks(replica: replica).compare(with: outbox, since: since, at: now.wall))

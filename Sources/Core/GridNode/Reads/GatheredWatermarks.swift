@@ -9,10 +9,13 @@ import GridVersioning
 /// only some of the owners, or one that is none.
 struct GatheredWatermarks: Sendable {
     let ownership: Ownership
+    /// Whether the comparison is required.
+    let needsComparison: Bool
     private var watermarks: [Watermark]
 
-    init(_ ownership: Ownership) {
+    init(_ ownership: Ownership, needsComparison: Bool = true) {
         self.ownership = ownership
+        self.needsComparison = needsComparison
         watermarks = [Watermark](repeating: .none, count: ownership.table.members.count)
     }
 
@@ -30,7 +33,7 @@ struct GatheredWatermarks: Sendable {
             let watermark = watermarks[Int(member)]
             return watermark.placement != ownership.table.fingerprint
                 || watermark.delivered < max(stamp, placedAt)
-                || watermark.compared < placedAt
+                || needsComparison && watermark.compared < placedAt
         }
     }
 

@@ -1,7 +1,7 @@
 private import GridCollections
 import GridIdentity
 package import GridReplication
-private import Synchronization
+import Synchronization
 
 /// Whether every member knows collections and locks, and what has to be sent of collections that were joined here; all threads share it.
 package final class CollectionGate: Sendable {
@@ -10,6 +10,8 @@ package final class CollectionGate: Sendable {
     private let woken = Locked<[Outbox]>([])
     private let hasWoken = Atomic(false)
     private let hasSeenUse = Atomic(false)
+    /// Whether a data plane looks after the ``RemovalHorizon``.
+    let isHorizonClaimed = Atomic(false)
 
     package var isOpen: Bool { !isClosed.load(ordering: .relaxed) }
 

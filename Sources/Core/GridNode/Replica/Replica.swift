@@ -121,6 +121,7 @@ package final class Replica: Sendable {
         locks.expire(at: now.instant)
         primacy.covered.expire(at: now.instant)
         store.awaitOffers(!slots.isAlone && now.instant.nanoseconds < offersEnd.load(ordering: .relaxed))
+        noteWhetherSoleCopy(under: ownership)
         let result = store.sweep(budget: budget, at: wall)
         if result.didCompleteRound {
             hotCache.removeOldCopies(at: now.wall)
@@ -174,11 +175,23 @@ package final class Replica: Sendable {
         primacy.replace(old, by: ownership)
         watchedAbsences.keep(where: ownership.isPrimary)
         CollectionEntries(of: store).note(hasPeers: ownership.table.members.count > 1)
+        noteWhetherSoleCopy(under: ownership)
         slots.publish(ownership)
         completeness.keep(ownership.localSlots)
         changeWatch.note(.everything)
         changeLog.ownershipChanged(to: ownership)
         waits.wakeAll(because: .placement)
+    }
+
+    private func noteWhetherSoleCopy(under ownership: Ownership) {
+        CollectionEntries(of: store).note(
+            isSoleCopy: ownership.table.members.count == 1 && completeness.absentees.isEmpty)
+    }
+
+    /// Whether entries may be on their way to new owners, or members may differ in whom they take for a primary.
+    package func isRebalancing(at now: Instant) -> Bool {
+        now.nanoseconds < offersEnd.load(ordering: .relaxed) || isLeaving
+            || ownership.outboxes.contains { $0?.isHandingOver == true }
     }
 
     /// Whether there are `members`, and the slots were placed without them because all have left gracefully.

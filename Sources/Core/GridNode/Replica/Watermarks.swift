@@ -51,7 +51,7 @@ struct Watermarks {
     }
 
     /// Up to which stamp everything that this node accepted has reached all owners.
-    private func deliveredStamp(of ownership: Ownership, at now: HybridTimestamp) -> HybridTimestamp {
+    func deliveredStamp(of ownership: Ownership, at now: HybridTimestamp) -> HybridTimestamp {
         ownership.outboxes.reduce(now) { least, outbox in
             outbox.map { min(least, $0.watermark(at: now, replica.directWrites).delivered) } ?? least
         }

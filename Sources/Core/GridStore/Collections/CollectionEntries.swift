@@ -15,6 +15,18 @@ package struct CollectionEntries {
     /// Whether removing a member that is not there leaves a record.
     package var mayDiverge: Bool { store.shared.collections.mayDiverge }
 
+    /// Whether a collection has been left with many removal records since ``takeNewRemovals()``.
+    package var hasNewRemovals: Bool { store.shared.horizon.wantsRemovalStamp }
+
+    /// The same, and it is asked anew from now on.
+    package func takeNewRemovals() -> Bool { store.shared.horizon.takeNewRemovals() }
+
+    /// Lets collections forget their removals up to `stamp`: every other copy has them, and has no addition that is missing here.
+    package func forgetRemovals(upTo stamp: HybridTimestamp) { store.shared.horizon.advanceRemovals(to: stamp) }
+
+    /// While there is no other copy, no removal has to be remembered.
+    package func note(isSoleCopy: Bool) { store.shared.horizon.note(isSoleCopy: isSoleCopy) }
+
     /// Carries out an operation that begins with `head`, on the terms that `decide` names for what the key holds.
     ///
     /// `decide` is called within the lock of the shard. With `countsAsRead` the operation is a hit or a miss.

@@ -95,13 +95,36 @@ struct HeldCollection {
     private func concludeWrite(to body: inout CollectionBody, in shard: borrowing Shard) {
         body.header.inheritedExpiry = InheritedExpiry()
         guard body.header.removalCount > 0 else { return }
-        body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenStamp(at: now))
+        prune(&body, in: shard)
         guard body.header.removalCount > 0, body.count > 0, location?.entry.isTombstone == true else {
             return
         }
         if !mayDiverge || body.header.removalCount > CollectionBody.maximumRefilledRemovalCount {
             body.forgetRemovals(upTo: .max)
         }
+    }
+
+    /// Forgets the removals that no other copy needs if there are many, and all of them rather than exceed the limit.
+    private func prune(_ body: inout CollectionBody, in shard: borrowing Shard) {
+        body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenRemovalStamp(at: now))
+        if body.header.removalCount > 0, body.byteCount > limit(in: shard) { body.forgetRemovals(upTo: .max) }
+    }
+
+    /// Forgets the removals up to `stamp` and gives their memory back; what the collection shows, and its version, stay.
+    func forgetRemovals(upTo stamp: UInt64, in shard: inout Shard) throws(StoreError) {
+        guard let entry = location?.entry, var body = entry.collectionBody() else { return }
+        let (metadata, count) = (entry.metadata, body.header.removalCount)
+        body.forgetRemovals(upTo: stamp)
+        guard body.header.removalCount < count else { return noteRemovals(at: location, in: &shard) }
+        try storeAnew(&body, metadata.version, metadata.expiry, in: &shard)
+    }
+
+    /// Has the sweep come back for the removals of an entry.
+    @inline(never)
+    private func noteRemovals(at location: HashIndex.Location?, in shard: inout Shard) {
+        guard let location else { return }
+        shard.table.noteRemovals(at: location)
+        shard.table.shared.horizon.noteRemovals()
     }
 
     /// Nothing that the key held before comes back into a new collection.
@@ -144,7 +167,7 @@ struct HeldCollection {
         } else {
             join.mergeStamp(into: &body)
         }
-        body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenStamp(at: now))
+        prune(&body, in: shard)
         try store(&body, join.version, join.expiry, in: &shard)
         return join.version == metadata.version ? .applied : .joined
     }
@@ -171,6 +194,7 @@ struct HeldCollection {
         }
         // Dropping a mere removal has changed the pages, too.
         if join.hasChanged || isInPlace {
+            prune(&body, in: shard)
             try store(&body, join.version, join.expiry, in: &shard)
         }
         return join.version == version ? .superseded : .joined
@@ -226,7 +250,9 @@ struct HeldCollection {
         if let location, location.entry.isTombstone == (body.count == 0),
             body.saveInPlace(hasJournal: hasJournal)
         {
-            return shard.table.restamp(location, version: version, expiry: body.count > 0 ? expiry : nil)
+            shard.table.restamp(location, version: version, expiry: body.count > 0 ? expiry : nil)
+            if body.hasManyRemovals { noteRemovals(at: location, in: &shard) }
+            return
         }
         try storeAnew(&body, version, expiry, in: &shard)
     }
@@ -250,7 +276,10 @@ struct HeldCollection {
                 }
             }
         }
-        guard let failure else { return }
+        guard let failure else {
+            guard body.hasManyRemovals else { return }
+            return noteRemovals(at: key.withSpan { shard.location(ofCollection: $0, fingerprint) }, in: &shard)
+        }
         key.withSpan { shard.evict($0, fingerprint, olderThan: version.following(version)) }
         throw failure
     }

@@ -10,6 +10,10 @@ final class DeletionHorizon: Sendable {
     private let packedAgingLimit = Atomic<UInt64>(.max)
     private let isSuspended = Atomic(false)
     private let isAwaitingOffers = Atomic(false)
+    private let packedRemovalStamp = Atomic<UInt64>(0)
+    private let isSoleCopy = Atomic(false)
+    private let hasRemovals = Atomic(false)
+    private let hasNewRemovals = Atomic(false)
     private let gracePeriodInMilliseconds: UInt64
 
     init(gracePeriod: Duration) { gracePeriodInMilliseconds = gracePeriod.wholeMilliseconds }
@@ -49,6 +53,37 @@ final class DeletionHorizon: Sendable {
         let wall = now.milliseconds - milliseconds
         return max(stamp, min(agingLimit, wall << 16 | 0xFFFF))
     }
+
+    // MARK: Removal records
+
+    /// The latest stamp, packed, up to which collections may forget which members were removed.
+    ///
+    /// That needs less than forgetting a deletion: a removed member never returns, so only additions elsewhere must have arrived.
+    func forgottenRemovalStamp(at now: WallTime) -> UInt64 {
+        guard !isSuspended.load(ordering: .relaxed) else { return 0 }
+        guard !isSoleCopy.load(ordering: .relaxed) else { return .max }
+        return max(packedRemovalStamp.load(ordering: .relaxed), forgottenStamp(at: now))
+    }
+
+    func advanceRemovals(to stamp: HybridTimestamp) { packedRemovalStamp.max(stamp.packed, ordering: .relaxed) }
+
+    func note(isSoleCopy isSole: Bool) { isSoleCopy.store(isSole, ordering: .relaxed) }
+
+    /// Whether a collection has ever had many removal records.
+    var hasSeenRemovals: Bool { hasRemovals.load(ordering: .relaxed) }
+
+    func noteRemovals() {
+        guard !hasNewRemovals.load(ordering: .relaxed) else { return }
+        hasRemovals.store(true, ordering: .relaxed)
+        hasNewRemovals.store(true, ordering: .releasing)
+    }
+
+    /// Whether that has happened since ``takeNewRemovals()``.
+    var wantsRemovalStamp: Bool { hasNewRemovals.load(ordering: .relaxed) }
+
+    func takeNewRemovals() -> Bool { hasNewRemovals.exchange(false, ordering: .acquiring) }
+
+    // MARK: Tombstones
 
     /// Whether a tombstone of this version cannot meet an older one any more.
     func isPastGrace(_ version: Version, at now: WallTime) -> Bool {

@@ -13,6 +13,8 @@ struct PageRecord: BitwiseCopyable {
 
     /// Until then no sweep needs to look.
     var ends = PageEnds()
+    /// The earliest stamp, packed, of a collection here that has many removal records; the greatest number for none.
+    var removals = UInt64.max
     /// The size of a place; for a large entry, of the whole page.
     var placeByteCount: UInt32 = 0
     var use = Use.none

@@ -279,6 +279,14 @@ struct EntryTable: ~Copyable {
         return place
     }
 
+    /// Takes note that a collection has many removal records, none of them later than its version.
+    mutating func noteRemovals(at location: HashIndex.Location) {
+        let number = arena.pageNumber(of: location.reference)
+        arena.pages[number].removals = min(arena.pages[number].removals, location.entry.timestamp)
+    }
+
+    mutating func forgetRemovals(inPage number: Int) { arena.pages[number].removals = .max }
+
     /// What time ends on a page; who looks at all its entries may correct that.
     subscript(endsOfPage number: Int) -> PageEnds {
         get { arena.pages[number].ends }

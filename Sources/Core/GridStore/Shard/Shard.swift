@@ -15,6 +15,7 @@ struct Shard: ~Copyable {
     private var evictor = Evictor()
     private var expiry = ExpirySweep()
     private var invalidations = InvalidationSweep()
+    private var removals = RemovalSweep()
     /// Only the counts of reads that were made within the lock.
     private var reads = StoreStatistics()
 
@@ -365,10 +366,14 @@ struct Shard: ~Copyable {
         guard invalidations.sweep(budget: budget, at: now, result: &result, &evictor, &table) else {
             return true
         }
+        var removals = removals
+        let areRemovalsSwept = removals.sweep(&self, budget: budget, at: now, result: &result)
+        self.removals = removals
+        guard areRemovalsSwept else { return true }
         let hasMore = expiry.sweep(
             budget: budget, at: now, result: &result, &evictor, &table)
         if hasMore { return true }
-        expiry = ExpirySweep()
+        (expiry, self.removals) = (ExpirySweep(), RemovalSweep())
         table.releaseMemory()
         return false
     }

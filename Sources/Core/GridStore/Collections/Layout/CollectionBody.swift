@@ -12,6 +12,8 @@ struct CollectionBody: ~Copyable {
         var base: UInt64
         var floor: UInt64
         var removalCount = 0
+        /// How many bytes the records of removals take.
+        var removalByteCount = 0
         /// At how many removals it is worth looking for some that can be forgotten.
         var forgettingCount = 8
         var end = 0
@@ -63,19 +65,24 @@ struct CollectionBody: ~Copyable {
         let bytes = memory.view(at: 0, count: memory.capacity)
         let inherited = InheritedExpiry(inFlat: bytes)
         let start = inherited.flatHeaderByteCount
-        var (count, removalCount) = (0, 0)
-        var offset = bytes.skipShortRecords(from: start) { _, _, isRemoved in
-            (count, removalCount) = (count &+ 1, removalCount &+ (isRemoved ? 1 : 0))
+        var (count, removalCount, removalByteCount) = (0, 0, 0)
+        var offset = bytes.skipShortRecords(from: start) { member, rest, isRemoved in
+            count &+= 1
+            if isRemoved {
+                (removalCount, removalByteCount) = (removalCount &+ 1, removalByteCount &+ 2 &+ member.count &+ rest.count)
+            }
             return true
         }
         while let record = ElementRecord(in: bytes, at: offset) {
             offset &+= record.byteCount
             count &+= 1
-            removalCount &+= record.isRemoved ? 1 : 0
+            if record.isRemoved {
+                (removalCount, removalByteCount) = (removalCount &+ 1, removalByteCount &+ record.byteCount)
+            }
         }
         let page = PageTable.Page(bytes: start..<bytes.count, liveCount: count &- removalCount)
         header = Header(
-            base: bytes.word(at: 1), floor: bytes.word(at: 9), removalCount: removalCount,
+            base: bytes.word(at: 1), floor: bytes.word(at: 9), removalCount: removalCount, removalByteCount: removalByteCount,
             elements: RecordRun(kind == .list ? .index : .hash, sole: page), inheritedExpiry: inherited)
         memory.end = memory.capacity
         self.kind = kind
@@ -87,8 +94,11 @@ struct CollectionBody: ~Copyable {
 
     var floor: UInt64 { header.floor }
 
-    /// What counts against the limit of a value.
+    /// What all records take.
     var byteCount: Int { header.elements.byteCount + header.ranking.byteCount }
+
+    /// Whether removals take a quarter of the records, which pays for a pass over all of them.
+    var hasManyRemovals: Bool { header.removalByteCount &* 4 > header.elements.byteCount }
 
     // MARK: Members
 
@@ -120,16 +130,24 @@ struct CollectionBody: ~Copyable {
         if let record { old = element(of: record) }
         guard let new = decide(old) else { return }
         let oldScore = header.hasRanking ? old?.value?.word(at: 0).byteSwapped : nil
-        header.removalCount += (new != nil && new?.value == nil ? 1 : 0) - (record?.isRemoved == true ? 1 : 0)
         guard record != nil || new != nil else { return }
+        let replacement = new.map {
+            NewRecord(
+                member: member, stampOffset: $0.stamp &- header.base, value: $0.value ?? .empty,
+                isRemoved: $0.value == nil)
+        }
+        if let record, record.isRemoved { countRemovals(-1, byteCount: record.byteCount) }
+        if let replacement, replacement.isRemoved { countRemovals(1, byteCount: replacement.byteCount) }
         header.elements.splice(
             at: position, replacing: (record?.byteCount ?? 0, record?.isRemoved == false ? 1 : 0),
-            with: new.map {
-                NewRecord(
-                    member: member, stampOffset: $0.stamp &- header.base, value: $0.value ?? .empty,
-                    isRemoved: $0.value == nil)
-            }, in: &memory)
+            with: replacement, in: &memory)
         if header.hasRanking { rerank(member, from: oldScore, to: new?.value) }
+    }
+
+    @inline(__always)
+    mutating func countRemovals(_ sign: Int, byteCount: Int) {
+        header.removalCount &+= sign
+        header.removalByteCount &+= sign &* byteCount
     }
 
     mutating func set(_ member: ByteView, to element: Element?) { update(member) { _ in .some(element) } }
@@ -149,7 +167,7 @@ struct CollectionBody: ~Copyable {
 
     /// Forgets the removals up to `horizon` if there are many, and all if there are too many.
     mutating func forgetRemovalsIfDue(upTo horizon: UInt64) {
-        guard header.removalCount >= header.forgettingCount, header.removalCount >= count / 4 else { return }
+        guard header.removalCount >= header.forgettingCount, hasManyRemovals else { return }
         forgetRemovals(upTo: horizon)
         if header.removalCount > max(count, Self.maximumRemovalCount) { forgetRemovals(upTo: .max) }
     }

@@ -29,12 +29,16 @@ extension CollectionBody {
         let start = CollectionForm.flatHeaderByteCount + (form == .flat ? 0 : 16)
         guard form == .flat || form == .flatWithExpiry, bytes.count >= start else { return nil }
         let records = bytes.dropping(start)
-        var (offset, liveCount, removalCount) = (0, 0, 0)
+        var (offset, liveCount, removals) = (0, 0, (count: 0, byteCount: 0))
         while offset < records.count {
             guard let record = ElementRecord(in: records, at: offset), record.isSound(in: kind) else {
                 return nil
             }
-            if record.isRemoved { removalCount &+= 1 } else { liveCount &+= 1 }
+            if record.isRemoved {
+                removals = (removals.count &+ 1, removals.byteCount &+ record.byteCount)
+            } else {
+                liveCount &+= 1
+            }
             offset &+= record.byteCount
         }
         self.init(kind, base: bytes.word(at: 1), floor: bytes.word(at: 9), reserving: 2 * records.count)
@@ -44,7 +48,7 @@ extension CollectionBody {
             (page.used, page.liveCount, offset) = (records.count, liveCount, page.offset)
             memory.write(records, at: &offset)
             header.elements = RecordRun(header.elements.order, sole: page)
-            header.removalCount = removalCount
+            (header.removalCount, header.removalByteCount) = removals
             return
         }
         offset = 0

@@ -1,0 +1,44 @@
+private import GridCollections
+import GridDeterminism
+
+/// Takes the removal records that nobody needs any more out of collections, which need not be written again for that.
+///
+/// It looks only at pages on which a write has left a collection with many of them.
+struct RemovalSweep {
+    private var pageNumber = 0
+
+    /// Goes on until the result counts `budget` entries; returns `true` at the end of the shard.
+    mutating func sweep(_ shard: inout Shard, budget: Int, at now: WallTime, result: inout SweepResult) -> Bool {
+        guard shard.table.shared.horizon.hasSeenRemovals else { return true }
+        let stamp = shard.table.shared.horizon.forgottenRemovalStamp(at: now)
+        while let number = shard.table.arena.firstPage(from: pageNumber, where: { $0.removals < stamp }) {
+            guard result.visitedCount < budget else { return false }
+            pageNumber = number + 1
+            // Storing one collection anew may move the others.
+            for (key, fingerprint) in takeKeys(ofPage: number, &shard.table, at: now, result: &result) {
+                // Without room for the smaller copy the collection counts as evicted.
+                try? shard.withCollection(key.span, fingerprint, at: now) { (held, _, shard) throws(StoreError) in
+                    try held.forgetRemovals(upTo: stamp, in: &shard)
+                }
+            }
+        }
+        return true
+    }
+
+    private func takeKeys(
+        ofPage number: Int, _ table: inout EntryTable, at now: WallTime, result: inout SweepResult
+    ) -> [([UInt8], KeyFingerprint)] {
+        var (keys, placeIndex) = ([([UInt8], KeyFingerprint)](), 0)
+        table.forgetRemovals(inPage: number)
+        while let (entry, _) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
+            result.visitedCount += 1
+            guard !entry.isExpired(at: now), let body = entry.collectionBody(), body.hasManyRemovals else {
+                continue
+            }
+            result.visitedCount += body.count + body.header.removalCount
+            // The key stays in place while it is copied.
+            keys.append(([UInt8](copying: unsafe entry.keyBytes.span), table.fingerprint(of: entry)))
+        }
+        return keys
+    }
+}
