@@ -124,6 +124,15 @@ package struct LinkTable: ~Copyable, Sendable {
         routes.link(to: address) { isEstablished($0) }
     }
 
+    /// Takes back all that waits for a connection to be made; returns `false`, having done nothing, when it stands or is gone.
+    package mutating func withdrawMessages(on link: LinkID) -> Bool {
+        links.update(link.key) { link in
+            guard !link.phase.isEstablished else { return false }
+            link.output = WireWriter()
+            return true
+        } ?? false
+    }
+
     /// Turns what was sent since the last call into writes, one per connection.
     package mutating func flush(into effects: inout [LinkEffect]) {
         guard !unflushed.isEmpty else { return }

@@ -121,6 +121,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 fail(request, key, wasSent: true, at: now)
             case .disconnect(let address):
                 if !ownership.addresses.contains(address) { disconnect(address, at: now) }
+            case .withdraw(let link):
+                if rpc.links.withdrawMessages(on: link) { failRequests(on: link, wereSent: false, at: now) }
             case nil: sender.flushNext(over: &rpc, at: now)
             }
         }

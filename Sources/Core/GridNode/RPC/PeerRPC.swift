@@ -17,6 +17,8 @@ struct PeerRPC: ~Copyable {
         case request(PeerRequest.Key)
         /// To close the connections to where a member was.
         case disconnect(NodeAddress)
+        /// To fail the requests that wait for a connection to be made; the attempt itself goes on.
+        case withdraw(LinkID)
     }
 
     var links: LinkTable

@@ -336,10 +336,13 @@ struct OrderForwarder: ~Copyable {
         let (address, route) = (
             sent.ownership.addresses[Int(sent.node)], OrderRoute(of: sent.order, in: replica.ownership)
         )
-        if rpc.isSilent(address, at: now), sent.dispatch.deadlineAt <= now.instant,
-            sent.order.decision.isPlainRead || route.choose(over: rpc, at: now) != nil,
-            var order = doubting(sent)
-        {
+        let mayGoElsewhere =
+            rpc.isSilent(address, at: now)
+            && (sent.order.decision.isPlainRead || route.choose(over: rpc, at: now) != nil)
+        if mayGoElsewhere, let link = rpc[sent.request]?.link, !rpc.links.isEstablished(link) {
+            // The attempt has not left this node, so taking it back leaves no doubt.
+            rpc.set(.withdraw(link), at: now.instant)
+        } else if mayGoElsewhere, sent.dispatch.deadlineAt <= now.instant, var order = doubting(sent) {
             order.history.expiredDeadline = sent.dispatch.deadline
             if order.history.doubt != nil, sent.order.history.doubt == nil {
                 attempts[key] = .abandoned(sent.request, answer: nil)
