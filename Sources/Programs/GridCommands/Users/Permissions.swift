@@ -40,6 +40,10 @@ struct Permissions: Hashable, Sendable {
         }
     }
 
+    func coverAllKeys(for access: KeyAccess) -> Bool {
+        keyRules.contains { $0.pattern == .everything && $0.access.contains(access) }
+    }
+
     func cover(channel: [UInt8]) -> Bool { channelPatterns.contains { $0.matches(channel.span) } }
 
     // MARK: Rules
