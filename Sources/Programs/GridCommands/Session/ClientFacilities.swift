@@ -11,6 +11,7 @@ package final class ClientFacilities: Sendable {
     package let recorder: TrafficRecorder
     package let keyEvents: KeyEvents
     package let trackers = TrackerDirectory()
+    let clock: MicrosecondClock
     let pause: ClientPause
     let supervision = Supervision()
     /// Who they may be; without it, everybody may do everything.
@@ -18,7 +19,8 @@ package final class ClientFacilities: Sendable {
     /// The node, which knows what it can change together; without it, that is what is in one slot.
     let replica: Replica?
 
-    package init(users: UserDirectory? = nil, replica: Replica? = nil) {
+    package init(users: UserDirectory? = nil, replica: Replica? = nil, clock: MicrosecondClock = MicrosecondClock()) {
+        self.clock = clock
         self.users = users
         self.replica = replica
         slowLog = SlowLog(supervision)
@@ -38,7 +40,7 @@ package final class ClientFacilities: Sendable {
 
     /// What every command may retain, on whichever thread.
     package var sharedObjects: [AnyObject] {
-        [self, scripts, slowLog, latencies, monitor, recorder, keyEvents, pause, supervision]
+        [self, scripts, slowLog, latencies, monitor, recorder, keyEvents, clock, pause, supervision]
             + CommandTable.standard.rows
     }
 }

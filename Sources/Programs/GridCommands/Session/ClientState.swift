@@ -40,6 +40,8 @@ struct ClientState: Sendable {
     var now: WallTime
     /// How much processor time scripts have taken for the command in progress, however often it began again.
     var scriptNanoseconds = 0
+    /// What `TIME` tells during a ``Rehearsal``.
+    var rehearsedMicroseconds: UInt64?
     /// Whether the commands are those of a script.
     var isScripted = false
     var transaction = Transaction()

@@ -32,6 +32,8 @@ struct Rehearsal: Sendable {
     /// Whether they were all read at one moment.
     private var isSnapshot = true
     private var findings = RehearsalFindings()
+    /// What `TIME` told an interrupted run; the next one has to take the same course.
+    private var microseconds: UInt64?
     private var conflictCount = 0
     /// Names the locks on the keys, if they are locked.
     private var holder: UInt64?
@@ -156,14 +158,17 @@ struct Rehearsal: Sendable {
         var (replies, failure, random) = (
             RESPWriter(version: client.reply.version), CommandError?.none, client.random
         )
+        let time = microseconds ?? client.facilities.clock.next(since: client.now)
         swap(&client.reply, &replies)
+        client.rehearsedMicroseconds = time
         do throws(CommandError) { try perform(&workspace, &client) } catch { failure = error }
+        client.rehearsedMicroseconds = nil
         swap(&client.reply, &replies)
         guard !workspace.isInterrupted else {
             // The next run has to leave the same to chance.
             swap(&client.random, &random)
             var next = self
-            next.entries = entries
+            (next.entries, next.microseconds) = (entries, time)
             return try next.learn(workspace.missingKeys, workspace.findings.question, &client)
         }
         if isOfOneKey, failure == nil, let update = workspace.singleChange {
@@ -310,7 +315,7 @@ struct Rehearsal: Sendable {
     private func beginAgain(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         var next = self
         (next.entries, next.isSnapshot, next.findings) = ([], true, RehearsalFindings())
-        next.conflictCount += 1
+        (next.microseconds, next.conflictCount) = (nil, conflictCount + 1)
         guard next.conflictCount < Self.maximumConflictCount else {
             throw CommandError(
                 "BUSY others changed the keys \(next.conflictCount) times meanwhile; nothing was done, try again later"

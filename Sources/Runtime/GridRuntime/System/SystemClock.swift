@@ -12,6 +12,14 @@ package struct SystemClock: Sendable {
     /// The wall clock, which somebody may set to any time.
     package var wall: WallTime { WallTime(milliseconds: cgrid_wall_milliseconds()) }
 
+    /// The same in microseconds since 1970.
+    package var wallInMicroseconds: UInt64 {
+        var time = uv_timeval64_t()
+        // The call only writes to the variable, and fails only without one.
+        _ = unsafe uv_gettimeofday(&time)
+        return UInt64(clamping: time.tv_sec * 1_000_000 + Int64(time.tv_usec))
+    }
+
     /// Whether the wall clock has reached `time`.
     ///
     /// The exact clock makes the processor finish all that it has begun. It is asked only about the next ten seconds; the coarse one is
