@@ -21,7 +21,7 @@ final class EvictionLog: Sendable {
 
     /// Begins to watch the store of `replica`.
     init(watching replica: Replica) {
-        replica.observeEntries { [weak self, weak replica] event, key in
+        replica.observeEntries { [weak self, weak replica] event, key, _ in
             guard event != .added, let self, let clock = replica?.clock.latest else { return }
             let slot = KeySlot(of: key).index
             entries.withLock { entries in

@@ -3,6 +3,21 @@ import GridReplication
 
 /// Passes messages of other members on to whoever serves the listeners of this node; from any thread.
 final class ChannelFeed: Sendable {
+    /// The identities of the latest messages: between ``generationCount`` of them and twice as many.
+    private struct Identities {
+        static let generationCount = 196_000
+
+        private var current = Set<UInt64>()
+        private var former = Set<UInt64>()
+
+        /// Returns whether it is new.
+        mutating func insert(_ identity: UInt64) -> Bool {
+            if current.count == Self.generationCount { former = exchange(&current, with: []) }
+            return !former.contains(identity) && current.insert(identity).inserted
+        }
+    }
+
+    private let identities = Locked(Identities())
     private let observers = Locked<[@Sendable (ChannelMessage) -> Void]>([])
 
     func observe(_ observer: @escaping @Sendable (ChannelMessage) -> Void) {
@@ -10,8 +25,10 @@ final class ChannelFeed: Sendable {
     }
 
     func pass(_ messages: [ChannelMessage]) {
-        for observer in observers.withLock({ $0 }) {
-            for message in messages { observer(message) }
+        let observers = observers.withLock { $0 }
+        for message in messages {
+            if let identity = message.identity, !identities.withLock({ $0.insert(identity) }) { continue }
+            for observer in observers { observer(message) }
         }
     }
 }

@@ -234,6 +234,9 @@ package final class NodeDriver: Sendable {
         channels.pass([message])
     }
 
+    /// Gives a message to the observers here alone.
+    package func deliver(_ message: ChannelMessage) { channels.pass([message]) }
+
     /// Waits until the node knows what it owns, and has seen its initial members.
     ///
     /// - Returns: `false` when the node was stopped, or the task cancelled, before that.

@@ -98,7 +98,7 @@ struct ChangeWatchTests {
     @Test("Every observer of entries hears of an expiry, which is one change")
     func entryObservers() throws {
         let told = Locked<[EntryEvent]>([])
-        for _ in 0..<2 { replica.observeEntries { event, _ in told.withLock { $0.append(event) } } }
+        for _ in 0..<2 { replica.observeEntries { event, _, _ in told.withLock { $0.append(event) } } }
         _ = try replica.accept(
             EntryUpdate(key: key, value: .store(key), expiry: .at(start + .seconds(1))), at: start)
 

@@ -104,8 +104,8 @@ package final class Replica: Sendable {
     package func observeEntries(_ observer: @escaping EntryEvent.Observer) {
         entryObservers.withLock { observers in
             observers.append(observer)
-            store.observeEntries { [observers, changeWatch] event, key in
-                for observer in observers { observer(event, key) }
+            store.observeEntries { [observers, changeWatch] event, key, version in
+                for observer in observers { observer(event, key, version) }
                 if event != .added { changeWatch.noteChange(ofKey: key) }
             }
         }

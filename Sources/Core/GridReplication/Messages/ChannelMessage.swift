@@ -5,8 +5,11 @@ package import GridWire
 package struct ChannelMessage: Hashable, Sendable {
     package var channel: [UInt8]
     package var content: [UInt8]
+    /// The same for all members that tell of one event, so that a node passes only the first of them on; `nil` for any other message.
+    package var identity: UInt64?
 
-    package init(channel: [UInt8], content: [UInt8]) {
+    package init(channel: [UInt8], content: [UInt8], identity: UInt64? = nil) {
+        self.identity = identity
         self.channel = channel
         self.content = content
     }
@@ -16,6 +19,7 @@ extension WireWriter {
     package mutating func write(_ message: ChannelMessage) {
         writeCountedBytes(message.channel.span)
         writeCountedBytes(message.content.span)
+        if let identity = message.identity { write(identity) }
     }
 }
 
@@ -24,6 +28,6 @@ extension WireReader {
     package mutating func readChannelMessage() throws(WireError) -> ChannelMessage {
         let channel = [UInt8](copying: try readCountedBytes("channel", maximum: Int(UInt32.max)))
         let content = [UInt8](copying: try readCountedBytes("message", maximum: Int(UInt32.max)))
-        return ChannelMessage(channel: channel, content: content)
+        return ChannelMessage(channel: channel, content: content, identity: remainingByteCount > 0 ? try readUInt64() : nil)
     }
 }

@@ -1,4 +1,5 @@
 import GridCollections
+package import GridVersioning
 
 /// What happens to the value of a key in a store, beside what its writer knows.
 package enum EntryEvent: Hashable, Sendable {
@@ -9,7 +10,7 @@ package enum EntryEvent: Hashable, Sendable {
     case evicted
 
     /// Is called within the lock of a shard, so it must be brief and must not call the store.
-    package typealias Observer = @Sendable (EntryEvent, _ key: Span<UInt8>) -> Void
+    package typealias Observer = @Sendable (EntryEvent, _ key: Span<UInt8>, Version) -> Void
 }
 
 extension ShardedStore {
@@ -23,7 +24,7 @@ extension EntryTable {
     func tell(_ event: EntryEvent, of entry: Entry) {
         guard !entry.isValueless else { return }
         // The key stays in place while the shard is locked.
-        observer?(event, unsafe entry.keyBytes.span)
+        observer?(event, unsafe entry.keyBytes.span, entry.version)
         guard let endObserver else { return }
         let isInvalidated = entry.isInvalidated(by: shared.tags)
         if event == .expired || isInvalidated {

@@ -274,7 +274,7 @@ struct Shard: ~Copyable {
             && location.map { $0.entry.isValueless || table.isFlushed($0.entry) } ?? true
         if let location, !isHuge, let place = table.freePlace(byteCount: byteCount) {
             write(stored, metadata, to: place, over: location, forKey: key, fingerprint)
-            if isAdded { table.observer?(.added, key) }
+            if isAdded { table.observer?(.added, key, metadata.version) }
             return
         }
         if let location, isHuge { table.hide(location, fingerprint) }
@@ -284,13 +284,13 @@ struct Shard: ~Copyable {
             let place = evictor.allocate(byteCount: byteCount, at: now, &table)
         else {
             table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
-            if isHuge { table.observer?(.evicted, key) }
+            if isHuge { table.observer?(.evicted, key, metadata.version) }
             throw .noRoom(neededByteCount: byteCount, limitInBytes: table.budget.limitInBytes)
         }
         // Only now is it certain whether the older entry is still there, and where.
         let latest = location == nil || isHuge ? nil : table.directory.find(key, fingerprint)
         write(stored, metadata, to: place, over: latest, forKey: key, fingerprint)
-        if isAdded { table.observer?(.added, key) }
+        if isAdded { table.observer?(.added, key, metadata.version) }
     }
 
     /// Whether there can be room for an entry; the index may have grown since the guarantee was last renewed.

@@ -1,20 +1,23 @@
 import GridCollections
 import GridDeterminism
 package import GridIdentity
+import GridNode
 package import GridReplication
 package import GridStore
-import GridVersioning
+package import GridVersioning
 private import Synchronization
 
 /// Gathers what happens to keys, until it is published; from any thread.
 ///
-/// What a client does is told by the node that it asked, and what a store does by the first owner of the key: so a cluster tells
-/// each event once.
+/// What a client does is told by the node that it asked, and what a store does by the primary of the key: so a cluster tells
+/// each event once. An expiry happens at every owner; its messages have an identity, so that more than one of them may tell it.
 package final class KeyEvents: Sendable {
     private struct Event {
         let word: String
         let name: [UInt8]
         let isOfStore: Bool
+        /// The version that has expired.
+        let expired: Version?
     }
 
     private struct State {
@@ -51,7 +54,7 @@ package final class KeyEvents: Sendable {
 
     /// Removes and returns what is to be published, with the slots of the keys.
     ///
-    /// `speaksFor` tells whether that includes what the store did in a slot.
+    /// `speaksFor` tells whether that includes what the store did in a slot; expiries are always included.
     package func takeMessages(speaksFor: (KeySlot) -> Bool) -> [(slot: KeySlot, message: ChannelMessage)] {
         let events = state.withLock { state in
             state.byteCount = 0
@@ -59,15 +62,15 @@ package final class KeyEvents: Sendable {
         }
         return events.flatMap { event in
             let slot = KeySlot(of: event.name.span)
-            return !event.isOfStore || speaksFor(slot)
+            return !event.isOfStore || event.expired != nil || speaksFor(slot)
                 ? messages(of: event).map { (slot: slot, message: $0) } : []
         }
     }
 
-    package func note(_ event: EntryEvent, ofKey name: Span<UInt8>) {
+    package func note(_ event: EntryEvent, ofKey name: Span<UInt8>, _ version: Version) {
         switch event {
         case .added: add("new", .added, name, isOfStore: true)
-        case .expired: add("expired", .expired, name, isOfStore: true)
+        case .expired: add("expired", .expired, name, isOfStore: true, expired: version)
         case .evicted: add("evicted", .evicted, name, isOfStore: true)
         }
     }
@@ -111,10 +114,10 @@ package final class KeyEvents: Sendable {
         if case .at = update.expiry { add("expire", .generic, name.span) }
     }
 
-    private func add(_ word: String, _ kind: KeyEventSelection, _ name: Span<UInt8>, isOfStore: Bool = false)
+    private func add(_ word: String, _ kind: KeyEventSelection, _ name: Span<UInt8>, isOfStore: Bool = false, expired: Version? = nil)
     {
         guard selection.contains(kind) else { return }
-        let event = Event(word: word, name: [UInt8](copying: name), isOfStore: isOfStore)
+        let event = Event(word: word, name: [UInt8](copying: name), isOfStore: isOfStore, expired: expired)
         let wake: (@Sendable () -> Void)? = state.withLock { state in
             guard state.byteCount < Self.maximumByteCount else { return nil }
             state.byteCount += event.name.count + 2 * MemoryLayout<Event>.stride
@@ -127,8 +130,14 @@ package final class KeyEvents: Sendable {
     private func messages(of event: Event) -> [ChannelMessage] {
         let space = KeySpace(of: event.name.span)
         let (key, word) = (KeySpace.key(named: event.name), Array(event.word.utf8))
-        let byKey = ChannelMessage(channel: "__keyspace@\(space.number)__:".utf8 + key, content: word)
-        let byEvent = ChannelMessage(channel: "__keyevent@\(space.number)__:".utf8 + word, content: key)
+        let identity = event.expired.map { version in
+            ChangeWatch.hash(of: event.name.span)
+                ^ StableHash.mix(version.timestamp.packed &+ UInt64(version.origin.rawValue) << 32)
+        }
+        let byKey = ChannelMessage(
+            channel: "__keyspace@\(space.number)__:".utf8 + key, content: word, identity: identity)
+        let byEvent = ChannelMessage(
+            channel: "__keyevent@\(space.number)__:".utf8 + word, content: key, identity: identity.map { ~$0 })
         return (selection.contains(.byKey) ? [byKey] : []) + (selection.contains(.byEvent) ? [byEvent] : [])
     }
 }
