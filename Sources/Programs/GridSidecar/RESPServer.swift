@@ -102,7 +102,8 @@ package final class RESPServer: Sendable {
         guard let address = boundAddress ?? unixListener?.boundAddress else {
             preconditionFailure("a server has a port or a Unix socket")
         }
-        let facilities = ClientFacilities(users: users, replica: node.replica, clock: MicrosecondClock { SystemClock().wallInMicroseconds })
+        let facilities = ClientFacilities(
+            users: users, replica: node.replica, clock: MicrosecondClock { SystemClock().wallInMicroseconds })
         startedRecorder.withLock { $0 = facilities.recorder }
         let administration = Administration(
             node: node, configuration: configuration, boundAddress: address, counters: counters,

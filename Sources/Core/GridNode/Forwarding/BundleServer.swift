@@ -80,7 +80,10 @@ struct BundleServer: ~Copyable {
             guard isWelcome, let deadline else { break }
             do throws(OperationFailure) {
                 var decision = judge.decision(rule, operandByteCount: operand.count, at: wall)
-                guard try judge.decide(&decision, operand: operand, forKey: key, fingerprint, before: deadline, waking: &woken)
+                guard
+                    try judge.decide(
+                        &decision, operand: operand, forKey: key, fingerprint, before: deadline,
+                        waking: &woken)
                 else { break }
                 begin(.updated(decision.result))
                 if task == .updateAndCopy, let version = decision.written {

@@ -113,7 +113,7 @@ struct BoundedReadCoordinator: ~Copyable {
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         let placedAt = HybridTimestamp(packed: try reader.readUInt64())
-        let wantsComparison = try reader.remainingByteCount == 0 || reader.readUInt8() != 0
+        let wantsComparison = reader.remainingByteCount > 0 ? try reader.readUInt8() != 0 : true
         var watermark = Watermark.none
         if let outbox = rpc.outbox(behind: message.link, in: replica.ownership) {
             watermark = Watermarks(replica: replica).watermark(for: outbox, at: now.wall)

@@ -120,9 +120,11 @@ extension Replica {
         let sent: [UInt8]? = if case .store(let value) = update.value { value } else { nil }
         guard let stored = copy.bytes ?? sent else { return true }
         guard let delta = copy.delta else {
-            return merge(key: update.key.span, metadata: copy.metadata, stored: stored.span, at: wall) != .lacksBase
+            return merge(key: update.key.span, metadata: copy.metadata, stored: stored.span, at: wall)
+                != .lacksBase
         }
-        return DeltaMerger(replica: self).merge(delta, copy.metadata, stored.span, forKey: update.key.span, at: wall)
+        return DeltaMerger(replica: self).merge(
+            delta, copy.metadata, stored.span, forKey: update.key.span, at: wall)
     }
 
     /// Near copies of what was changed elsewhere are out of date.

@@ -108,7 +108,8 @@ struct ReplicationReceiver: ~Copyable {
 
     private static func missingBase(of key: Span<UInt8>, at replica: Replica) -> MissingBase {
         MissingBase(
-            key: [UInt8](copying: key), held: replica.store.metadata(forKey: key, in: KeySlot(of: key))?.version)
+            key: [UInt8](copying: key),
+            held: replica.store.metadata(forKey: key, in: KeySlot(of: key))?.version)
     }
 
     /// Merges the deltas of a batch; returns those that do not apply.
@@ -125,7 +126,8 @@ struct ReplicationReceiver: ~Copyable {
                 relay.noteArrival(of: metadata.version, in: slot, at: replica)
                 let isRelayed = relay.isNeeded(for: slot) && !relay.comesFromOwner(of: slot)
                 let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
-                guard DeltaMerger(replica: replica).merge(delta, metadata, bytes, forKey: key, at: wall) else {
+                guard DeltaMerger(replica: replica).merge(delta, metadata, bytes, forKey: key, at: wall)
+                else {
                     return missing.append(Self.missingBase(of: key, at: replica))
                 }
                 woken += replica.tellCopyHolders(ofKey: key, version: metadata.version)

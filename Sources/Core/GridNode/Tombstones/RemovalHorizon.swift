@@ -108,7 +108,8 @@ struct RemovalHorizon: ~Copyable {
         let (placedAt, needsComparison) = (watermarks.placedAt, watermarks.needsComparison)
         for member in members where !requests.contains(where: { $0.member == member }) {
             let request = rpc.ask(
-                watermarks.ownership.addresses[Int(member)], kind: DataKind.watermark, purpose: .removalHorizon,
+                watermarks.ownership.addresses[Int(member)], kind: DataKind.watermark,
+                purpose: .removalHorizon,
                 at: now
             ) {
                 $0.write(placedAt.packed)

@@ -99,12 +99,16 @@ extension Testimony {
             inquiry.wantsEntry && held.flatMap { held in inquiry.known.map { $0 < held.version } } ?? true
         let extent: CollectionExtent =
             !isNews
-            ? .outline : inquiry.isBrief ? .brief(since: inquiry.known) : inquiry.known.map { .changes(since: $0) } ?? .whole
+            ? .outline
+            : inquiry.isBrief
+                ? .brief(since: inquiry.known) : inquiry.known.map { .changes(since: $0) } ?? .whole
         replica.store.visitStoredEntry(forKey: inquiry.key.span, in: slot, extent: extent) {
             metadata, stored in
             testimony.holdsKey = true
             guard inquiry.wantsEntry, inquiry.known.map({ $0 < metadata.version }) ?? true else { return }
-            if inquiry.isBrief, stored.count > CollectionExtent.briefByteCount || metadata.isCollection && stored.isEmpty {
+            if inquiry.isBrief,
+                stored.count > CollectionExtent.briefByteCount || metadata.isCollection && stored.isEmpty
+            {
                 testimony.withheld = metadata.version
             } else {
                 testimony.entry = StoredForm(metadata: metadata, copying: stored)
@@ -148,8 +152,9 @@ extension WireWriter {
             InquiryFlags.byte(
                 (InquiryFlags.wantsEntry, inquiry.wantsEntry), (InquiryFlags.hasKnown, inquiry.known != nil),
                 (InquiryFlags.wantsWatermark, inquiry.wantsWatermark),
-                (InquiryFlags.isOfStandIn, inquiry.isOfStandIn), (InquiryFlags.isOfCommit, inquiry.isOfCommit),
-(InquiryFlags.isBrief, inquiry.isBrief)
+                (InquiryFlags.isOfStandIn, inquiry.isOfStandIn),
+                (InquiryFlags.isOfCommit, inquiry.isOfCommit),
+                (InquiryFlags.isBrief, inquiry.isBrief)
             ))
         if let known = inquiry.known { write(known) }
     }

@@ -167,7 +167,9 @@ package struct LocalJudge: Sendable {
                     ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
                 readsValue: rule.readsValue, compresses: rule.stores
             ) { held, value in
-                guard let change = change(&decision, of: key, held, value, in: fingerprint.slot, if: isPermitted)
+                guard
+                    let change = change(
+                        &decision, of: key, held, value, in: fingerprint.slot, if: isPermitted)
                 else { return .none }
                 isMade = true
                 return change
@@ -230,7 +232,9 @@ package struct LocalJudge: Sendable {
             try LabelledEntries(of: store).update(
                 forKey: key, fingerprint, at: wall, operand: operand, seesKept: rule.labelling == .leasing
             ) { held, value in
-                guard let change = change(&decision, of: key, held, value, in: fingerprint.slot, if: isPermitted)
+                guard
+                    let change = change(
+                        &decision, of: key, held, value, in: fingerprint.slot, if: isPermitted)
                 else { return .none }
                 isMade = true
                 return change

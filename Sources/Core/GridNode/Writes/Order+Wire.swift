@@ -196,7 +196,9 @@ extension WireReader {
     private mutating func readCopy(ofStep step: Int) throws(WireError) -> OrderedCopy {
         let tag = try readUInt8()
         guard tag != OrderTag.deltaCopy else {
-            return try readDelta { OrderedCopy(step: step, metadata: $1, bytes: [UInt8](copying: $2), delta: $0) }
+            return try readDelta {
+                OrderedCopy(step: step, metadata: $1, bytes: [UInt8](copying: $2), delta: $0)
+            }
         }
         let form = try readStoredForm()
         return OrderedCopy(step: step, metadata: form.metadata, bytes: tag == 1 ? form.bytes : nil)

@@ -127,7 +127,9 @@ struct OrderJudge: Sendable {
                 replica.kinship.marks, replica.answer(forKey: key.span, in: order.slot, readAt: now.wall)
             )
             let lacksEntry = isThorough && held.form == nil && store.hasEvicted(near: order.slot)
-            guard isPermitted(key.span, held: nil, lacksEntry: lacksEntry) else { return obstacle ?? .refused(.again) }
+            guard isPermitted(key.span, held: nil, lacksEntry: lacksEntry) else {
+                return obstacle ?? .refused(.again)
+            }
             guard isThorough || held != .nothing(isSettled: false) else { return .read(.unsettled) }
             let isOld = held.form.map { replica.kinship.isOld($0.metadata.version, at: now.wall) } ?? false
             return .read(.read(held.form, marks: isOld ? marks : [], absentSince: absentSince))
@@ -199,7 +201,8 @@ struct OrderJudge: Sendable {
                     delta.canBeTaken(from: metadata, storedByteCount: stored.count)
                 {
                     copy = OrderedCopy(
-                        step: made.step, metadata: EntryMetadata(version: metadata.version, expiry: metadata.expiry),
+                        step: made.step,
+                        metadata: EntryMetadata(version: metadata.version, expiry: metadata.expiry),
                         bytes: [UInt8](copying: stored.extracting(delta.range)), delta: delta)
                     return
                 }

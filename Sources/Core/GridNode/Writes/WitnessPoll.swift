@@ -86,7 +86,9 @@ struct WitnessPoll: ~Copyable {
     ) -> OrderStep? {
         if !fetches.isEmpty, now.instant < order.endsAt, isFetching(anyOf: order.decision.keys) {
             var step = OrderStep.route(order)
-            if case .copying(let answer) = reason, let source { step = .fetchCopies(order, answer, from: source) }
+            if case .copying(let answer) = reason, let source {
+                step = .fetchCopies(order, answer, from: source)
+            }
             postponed.add(step, at: now.instant + Self.pause * 4)
             return nil
         }
@@ -107,7 +109,8 @@ struct WitnessPoll: ~Copyable {
         }
         let key = polls.insert(
             Poll(
-                order: order, reason: reason, inquiries: inquiries, isFetch: isFetch, beganAt: now.instant, stamp: stamp,
+                order: order, reason: reason, inquiries: inquiries, isFetch: isFetch, beganAt: now.instant,
+                stamp: stamp,
                 kinshipRevision: replica.kinship.revision,
                 round: PeerRound(asking: nodes, in: ownership), findings: Findings(ownership: ownership),
                 entries: inquiries.map { _ in nil }, isSettled: order.slots.allSatisfy(replica.isSettled),
@@ -144,7 +147,9 @@ struct WitnessPoll: ~Copyable {
                 (testimony.marks.isEmpty || kinship.trusts(testimony.marks))
                     && (!isDoubted || version.timestamp.packed > store.evictedStamp(in: slot))
             }
-            if let version = testimony.withheld, isBelieved(version) { poll.withheld.append((index, version, node)) }
+            if let version = testimony.withheld, isBelieved(version) {
+                poll.withheld.append((index, version, node))
+            }
             if let entry = testimony.entry, isBelieved(entry.metadata.version),
                 poll.entries[index].map({ $0.metadata.version < entry.metadata.version }) ?? true
             {
@@ -302,7 +307,9 @@ struct WitnessPoll: ~Copyable {
             let held = replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version
             return held.map { $0 < version } ?? true
         }
-        return lacking.max { $0.version < $1.version }.map { poll.round.ownership.table.members[Int($0.node)].id }
+        return lacking.max { $0.version < $1.version }.map {
+            poll.round.ownership.table.members[Int($0.node)].id
+        }
     }
 
     /// Returns `false` when an entry has left the store during the poll, which may have been newer than what the witnesses told.

@@ -85,14 +85,17 @@ struct WriteConfirmer: ~Copyable {
 
     /// An owner has answered; `receipt` is `nil` when it cannot, and `isOwner` tells whether it takes itself for one.
     mutating func receive(
-        _ receipt: ReplicationReceipt?, isOwner: Bool = true, missing: MissingBase? = nil, from node: UInt16, about index: Int,
+        _ receipt: ReplicationReceipt?, isOwner: Bool = true, missing: MissingBase? = nil, from node: UInt16,
+        about index: Int,
         for key: Key, over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
         guard let (name, write) = confirmations.read(key, { ($0.parts[index].key, $0.parts[index].write) })
         else { return nil }
         if receipt == .lacksBase {
             // It gets earlier changes, too, or the whole collection, which needs no base.
-            _ = confirmations.update(key) { $0.parts[index].write.delta = missing?.catchUp(after: write.delta) }
+            _ = confirmations.update(key) {
+                $0.parts[index].write.delta = missing?.catchUp(after: write.delta)
+            }
             return send(index, of: key, to: [node], over: &rpc, at: now)
         }
         if receipt?.isForNow ?? true {

@@ -189,7 +189,8 @@ struct WriteCoordinator: ~Copyable {
             let isOwner = try reader.readOwnerMark() || replica.isLeaving
             let (_, missing) = (try reader.readPause(), try reader.readMissingBases())
             step = confirmer.receive(
-                receipt, isOwner: isOwner, missing: missing.first, from: node, about: index, for: key, over: &rpc, at: now)
+                receipt, isOwner: isOwner, missing: missing.first, from: node, about: index, for: key,
+                over: &rpc, at: now)
         case (.order, _), (.inquiry, _), (.confirmation, _):
             return false
         }

@@ -28,6 +28,7 @@ extension WireReader {
     package mutating func readChannelMessage() throws(WireError) -> ChannelMessage {
         let channel = [UInt8](copying: try readCountedBytes("channel", maximum: Int(UInt32.max)))
         let content = [UInt8](copying: try readCountedBytes("message", maximum: Int(UInt32.max)))
-        return ChannelMessage(channel: channel, content: content, identity: remainingByteCount > 0 ? try readUInt64() : nil)
+        return ChannelMessage(
+            channel: channel, content: content, identity: remainingByteCount > 0 ? try readUInt64() : nil)
     }
 }

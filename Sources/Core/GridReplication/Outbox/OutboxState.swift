@@ -64,7 +64,8 @@ struct OutboxState: Sendable {
             guard let delta else { return false }
             return items.contains { item in
                 switch item {
-                case .held(let sent, _, _, let other, _): sent == key && other.map { $0.base < delta.base } ?? true
+                case .held(let sent, _, _, let other, _):
+                    sent == key && other.map { $0.base < delta.base } ?? true
                 case .slot(let delivery, _): delivery.slot == slot
                 case .carried, .complete, .gaps: false
                 }
@@ -503,7 +504,8 @@ struct OutboxState: Sendable {
         var bases = OrderedKeyMap<MissingBase>()
         for base in missing { _ = bases.insert(base, forKey: base.key) }
         for item in items {
-            guard !missing.isEmpty, case .held(let key, let slot, let version, let delta, let isRepetition) = item
+            guard !missing.isEmpty,
+                case .held(let key, let slot, let version, let delta, let isRepetition) = item
             else {
                 putBack(item)
                 continue
@@ -512,7 +514,8 @@ struct OutboxState: Sendable {
             let isCatchingUp = flights[index...].contains { $0.bringsBase(of: delta, forKey: key, in: slot) }
             let next = isCatchingUp ? delta : base.catchUp(after: delta)
             _ = enqueue(
-                key, Waiting(slot: slot, isHeld: true, version: version, delta: next, isRepetition: isRepetition))
+                key,
+                Waiting(slot: slot, isHeld: true, version: version, delta: next, isRepetition: isRepetition))
         }
         renumberedBelow = mark
         // Whoever says that the batch has to be sent again does it.

@@ -22,7 +22,9 @@ package struct CollectionEntries {
     package func takeNewRemovals() -> Bool { store.shared.horizon.takeNewRemovals() }
 
     /// Lets collections forget their removals up to `stamp`: every other copy has them, and has no addition that is missing here.
-    package func forgetRemovals(upTo stamp: HybridTimestamp) { store.shared.horizon.advanceRemovals(to: stamp) }
+    package func forgetRemovals(upTo stamp: HybridTimestamp) {
+        store.shared.horizon.advanceRemovals(to: stamp)
+    }
 
     /// While there is no other copy, no removal has to be remembered.
     package func note(isSoleCopy: Bool) { store.shared.horizon.note(isSoleCopy: isSoleCopy) }

@@ -8,7 +8,9 @@ struct RemovalSweep {
     private var pageNumber = 0
 
     /// Goes on until the result counts `budget` entries; returns `true` at the end of the shard.
-    mutating func sweep(_ shard: inout Shard, budget: Int, at now: WallTime, result: inout SweepResult) -> Bool {
+    mutating func sweep(_ shard: inout Shard, budget: Int, at now: WallTime, result: inout SweepResult)
+        -> Bool
+    {
         guard shard.table.shared.horizon.hasSeenRemovals else { return true }
         let stamp = shard.table.shared.horizon.forgottenRemovalStamp(at: now)
         while let number = shard.table.arena.firstPage(from: pageNumber, where: { $0.removals < stamp }) {
@@ -17,7 +19,8 @@ struct RemovalSweep {
             // Storing one collection anew may move the others.
             for (key, fingerprint) in takeKeys(ofPage: number, &shard.table, at: now, result: &result) {
                 // Without room for the smaller copy the collection counts as evicted.
-                try? shard.withCollection(key.span, fingerprint, at: now) { (held, _, shard) throws(StoreError) in
+                try? shard.withCollection(key.span, fingerprint, at: now) {
+                    (held, _, shard) throws(StoreError) in
                     try held.forgetRemovals(upTo: stamp, in: &shard)
                 }
             }

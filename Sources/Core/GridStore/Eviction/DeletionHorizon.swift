@@ -65,7 +65,9 @@ final class DeletionHorizon: Sendable {
         return max(packedRemovalStamp.load(ordering: .relaxed), forgottenStamp(at: now))
     }
 
-    func advanceRemovals(to stamp: HybridTimestamp) { packedRemovalStamp.max(stamp.packed, ordering: .relaxed) }
+    func advanceRemovals(to stamp: HybridTimestamp) {
+        packedRemovalStamp.max(stamp.packed, ordering: .relaxed)
+    }
 
     func note(isSoleCopy isSole: Bool) { isSoleCopy.store(isSole, ordering: .relaxed) }
 

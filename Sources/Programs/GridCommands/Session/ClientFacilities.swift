@@ -19,7 +19,9 @@ package final class ClientFacilities: Sendable {
     /// The node, which knows what it can change together; without it, that is what is in one slot.
     let replica: Replica?
 
-    package init(users: UserDirectory? = nil, replica: Replica? = nil, clock: MicrosecondClock = MicrosecondClock()) {
+    package init(
+        users: UserDirectory? = nil, replica: Replica? = nil, clock: MicrosecondClock = MicrosecondClock()
+    ) {
         self.clock = clock
         self.users = users
         self.replica = replica

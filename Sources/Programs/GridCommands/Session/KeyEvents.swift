@@ -114,8 +114,10 @@ package final class KeyEvents: Sendable {
         if case .at = update.expiry { add("expire", .generic, name.span) }
     }
 
-    private func add(_ word: String, _ kind: KeyEventSelection, _ name: Span<UInt8>, isOfStore: Bool = false, expired: Version? = nil)
-    {
+    private func add(
+        _ word: String, _ kind: KeyEventSelection, _ name: Span<UInt8>, isOfStore: Bool = false,
+        expired: Version? = nil
+    ) {
         guard selection.contains(kind) else { return }
         let event = Event(word: word, name: [UInt8](copying: name), isOfStore: isOfStore, expired: expired)
         let wake: (@Sendable () -> Void)? = state.withLock { state in
@@ -137,7 +139,8 @@ package final class KeyEvents: Sendable {
         let byKey = ChannelMessage(
             channel: "__keyspace@\(space.number)__:".utf8 + key, content: word, identity: identity)
         let byEvent = ChannelMessage(
-            channel: "__keyevent@\(space.number)__:".utf8 + word, content: key, identity: identity.map { ~$0 })
+            channel: "__keyevent@\(space.number)__:".utf8 + word, content: key, identity: identity.map { ~$0 }
+        )
         return (selection.contains(.byKey) ? [byKey] : []) + (selection.contains(.byEvent) ? [byEvent] : [])
     }
 }

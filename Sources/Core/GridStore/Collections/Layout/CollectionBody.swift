@@ -69,7 +69,9 @@ struct CollectionBody: ~Copyable {
         var offset = bytes.skipShortRecords(from: start) { member, rest, isRemoved in
             count &+= 1
             if isRemoved {
-                (removalCount, removalByteCount) = (removalCount &+ 1, removalByteCount &+ 2 &+ member.count &+ rest.count)
+                (removalCount, removalByteCount) = (
+                    removalCount &+ 1, removalByteCount &+ 2 &+ member.count &+ rest.count
+                )
             }
             return true
         }
@@ -82,7 +84,8 @@ struct CollectionBody: ~Copyable {
         }
         let page = PageTable.Page(bytes: start..<bytes.count, liveCount: count &- removalCount)
         header = Header(
-            base: bytes.word(at: 1), floor: bytes.word(at: 9), removalCount: removalCount, removalByteCount: removalByteCount,
+            base: bytes.word(at: 1), floor: bytes.word(at: 9), removalCount: removalCount,
+            removalByteCount: removalByteCount,
             elements: RecordRun(kind == .list ? .index : .hash, sole: page), inheritedExpiry: inherited)
         memory.end = memory.capacity
         self.kind = kind

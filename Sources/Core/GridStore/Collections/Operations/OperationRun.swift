@@ -76,7 +76,9 @@ struct OperationRun {
         // Removals make room when it is needed.
         let held = body.header.elements.byteCount - body.header.removalByteCount
         // A sorted set has its members twice.
-        if (head.kind == .sortedSet ? held + body.header.ranking.byteCount + 2 * growth : held + growth) > limit {
+        if (head.kind == .sortedSet ? held + body.header.ranking.byteCount + 2 * growth : held + growth)
+            > limit
+        {
             return .tooManyBytes
         }
         return body.count + count > CollectionKind.maximumElementCount ? .tooManyElements : nil
@@ -137,7 +139,8 @@ struct OperationRun {
     /// The elements all get the new stamp, and nothing older is left.
     private func replace(_ editor: inout CollectionEditor) -> CollectionResult? {
         guard let flat = firstItems.0, let source = CollectionBody(head.kind, flat: flat) else { return nil }
-        guard (source.byteCount - source.header.removalByteCount) * (head.kind == .sortedSet ? 2 : 1) <= limit else {
+        guard (source.byteCount - source.header.removalByteCount) * (head.kind == .sortedSet ? 2 : 1) <= limit
+        else {
             return CollectionResult(.tooManyBytes, number: Int64(limit))
         }
         editor.body = CollectionBody(
