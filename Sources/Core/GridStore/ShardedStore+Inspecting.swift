@@ -37,6 +37,7 @@ extension ShardedStore {
                 if outcome == .hit, HotKeys.isNoted(hitCount) { reader.noteHotKey(key, fingerprint) }
             }
             entry?.visitPortableForm(settings.dictionary, shared.tags, extent: extent, body)
+            if let now, entry?.isExpired(at: now) == true { shard.endExpired(key, fingerprint, at: now) }
             return entry != nil
         }
     }

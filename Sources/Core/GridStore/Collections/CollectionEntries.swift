@@ -42,11 +42,15 @@ package struct CollectionEntries {
         try store.check(key: key, valueByteCount: 0)
         defer { store.trim(afterWriting: key, at: now) }
         return try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
-            let (location, head) = (shard.location(ofCollection: key, fingerprint), OperationHead(operand))
-            let entry = location?.entry
+            var location = shard.location(ofCollection: key, fingerprint)
             if countsAsRead {
-                _ = shard.count(ReadOutcome(reading: entry, shard.table.shared.tags) { $0 <= now })
+                _ = shard.count(ReadOutcome(reading: location?.entry, shard.table.shared.tags) { $0 <= now })
             }
+            if _slowPath(location?.entry.isExpired(at: now) == true) {
+                shard.endExpired(key, fingerprint, at: now)
+                location = shard.location(ofCollection: key, fingerprint)
+            }
+            let (entry, head) = (location?.entry, OperationHead(operand))
             var (metadata, isLive) = (entry?.metadata, entry?.isLive(at: now) == true)
             if let entry, entry.isInvalidated(by: shard.table.shared.tags) {
                 (metadata, isLive) = (.tombstone(version: entry.version), false)

@@ -125,15 +125,28 @@ final class StoreReader: Sendable {
                 entry?.isCollection != true
             {
                 let outcome = visit(entry, behind: unsweptFence)
-                count(outcome, of: key, fingerprint, registration)
-                return outcome == .hit
+                // What has expired is removed, which takes the lock.
+                if outcome != .expired || entry.flatMap({ end(of: $0, hasPassed) }) == nil {
+                    count(outcome, of: key, fingerprint, registration)
+                    return outcome == .hit
+                }
             }
         }
         return shards[number].withLock { state in
-            let outcome = visit(directory.find(key, fingerprint)?.entry, behind: directory.unsweptFence)
+            let entry = directory.find(key, fingerprint)?.entry
+            let outcome = visit(entry, behind: directory.unsweptFence)
             _ = state.count(outcome)
+            if outcome == .expired, let entry, let end = end(of: entry, hasPassed) {
+                state.endExpired(key, fingerprint, at: end)
+            }
             return outcome == .hit
         }
+    }
+
+    /// When an expired entry came to its end; `nil` while its label keeps it.
+    private func end(of entry: Entry, _ hasPassed: (WallTime) -> Bool) -> WallTime? {
+        let end = WallTime(milliseconds: entry.endMilliseconds)
+        return hasPassed(end) ? end : nil
     }
 
     @inline(__always)

@@ -329,6 +329,18 @@ struct Shard: ~Copyable {
         evictor.evict(key, fingerprint, olderThan: version, &table)
     }
 
+    /// Removes the value of `key` if it has expired, as the sweep would.
+    ///
+    /// Threads read the clock before they come here. Once one of them has found a value expired, another must not serve or renew it.
+    @inline(never)
+    mutating func endExpired(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime) {
+        guard let location = table.directory.find(key, fingerprint), location.entry.isExpired(at: now),
+            !table.isFlushed(location.entry), !PlantedDefect.servedAfterExpiry.isPlanted
+        else { return }
+        evictor.end(location.entry, at: location.reference, now: now, &table)
+        table.reclaimIfDue()
+    }
+
     /// Evicts values of a key space from the next page that has some, as long as it takes too much.
     ///
     /// When it `isGentle`, those that were used only lose their marks.

@@ -54,7 +54,8 @@ package struct LabelledEntries {
             (stored, encoding) throws(StoreError) in
             try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
                 let change = change(
-                    of: store.heldEntry(key, fingerprint), showsLabel: seesKept, readsValue: true, at: now,
+                    of: store.heldEntry(key, fingerprint, in: &shard, at: now), showsLabel: seesKept,
+                    readsValue: true, at: now,
                     decide)
                 _ = try shard.make(
                     change, ofKey: key, fingerprint, value, storedAs: stored, encoding, at: now)

@@ -1,0 +1,39 @@
+import GridDeterminism
+import GridStore
+import GridVersioning
+import Testing
+
+@Suite("Threads that have read the clock at different moments")
+struct LateClockTests {
+    enum Look: CaseIterable { case read, peerRead, update, transaction, operation }
+
+    private let key = bytes("key")
+    private let store = makeStore()
+
+    @Test(
+        "A value that one has found expired is neither served nor renewed by another",
+        arguments: Look.allCases)
+    func staysExpired(look: Look) throws {
+        let (before, after) = (start + .milliseconds(9), start + .milliseconds(10))
+        try store.put([1], key, version(1), expiry: after)
+
+        switch look {
+        case .read: _ = store.get(key, at: after)
+        case .peerRead: store.visitStoredEntry(forKey: key.span, in: slot(of: key), readAt: after) { _, _ in }
+        case .update: try update(at: after) { _ in .none }
+        case .transaction: _ = store.updateTogether([PlannedUpdate(key: key)], at: after) { _, _, _ in .none }
+        case .operation: try store.operate(.listing(.set), key, at: after)
+        }
+        try update(at: before) { $0 ? .changeExpiry(version: version(2), expiry: nil) : .none }
+
+        #expect(store.get(key, at: before) == nil)
+        #expect(store.statistics.expirationCount == 1)
+        store.checkInvariants()
+    }
+
+    private func update(at now: WallTime, _ decide: (_ isLive: Bool) -> EntryChange) throws {
+        _ = try store.update(forKey: key.span, store.fingerprint(of: key.span), at: now, newValue: Span()) {
+            decide($1 != nil)
+        }
+    }
+}
