@@ -66,6 +66,23 @@ struct StandInTests {
         #expect(cluster.leftovers == [0, 0, 0])
     }
 
+    @Test("Increments at a node that cannot hear the primary take another way, beside those of others")
+    func unheardPrimary() {
+        cluster.wire.stations[2].unheard = [0]
+        cluster.wire.cut(2)
+
+        for _ in 0..<40 {
+            let operation = cluster.begin(incrementing(key), at: 2)
+            #expect(cluster.wait(for: incrementing(key), at: 1)?.answer == applied)
+            cluster.wire.advance(by: .milliseconds(500))
+            #expect(cluster.answer(to: operation, at: 2) == applied)
+        }
+        cluster.wire.stations[2].unheard = []
+        cluster.wire.undeafen(2)
+
+        #expect(cluster.held(key, at: 0) == "81")
+    }
+
     @Test("An increment whose answer is late counts once, and gets that answer")
     func lateAnswer() {
         cluster.wire.stations[2].isDeaf = true

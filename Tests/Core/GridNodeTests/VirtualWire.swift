@@ -30,6 +30,8 @@ final class Station<Machine: Driven & ~Copyable> {
     var isDown = false
     /// The stations to which no way leads from here; while there are some, no connection ends by a reset here.
     var unreachable: Set<Int> = []
+    /// The stations from which nothing arrives here, so that a connection to them is never made.
+    var unheard: Set<Int> = []
     /// Whether bytes for the machine are kept back until it is not deaf any more.
     var isDeaf = false
     /// Hears of the effects that are not about connections.
@@ -203,7 +205,9 @@ final class VirtualWire<Machine: Driven & ~Copyable> {
         guard case .bytes(_, let number, let toDialer) = event, let connection = connections[number] else {
             return true
         }
-        return !stations[toDialer ? connection.dialer : connection.dialed].isDeaf
+        let (target, source) =
+            toDialer ? (connection.dialer, connection.dialed) : (connection.dialed, connection.dialer)
+        return !stations[target].isDeaf && !stations[target].unheard.contains(source)
     }
 
     private func deliver(_ event: Event) {

@@ -86,6 +86,32 @@ struct CollectionPatchTests {
         #expect(try changes(since: version(1)) == primary.sent(key))
     }
 
+    @Test("A store passes on the patches that it has applied", arguments: CollectionKind.allCases)
+    func passedOn(kind: CollectionKind) throws {
+        try fill(kind)
+        try primary.operate(.adding(members([500]), to: kind), key, version(2))
+        let patch = try changes(since: version(1))
+
+        try other.merge(patch.stored, key, patch.metadata)
+
+        #expect(other.sent(key, .changes(since: version(1))) == patch)
+    }
+
+    @Test(
+        "An older patch of a copy that has diverged asks for the whole, and one of an earlier version does not"
+    )
+    func diverged() throws {
+        try fill(.set)
+        try other.operate(.adding(members([501]), to: .set), key, version(3, origin: 2))
+        let earlier = try #require(other.sent(key, .changes(since: version(1))))
+        try other.operate(.adding(members([502]), to: .set), key, version(4, origin: 2))
+        try primary.operate(.adding(members([500]), to: .set), key, version(2))
+        let patch = try changes(since: version(1))
+
+        #expect(try other.merge(patch.stored, key, patch.metadata) == .lacksBase)
+        #expect(try other.merge(earlier.stored, key, earlier.metadata) == .superseded)
+    }
+
     @Test("A patch that is cut short never leaves a part of its changes behind")
     func truncated() throws {
         try fill(.set)

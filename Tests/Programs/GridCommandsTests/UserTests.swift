@@ -40,6 +40,23 @@ struct UserTests {
         #expect(harness.command("QUIT") == "+OK\r\n")
     }
 
+    @Test(
+        "Only a user who may write every key invalidates tags, also within a transaction",
+        arguments: [
+            ("~*", true), ("%W~*", true), ("~app:* (~* +@all)", true), ("%R~*", false), ("~app:*", false),
+            ("%R~* ~app:*", false),
+        ])
+    func tags(keys: String, isPermitted: Bool) throws {
+        let harness = try harness("user app on >secret \(keys) +@all")
+        harness.command("AUTH app secret")
+        harness.command("MULTI")
+
+        let refusal = "-NOPERM No permissions to access a key\r\n"
+        #expect(harness.command("TAG.INVALIDATE invoices") == (isPermitted ? "+QUEUED\r\n" : refusal))
+        harness.command("DISCARD")
+        if !isPermitted { #expect(harness.command("TAG.INVALIDATE invoices") == refusal) }
+    }
+
     @Test("A user may use his commands on his keys and channels, also within transactions and scripts")
     func permissions() throws {
         let harness = try harness()

@@ -22,4 +22,15 @@ struct ChannelFeedTests {
         #expect(seen.count == 1_000)
         #expect(seen.first == seen.last)
     }
+
+    @Test("Of messages with one identity only the first is passed on, and all that have none")
+    func repetitions() {
+        let feed = ChannelFeed()
+        let seen = Locked<[UInt64?]>([])
+        feed.observe { message in seen.withLock { $0.append(message.identity) } }
+
+        feed.pass([1, nil, 2, 1, nil, 2].map { ChannelMessage(channel: [1], content: [2], identity: $0) })
+
+        #expect(seen.withLock { $0 } == [1, nil, 2, nil])
+    }
 }

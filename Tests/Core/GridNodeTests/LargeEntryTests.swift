@@ -1,0 +1,137 @@
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import Testing
+
+@testable import GridNode
+
+/// Node 3 joins three others and becomes the primary of a large entry in place of node 0.
+@Suite("Data planes: large entries while slots move")
+struct LargeEntryTests {
+    enum Kind: CaseIterable { case hash, list, string }
+
+    private static let byteCount = 200_000
+
+    private let cluster = PlaneCluster(4)
+    private let key: [UInt8] = {
+        let tables = [3, 4].map { makeOwnership(local: 0, count: $0).table }
+        let keys = (0..<10_000).lazy.map { bytes("key-\($0)") }
+        return keys.first { key in
+            tables.map { Array($0.owners(of: KeySlot(of: key.span))) } == [[0, 1], [3, 0]]
+        }
+            ?? []
+    }()
+
+    init() {
+        for number in 0..<3 {
+            cluster.place(number, on: 3)
+            cluster.settle(number)
+        }
+        cluster.replicas[3].slots.unsettle(.all)
+        cluster.replicas[3].primacy.doubt(nil, at: .zero)
+        cluster.warmUp()
+    }
+
+    /// Adds elements, or appends to the string, of a thousand bytes or of one.
+    private func adding(_ numbers: Range<Int>, to kind: Kind, isLarge: Bool = false) -> CacheRequest {
+        let value = [UInt8](repeating: 7, count: isLarge ? 1_000 : 1)
+        let update =
+            switch kind {
+            case .hash:
+                EntryUpdate(
+                    key: key,
+                    numbers.reduce(CollectionOperation(.put, of: .hash)) {
+                        $0.appending(bytes("\($1)")).appending(value)
+                    })
+            case .list:
+                EntryUpdate(
+                    key: key,
+                    numbers.reduce(CollectionOperation(.push, of: .list)) { push, _ in push.appending(value) }
+                )
+            case .string:
+                EntryUpdate(key: key, value: .edit(.append(numbers.flatMap { _ in value })), expiry: .keep)
+            }
+        return .update(update, concern: .one)
+    }
+
+    private func fill(_ kind: Kind) {
+        cluster.wait(for: adding(0..<Self.byteCount / 1_000, to: kind, isLarge: true), at: 0)
+        cluster.wire.advance(by: .seconds(1))
+    }
+
+    /// How many small additions a node holds.
+    private func addedCount(_ kind: Kind, at number: Int) -> Int? {
+        let held = cluster.replicas[number].answer(
+            forKey: key.span, in: KeySlot(of: key.span), extent: .whole)
+        guard let form = held.form else { return nil }
+        guard let type = form.metadata.collectionKind else { return form.bytes.count - Self.byteCount }
+        var copy = CollectionCopy(type, flat: form.bytes)
+        let count = copy?.carryOut(CollectionOperation(.count, of: type).bytes, limit: .max / 256).result
+            .number
+        return count.map { Int($0) - Self.byteCount / 1_000 }
+    }
+
+    @Test(
+        "Changes travel without the rest, in whichever order the members hear of the join",
+        arguments: Kind.allCases, [[0, 1, 2], [2, 1, 0], [1, 0, 2]])
+    func changes(kind: Kind, order: [Int]) {
+        fill(kind)
+        var (byteCount, next) = (0, 1_000)
+        cluster.wire.onWritten = { byteCount += $1.count }
+
+        for number in order + [nil] {
+            for entry in 0..<12 {
+                #expect(
+                    cluster.wait(for: adding(next..<next + 1, to: kind), at: entry % 4)?.answer == applied)
+                cluster.wire.advance(by: .milliseconds(2))
+                next += 1
+            }
+            if let number { cluster.place(number, on: 4) }
+        }
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect([3, 0].map { addedCount(kind, at: $0) } == [48, 48])
+        #expect(byteCount < 4 * Self.byteCount)
+        #expect(cluster.leftovers == [0, 0, 0, 0])
+    }
+
+    @Test("A new primary fetches the entry once, however many changes wait for it", arguments: Kind.allCases)
+    func fetch(kind: Kind) {
+        fill(kind)
+        for number in 0..<3 { cluster.place(number, on: 4) }
+        var byteCount = 0
+        cluster.wire.onWritten = { byteCount += $1.count }
+
+        cluster.wire.stations[3].isDeaf = true
+        let operations = (1_000..<1_020).map { cluster.begin(adding($0..<$0 + 1, to: kind), at: 2) }
+        cluster.wire.undeafen(3)
+        cluster.wire.advance(by: .milliseconds(300))
+
+        #expect(operations.allSatisfy { cluster.answer(to: $0, at: 2) == applied })
+        #expect([3, 0].map { addedCount(kind, at: $0) } == [20, 20])
+        #expect(byteCount < Self.byteCount * 3 / 2)
+        #expect(cluster.leftovers == [0, 0, 0, 0])
+    }
+
+    @Test("An owner that is behind is sent the changes that it lacks")
+    func catchUp() {
+        fill(.hash)
+        var byteCount = 0
+        cluster.wire.onWritten = { byteCount += $1.count }
+        // Decided without being put into an outbox.
+        for number in 1_000..<1_020 {
+            guard case .update(let update, _) = adding(number..<number + 1, to: .hash) else { continue }
+            _ = try? OrderJudge(replica: cluster.replicas[0]).decide(
+                update, at: cluster.wire.moment(of: 0).wall)
+        }
+
+        cluster.wait(for: adding(1_020..<1_021, to: .hash), at: 0)
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(addedCount(.hash, at: 1) == 21)
+        #expect(byteCount < 5_000)
+    }
+}

@@ -1,0 +1,88 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+import Testing
+
+@testable import GridNode
+
+private let wall = WallTime(milliseconds: 1_000_000_000_000)
+
+extension Replica {
+    @discardableResult
+    fileprivate func apply(_ update: EntryUpdate) -> UpdateResult? {
+        var woken: [Outbox] = []
+        let answer = LocalJudge(self).answer(.update(update, concern: .one), at: wall, waking: &woken)
+        return if case .updated(let result)? = answer { result } else { nil }
+    }
+
+    fileprivate func value(of key: [UInt8]) -> [UInt8]? {
+        store.value(forKey: key.span, fingerprint(of: key.span), at: wall)
+    }
+}
+
+@Suite("Threads that change one key of one node")
+struct ThreadOrderTests {
+    private let key = bytes("session")
+    private let replica = Replica(
+        node: identity(0).node,
+        store: ShardedStore(
+            StoreConfiguration(
+                shardCount: 1, memoryLimitInBytes: 16 << 20, compressionThresholdInBytes: 512, hashSeed: 7)),
+        clock: HybridLogicalClock(maximumOffset: .milliseconds(500)))
+
+    init() { makeOwnership(local: 0, count: 1, replicaCount: 1).impose(on: replica) }
+
+    /// Counts how often `step` fails while another task does `rival` over and over.
+    private func failureCount(
+        of step: @escaping @Sendable (Int) -> Bool, beside rival: @escaping @Sendable () -> Void
+    ) async -> Int {
+        let isOver = Locked(false)
+        return await withTaskGroup(of: Int.self) { group in
+            group.addTask {
+                for _ in 0..<2_000_000 where !isOver.withLock({ $0 }) { rival() }
+                return 0
+            }
+            group.addTask {
+                defer { isOver.withLock { $0 = true } }
+                return (0..<4_000).count { !step($0) }
+            }
+            return await group.reduce(0, +)
+        }
+    }
+
+    @Test("A change of the expiry never undoes a write, be it compressed or not", arguments: [10, 4_000])
+    func writeBesideEdit(byteCount: Int) async {
+        let (replica, key) = (replica, key)
+        let renewal = EntryUpdate(
+            key: key, condition: .ifPresent, value: .keep, expiry: .at(wall + .seconds(9)))
+
+        let undoneCount = await failureCount { number in
+            let value = bytes("\(number)") + [UInt8](repeating: 7, count: byteCount)
+            let write = try? replica.writeLocally(EntryUpdate(key: key, value: .store(value)), .one, at: wall)
+            return write != nil && replica.value(of: key) == value
+        } beside: {
+            replica.apply(renewal)
+        }
+
+        #expect(undoneCount == 0)
+    }
+
+    @Test("An edit never undoes a delete")
+    func deleteBesideEdit() async {
+        let (replica, key) = (replica, key)
+        let edit = EntryUpdate(key: key, condition: .ifPresent, value: .edit(.add(1)), expiry: .keep)
+
+        let undoneCount = await failureCount { _ in
+            replica.apply(EntryUpdate(key: key, value: .store(bytes("0"))))
+            let write = try? replica.writeLocally(EntryUpdate(key: key, value: .delete), .one, at: wall)
+            return write != nil && replica.value(of: key) == nil
+        } beside: {
+            replica.apply(edit)
+        }
+
+        #expect(undoneCount == 0)
+    }
+}

@@ -1,0 +1,63 @@
+import GridDeterminism
+import GridStore
+import GridVersioning
+import Testing
+
+private let kinds: [CollectionKind] = [.hash, .set, .sortedSet]
+
+@Suite("Removal records of collections")
+struct RemovalRecordTests {
+    private let key = bytes("key")
+    private let primary = makeStore(shardCount: 1, maximumValueByteCount: 64 << 10)
+    private let other = makeStore(shardCount: 1, maximumValueByteCount: 64 << 10)
+
+    init() {
+        for store in [primary, other] { CollectionEntries(of: store).note(hasPeers: true) }
+    }
+
+    @Test("They never make a write fail, nor the patch of it", arguments: kinds)
+    func limit(kind: CollectionKind) throws {
+        let member = { [noise(byteCount: 2_000, seed: $0)] }
+
+        for number in 10..<150 as Range<UInt64> {
+            let addition = try primary.operate(.adding(member(number), to: kind), key, version(2 * number))
+            try #require(addition.status == .done, "step \(number)")
+            try primary.operate(.removing(member(number - 10), from: kind), key, version(2 * number + 1))
+            let sent = try #require(
+                primary.sent(key, .changes(since: other.metadata(key)?.version ?? version(0))))
+            try #require(try other.merge(sent.stored, key, sent.metadata) == .applied, "step \(number)")
+        }
+
+        #expect(try primary.elements(key, of: kind).count == 10)
+        #expect(try other.elements(key, of: kind) == primary.elements(key, of: kind))
+    }
+
+    @Test("The sweep takes out those that may go, and leaves elements, version and expiry", arguments: kinds)
+    func sweep(kind: CollectionKind) throws {
+        try primary.operate(.adding(members(0..<400), to: kind), key, version(1), expiry: start + .seconds(9))
+        try primary.operate(.removing(members(10..<400), from: kind), key, version(2))
+        let before = (try primary.elements(key, of: kind), primary.metadata(key))
+        _ = primary.sweep(budget: .max, at: start)
+        #expect(primary.isPaged(key))
+
+        CollectionEntries(of: primary).forgetRemovals(upTo: version(3).timestamp)
+        _ = primary.sweep(budget: .max, at: start)
+
+        #expect(!primary.isPaged(key))
+        #expect(try primary.elements(key, of: kind) == before.0 && primary.metadata(key) == before.1)
+        primary.checkInvariants()
+    }
+
+    @Test("A member whose record is gone does not return from an older copy", arguments: kinds)
+    func staysRemoved(kind: CollectionKind) throws {
+        try primary.operate(.adding(members(0..<100), to: kind), key, version(1))
+        let older = try #require(primary.sent(key))
+        try primary.operate(.removing(members(1..<100), from: kind), key, version(2))
+        CollectionEntries(of: primary).forgetRemovals(upTo: version(3).timestamp)
+        _ = primary.sweep(budget: .max, at: start)
+
+        try primary.merge(older.stored, key, older.metadata)
+
+        #expect(try primary.elements(key, of: kind).count == 1)
+    }
+}
