@@ -62,10 +62,10 @@ extension ShardedStore {
                             _ = shard.put(bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
                         }
                     }
-                    var held: Entry?
                     try lockedShards.withShard(shard(of: update.slot).number) {
-                        held = heldEntry(key, fingerprint, in: &$0, at: now)
+                        $0.endExpired(key, fingerprint, at: now)
                     }
+                    let held = heldEntry(key, fingerprint)
                     let change = LabelledEntries(of: self).change(
                         of: held, showsLabel: update.labelUse == .reads && held?.isLive(at: now) == true,
                         readsValue: update.readsValue, at: now

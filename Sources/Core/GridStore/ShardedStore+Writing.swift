@@ -144,7 +144,11 @@ extension ShardedStore {
         return try compressor.withStoredForm(of: compresses ? newValue : Span()) {
             (stored, encoding) throws(StoreError) in
             try shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
-                let held = heldEntry(key, fingerprint, in: &shard, at: now)
+                var held = heldEntry(key, fingerprint)
+                if _slowPath(held?.isExpired(at: now) == true) {
+                    shard.endExpired(key, fingerprint, at: now)
+                    held = heldEntry(key, fingerprint)
+                }
                 let change = EntryChange(
                     of: held, settings.dictionary, shared.tags, readsValue: readsValue, at: now, decide)
                 return try shard.make(

@@ -1,5 +1,4 @@
 import GridCollections
-import GridDeterminism
 import GridIdentity
 
 /// The entries that one node holds: a synchronous, bounded, thread-safe map from keys to versioned values.
@@ -76,17 +75,6 @@ package final class ShardedStore: Sendable {
         let directory = reader.directory(of: fingerprint.slot)
         guard let entry = directory.find(key, fingerprint)?.entry else { return nil }
         return shared.fences.hides(entry, behind: directory.unsweptFence) ? nil : entry
-    }
-
-    /// The same for whoever acts on what is live at `now`; see ``Shard/endExpired(_:_:at:)``.
-    @inline(__always)
-    func heldEntry(
-        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, in shard: inout Shard, at now: WallTime
-    ) -> Entry? {
-        let entry = heldEntry(key, fingerprint)
-        guard _slowPath(entry?.isExpired(at: now) == true) else { return entry }
-        shard.endExpired(key, fingerprint, at: now)
-        return heldEntry(key, fingerprint)
     }
 
     /// The shard that holds `slot`.

@@ -42,13 +42,13 @@ package struct CollectionEntries {
         try store.check(key: key, valueByteCount: 0)
         defer { store.trim(afterWriting: key, at: now) }
         return try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
-            var location = shard.location(ofCollection: key, fingerprint)
+            var location = shard.location(of: key, fingerprint)
             if countsAsRead {
                 _ = shard.count(ReadOutcome(reading: location?.entry, shard.table.shared.tags) { $0 <= now })
             }
             if _slowPath(location?.entry.isExpired(at: now) == true) {
                 shard.endExpired(key, fingerprint, at: now)
-                location = shard.location(ofCollection: key, fingerprint)
+                location = shard.location(of: key, fingerprint)
             }
             let (entry, head) = (location?.entry, OperationHead(operand))
             var (metadata, isLive) = (entry?.metadata, entry?.isLive(at: now) == true)
@@ -130,7 +130,7 @@ extension Shard {
 
     /// Where the entry of `key` is, whatever it holds; `nil` if that is flushed.
     @inline(__always)
-    func location(ofCollection key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> HashIndex.Location? {
+    func location(of key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> HashIndex.Location? {
         table.directory.find(key, fingerprint).flatMap { table.isFlushed($0.entry) ? nil : $0 }
     }
 
@@ -141,7 +141,7 @@ extension Shard {
         _ body: (HeldCollection, ByteView, inout Shard) throws(StoreError) -> Value
     ) throws(StoreError) -> Value {
         try withCollection(
-            at: location(ofCollection: key, fingerprint), key, fingerprint, bytes, at: now, body)
+            at: location(of: key, fingerprint), key, fingerprint, bytes, at: now, body)
     }
 
     @inline(__always)

@@ -279,7 +279,7 @@ struct HeldCollection {
         guard let failure else {
             guard body.hasManyRemovals else { return }
             return noteRemovals(
-                at: key.withSpan { shard.location(ofCollection: $0, fingerprint) }, in: &shard)
+                at: key.withSpan { shard.location(of: $0, fingerprint) }, in: &shard)
         }
         key.withSpan { shard.evict($0, fingerprint, olderThan: version.following(version)) }
         throw failure

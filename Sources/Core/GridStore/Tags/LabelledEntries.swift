@@ -53,8 +53,9 @@ package struct LabelledEntries {
         try store.compressor.withStoredForm(of: value, behind: label) {
             (stored, encoding) throws(StoreError) in
             try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
+                shard.endExpired(key, fingerprint, at: now)
                 let change = change(
-                    of: store.heldEntry(key, fingerprint, in: &shard, at: now), showsLabel: seesKept,
+                    of: store.heldEntry(key, fingerprint), showsLabel: seesKept,
                     readsValue: true, at: now,
                     decide)
                 _ = try shard.make(
