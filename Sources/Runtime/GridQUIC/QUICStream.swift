@@ -51,6 +51,8 @@ final class QUICStream: PeerStream, LoopStream {
     private var deadline: LoopTimer?
     private var phase = Phase.opening
     private var isDueAtIterationEnd = false
+    /// Whether what is left in the socket is still to be read when the peer turns out to be gone.
+    private var wantsLastInput = true
     /// Packets for which there was no room, and how long each is.
     private var blocked: (packets: OutputBuffer, segmentByteCount: Int)?
 
@@ -152,6 +154,7 @@ final class QUICStream: PeerStream, LoopStream {
     // MARK: Ending
 
     func close() {
+        sendLastOutput()
         sayFarewell()
         _ = release()
     }
@@ -180,9 +183,16 @@ final class QUICStream: PeerStream, LoopStream {
         case .closed: break
         case .ending(let error): release()?(error)
         case .opening, .open, .flushing:
+            sendLastOutput()
             sayFarewell()
             release()?(.loopStopped)
         }
+    }
+
+    /// As with TCP, what was written before the end still leaves, though nothing is sent twice.
+    private func sendLastOutput() {
+        wantsLastInput = false
+        if case .open = phase { sendPackets() }
     }
 
     /// Ends the connection, which is reported at the end of the iteration, unless there is another address to try.
@@ -236,9 +246,15 @@ extension QUICStream {
                 if let remoteAddress, error == .connectionReset, isOpening {
                     return end(.connectionRefused(remoteAddress))
                 }
-                return end(error)
+                return endAfterInput(error)
             }
         }
+    }
+
+    /// The system reports that a peer has gone before it delivers the packets that the peer had sent, which may hold its last answers.
+    private func endAfterInput(_ error: SocketError) {
+        if case .open = phase, error == .connectionReset, exchange(&wantsLastInput, with: false) { receive() }
+        end(error)
     }
 
     /// Passes on what has arrived, and what has become of the session.
@@ -336,7 +352,7 @@ extension QUICStream {
         case .blocked:
             blocked = (packets, segmentByteCount)
             watch?.isWaitingForRoom = true
-        case .failed(let error): end(error)
+        case .failed(let error): endAfterInput(error)
         }
         return false
     }
