@@ -66,10 +66,14 @@ extension ShardedStore {
                         $0.endExpired(key, fingerprint, at: now)
                     }
                     let held = heldEntry(key, fingerprint)
+                    var isLive = false
                     let change = LabelledEntries(of: self).change(
                         of: held, showsLabel: update.labelUse == .reads && held?.isLive(at: now) == true,
                         readsValue: update.readsValue, at: now
-                    ) { decide(index, $0, $1) }
+                    ) { metadata, value in
+                        isLive = value != nil
+                        return decide(index, metadata, value)
+                    }
                     if saved == nil, change != .none {
                         saved = SavedEntry.copies(for: updates, after: index, in: self, at: now) {
                             prepared[$0].0
@@ -81,7 +85,8 @@ extension ShardedStore {
                                 try shard.operate(stored.span, terms, forKey: key, fingerprint, at: now))
                         }
                         _ = try shard.make(
-                            change, overLabel: held?.isLabelled == true && update.labelUse != .stores,
+                            change,
+                            overLabel: isLive && held?.isLabelled == true && update.labelUse != .stores,
                             ofKey: key, fingerprint,
                             update.newValue.span, storedAs: stored.span,
                             encoding, at: now)

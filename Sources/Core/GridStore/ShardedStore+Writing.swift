@@ -149,10 +149,15 @@ extension ShardedStore {
                     shard.endExpired(key, fingerprint, at: now)
                     held = heldEntry(key, fingerprint)
                 }
+                var isLive = false
                 let change = EntryChange(
-                    of: held, settings.dictionary, shared.tags, readsValue: readsValue, at: now, decide)
+                    of: held, settings.dictionary, shared.tags, readsValue: readsValue, at: now
+                ) { metadata, value in
+                    isLive = value != nil
+                    return decide(metadata, value)
+                }
                 return try shard.make(
-                    change, overLabel: held?.isLabelled == true, ofKey: key, fingerprint, newValue,
+                    change, overLabel: isLive && held?.isLabelled == true, ofKey: key, fingerprint, newValue,
                     storedAs: stored, encoding, at: now)
             }
         }

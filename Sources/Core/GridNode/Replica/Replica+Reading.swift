@@ -123,7 +123,9 @@ extension Replica {
     /// The near copy of a key, if there is one that may still serve.
     package func nearCopy(ofKey key: Span<UInt8>, at wall: WallTime) -> FoundEntry? {
         hotCache.entry(forKey: key, at: wall).flatMap {
-            $0.parsedLabel.map(tags.fences.covers) == true ? nil : $0
+            // A copy can be kept just after another thread has removed all for a flush.
+            $0.parsedLabel.map(tags.fences.covers) == true || store.isFlushed($0.version, ofKey: key)
+                ? nil : $0
         }
     }
 

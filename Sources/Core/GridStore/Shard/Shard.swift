@@ -139,7 +139,9 @@ struct Shard: ~Copyable {
         }
     }
 
-    /// The same for a change without a label of its own, which may keep that of the entry if that `isLabelled`.
+    /// The same for a change without a label of its own, which may keep that of the entry if it was decided on a value that `isLabelled`.
+    ///
+    /// Tags are invalidated without the lock. The label stays even if that has happened since the decision, and then hides the result, too.
     @inline(__always)
     mutating func make(
         _ change: EntryChange, overLabel isLabelled: Bool, ofKey key: Span<UInt8>,
@@ -147,7 +149,7 @@ struct Shard: ~Copyable {
         _ newValue: Span<UInt8>, storedAs stored: Span<UInt8>, _ encoding: EntryMetadata.Encoding,
         at now: WallTime
     ) throws(StoreError) -> MergeOutcome? {
-        if _slowPath(isLabelled), let held = liveLocation(of: key, fingerprint, at: now)?.entry,
+        if _slowPath(isLabelled), let held = table.directory.find(key, fingerprint)?.entry,
             let revised = RevisedEntry(
                 held, by: change, newValue, storedAs: stored, table.settings.dictionary)
         {

@@ -3,8 +3,8 @@ import GridStore
 import GridVersioning
 import Testing
 
-@Suite("Threads that have read the clock at different moments")
-struct LateClockTests {
+@Suite("What ends a value without the lock of its shard")
+struct UnlockedEndTests {
     enum Look: CaseIterable { case read, peerRead, update, transaction, operation }
 
     private let key = bytes("key")
@@ -29,6 +29,32 @@ struct LateClockTests {
         #expect(store.get(key, at: before) == nil)
         #expect(store.statistics.expirationCount == 1)
         store.checkInvariants()
+    }
+
+    @Test(
+        "An edit of a value whose tag is invalidated during the decision is invalidated with it",
+        arguments: [false, true])
+    func invalidatedMeanwhile(isTogether: Bool) throws {
+        let (name, labelled) = (bytes("tag"), LabelledEntries(of: store))
+        let tag = TagID(tag: name.span)
+        let operand = EntryLabel(tags: [tag]).bytes + bytes("5")
+        let fingerprint = store.fingerprint(of: key.span)
+        try labelled.update(forKey: key.span, fingerprint, at: start, operand: operand.span, seesKept: false)
+        { _, _ in
+            .store(version: version(1), expiry: nil)
+        }
+        func increment() -> EntryChange {
+            labelled.fences.raise(TagFences.Fence(tag: tag.rawValue, stamp: version(2).timestamp))
+            return .number(6, version: version(3), expiry: nil)
+        }
+
+        if isTogether {
+            _ = store.updateTogether([PlannedUpdate(key: key)], at: start) { _, _, _ in increment() }
+        } else {
+            try update(at: start) { _ in increment() }
+        }
+
+        #expect(store.get(key) == nil)
     }
 
     private func update(at now: WallTime, _ decide: (_ isLive: Bool) -> EntryChange) throws {
