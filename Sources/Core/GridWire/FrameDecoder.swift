@@ -26,7 +26,19 @@ package struct FrameDecoder: Sendable {
     package mutating func append(_ bytes: Span<UInt8>) {
         guard failure == nil else { return }
         discardConsumed()
+        if buffer.count + bytes.count > max(buffer.capacity, Self.retainedByteCount) {
+            reserveFrame(beside: bytes.count)
+        }
         buffer.append(copying: bytes)
+    }
+
+    /// Makes room for all of a large frame, which would otherwise be copied each time that the buffer doubles.
+    private mutating func reserveFrame(beside byteCount: Int) {
+        let start = Array(buffer[offset...].prefix(FrameHeader.byteCount))
+        // A damaged header is reported when its frame is taken.
+        guard let header = try? header(at: start.span) else { return }
+        let end = offset + FrameHeader.byteCount + header.payloadByteCount
+        if end > buffer.count + byteCount { buffer.reserveCapacity(end + byteCount) }
     }
 
     /// Hands the next whole frame to `body`; returns `nil` when it has not arrived completely.

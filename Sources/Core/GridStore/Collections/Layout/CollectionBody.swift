@@ -191,18 +191,37 @@ struct CollectionBody: ~Copyable {
     mutating func prepareRanking() {
         guard kind == .sortedSet, !header.hasRanking else { return }
         header.hasRanking = true
-        var pairs: [UInt8] = []
-        forEachMember { member, element in
-            guard let score = element.value else { return }
-            pairs.append(counted: member)
-            pairs.append(score)
-        }
-        ByteView.lend(pairs.span) { pairs in
-            var cursor = ByteCursor(pairs)
-            while let member = cursor.readCounted() {
-                rerank(member, from: nil, to: cursor.read(Score.byteCount))
+        var sources: [RecordRun.Source] = []
+        sources.reserveCapacity(count)
+        for index in 0..<header.elements.pages.count {
+            let page = header.elements.pages.page(index, in: memory)
+            var offset = 0
+            while let record = ElementRecord(in: page.bytes(in: memory), at: offset) {
+                defer { offset += record.byteCount }
+                guard let score = element(of: record).value else { continue }
+                sources.append(
+                    RecordRun.Source(
+                        key: score.word(at: 0).byteSwapped, offset: UInt32(page.offset + offset),
+                        byteCount: UInt32(NewRecord(member: record.member, value: score).byteCount),
+                        isRemoved: false))
             }
         }
+        sources.sort {
+            guard $0.key == $1.key else { return $0.key < $1.key }
+            return Self.ranked($0, in: memory).member.precedes(Self.ranked($1, in: memory).member)
+        }
+        header.ranking = RecordRun(.score, of: sources, in: &memory) { source, offset, memory in
+            Self.ranked(source, in: memory).write(to: memory, at: offset)
+        }
+    }
+
+    /// The record in the ranking for one among the elements.
+    private static func ranked(_ source: RecordRun.Source, in memory: borrowing ImageMemory) -> NewRecord {
+        let offset = Int(source.offset)
+        guard let record = ElementRecord(in: memory.view(at: offset, count: memory.end - offset), at: 0),
+            let score = record.stampAndValue?.value
+        else { preconditionFailure("a record has moved while the ranking was made") }
+        return NewRecord(member: record.member, value: score)
     }
 
     func position(of member: ByteView, score: UInt64) -> RecordRun.Position {

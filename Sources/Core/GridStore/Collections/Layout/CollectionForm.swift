@@ -41,25 +41,48 @@ extension CollectionBody {
             }
             offset &+= record.byteCount
         }
+        let isPaged = records.count > RecordRun.pageByteCount
+        guard let sources = isPaged ? Self.ordered(records, count: liveCount + removals.count, of: kind) : []
+        else { return nil }
         self.init(kind, base: bytes.word(at: 1), floor: bytes.word(at: 9), reserving: 2 * records.count)
         header.inheritedExpiry = InheritedExpiry(inFlat: bytes)
-        guard records.count > RecordRun.pageByteCount else {
+        (header.removalCount, header.removalByteCount) = removals
+        guard isPaged else {
             var page = PageTable.Page(capacity: records.count + 128, in: &memory)
             (page.used, page.liveCount, offset) = (records.count, liveCount, page.offset)
             memory.write(records, at: &offset)
             header.elements = RecordRun(header.elements.order, sole: page)
-            (header.removalCount, header.removalByteCount) = removals
             return
         }
-        offset = 0
+        header.elements = RecordRun(header.elements.order, of: sources, in: &memory) {
+            source, offset, memory in
+            var offset = offset
+            memory.write(records.part(from: Int(source.offset), count: Int(source.byteCount)), at: &offset)
+        }
+    }
+
+    /// Sound records in the order of their pages; `nil` when a member has two.
+    private static func ordered(_ records: ByteView, count: Int, of kind: CollectionKind) -> [RecordRun
+        .Source]?
+    {
+        var (sources, offset) = ([RecordRun.Source](), 0)
+        sources.reserveCapacity(count)
         while let record = ElementRecord(in: records, at: offset) {
-            if kind == .list {
-                insert(record.member, at: count)
-            } else {
-                set(record.member, to: element(of: record))
-            }
+            sources.append(
+                RecordRun.Source(
+                    key: kind == .list ? 0 : ElementRecord.hash(of: record.member), offset: UInt32(offset),
+                    byteCount: UInt32(record.byteCount), isRemoved: record.isRemoved))
             offset += record.byteCount
         }
+        guard kind != .list else { return sources }
+        func member(_ source: RecordRun.Source) -> ByteView {
+            ElementRecord(in: records, at: Int(source.offset))?.member ?? .empty
+        }
+        sources.sort { $0.key != $1.key ? $0.key < $1.key : member($0).precedes(member($1)) }
+        let isRepeated = zip(sources, sources.dropFirst()).contains {
+            $0.key == $1.key && member($0).equals(member($1))
+        }
+        return isRepeated ? nil : sources
     }
 
     var flatForm: [UInt8] {

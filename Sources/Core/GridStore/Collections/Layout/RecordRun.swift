@@ -33,6 +33,46 @@ struct RecordRun: BitwiseCopyable {
         (liveCount, byteCount) = (page.liveCount, page.used)
     }
 
+    /// A record of a run that is built at once.
+    struct Source {
+        /// Its hash, its score, or anything in a list.
+        let key: UInt64
+        /// Where the caller finds it.
+        let offset: UInt32
+        let byteCount: UInt32
+        let isRemoved: Bool
+    }
+
+    /// A run of records that are in order, in pages that are three quarters full; `write` puts one at an offset.
+    ///
+    /// Adding them one by one takes several times as long, and the thread serves nobody meanwhile.
+    @inline(__always)
+    init(
+        _ order: Order, of records: [Source], in memory: inout ImageMemory,
+        write: (Source, _ offset: Int, borrowing ImageMemory) -> Void
+    ) {
+        self.order = order
+        guard !records.isEmpty else { return }
+        byteCount = records.reduce(0) { $0 + Int($1.byteCount) }
+        var offset = memory.allocate(byteCount)
+        var page = PageTable.Page(bytes: offset..<offset, liveCount: 0)
+        if order == .score { page.key = records[0].key }
+        for (index, record) in records.enumerated() {
+            if page.used > 0, page.used + Int(record.byteCount) > Self.pageByteCount * 3 / 4,
+                order != .hash || record.key != records[index - 1].key
+            {
+                pages.insert(page, at: pages.count, in: &memory)
+                page = PageTable.Page(bytes: offset..<offset, liveCount: 0)
+                page.key = record.key
+            }
+            write(record, offset, memory)
+            offset += Int(record.byteCount)
+            (page.used, page.capacity) = (offset - page.offset, offset - page.offset)
+            if !record.isRemoved { (page.liveCount, liveCount) = (page.liveCount + 1, liveCount + 1) }
+        }
+        pages.insert(page, at: pages.count, in: &memory)
+    }
+
     // MARK: Finding
 
     /// `nil` at the end of a page.
