@@ -120,6 +120,28 @@ struct CrossSlotTests {
         #expect(cluster.replicas.allSatisfy { $0.locks.isEmpty })
     }
 
+    @Test("A commit carries no value over a flush that came while its keys were locked", arguments: [1, 2])
+    func flushed(changedCount: Int) throws {
+        let versions = try keys.enumerated().map { number, key in
+            _ = cluster.write("1", key, at: number)
+            return try #require(
+                cluster.replicas[number].store.metadata(forKey: key.span, in: KeySlot(of: key.span)))
+        }
+        var transaction = CrossSlotTransaction(
+            requiring: zip(keys, versions).map { .init(key: $0, version: $1.version) },
+            steps: keys.prefix(changedCount).map { .update(EntryUpdate(key: $0, value: .store(bytes("2")))) },
+            holder: cluster.replicas[2].locks.makeHolder(), concern: .one)
+        let commit = transaction.receive(answers(to: transaction.begin(), at: 2))
+        cluster.wait(for: .flush(nil), at: 2)
+
+        let outcome = finish(&transaction, from: commit, at: 2)
+
+        // The only primary that changes anything can still decline.
+        #expect(outcome == .decided(changedCount == 1 ? nil : [skipped, skipped]))
+        #expect(keys.map { cluster.read($0, at: 1) } == ["missing", "missing"])
+        #expect(cluster.replicas.allSatisfy { $0.locks.isEmpty })
+    }
+
     @Test("A change of a locked key waits for the commit, and comes after it", arguments: 0..<3)
     func isolation(entry: Int) {
         var transaction = storing("1", at: 2)

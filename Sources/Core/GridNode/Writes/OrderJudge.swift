@@ -108,18 +108,16 @@ struct OrderJudge: Sendable {
         switch order.decision {
         case .update(let update):
             ruling = try decide(update, at: now.wall, if: isPermitted)
-        case .transaction(var transaction):
-            // What was validated under the locks may have expired since, and the other primaries commit all the same.
-            if let locking = transaction.locking, locking.act == .commit,
-                replica.locks.holdsAll(of: locking.keys, for: locking.holder, at: now.instant)
-            {
-                transaction = SlotTransaction(steps: transaction.steps, locking: locking)
-            }
+        case .transaction(let transaction):
+            let isValidated =
+                transaction.locking.map {
+                    $0.act == .commit && replica.locks.holdsAll(of: $0.keys, for: $0.holder, at: now.instant)
+                } ?? false
             let limit =
                 order.isForUser
                 ? SlotTransaction.maximumAnswerByteCount : store.configuration.maximumValueByteCount
             ruling = decide(
-                transaction, at: now.wall, maximumAnswerByteCount: limit,
+                transaction, at: now.wall, maximumAnswerByteCount: limit, isValidated: isValidated,
                 asksForEachKey: earlierAttempt != nil || notesCovered, if: isPermitted)
         case .read(let key, let isThorough):
             let absentSince = order.terms.watches ? watchAbsence(of: key, in: order.slot, at: now.wall) : nil
@@ -246,11 +244,12 @@ struct OrderJudge: Sendable {
     /// `maximumAnswerByteCount` bytes of values.
     func decide(
         _ transaction: SlotTransaction, at wall: WallTime, maximumAnswerByteCount: Int,
-        asksForEachKey: Bool = false, if isPermitted: Permission = { _, _, _ in true }
+        isValidated: Bool = false, asksForEachKey: Bool = false,
+        if isPermitted: Permission = { _, _, _ in true }
     ) -> Ruling? {
         if Decision.transaction(transaction).needsCollections { replica.collections.noteUse() }
         var course = TransactionCourse(
-            transaction, watching: replica.watchedAbsences, at: wall,
+            transaction, watching: replica.watchedAbsences, validatedIn: isValidated ? store : nil, at: wall,
             maximumValueByteCount: store.configuration.maximumValueByteCount,
             maximumAnswerByteCount: maximumAnswerByteCount)
         // Once a step has been taken it is too late to find that a later one lacks its entry.

@@ -9,11 +9,15 @@ import GridVersioning
 struct TransactionCourse {
     private let transaction: SlotTransaction
     private let absences: WatchedAbsences
+    /// Given if the requirements were checked when the keys were locked: other primaries commit, so this one cannot decline.
+    private let validatedStore: ShardedStore?
     private let wall: WallTime
     private let maximumValueByteCount: Int
     private let maximumAnswerByteCount: Int
     /// Whether a requirement did not hold.
     private var isDeclined = false
+    /// The keys that were validated, and have expired or been flushed or evicted since.
+    private var lapsed: [(key: [UInt8], isFlushed: Bool)] = []
     /// One for each step; what the store refuses without asking stays missing, and is told as a failure.
     private var answers: [CacheAnswer]
     private var toldByteCount = 0
@@ -23,12 +27,14 @@ struct TransactionCourse {
     private(set) var written: [(step: Int, version: Version, effect: ChangeEffect, delta: ValueDelta?)] = []
 
     init(
-        _ transaction: SlotTransaction, watching absences: WatchedAbsences, at wall: WallTime,
+        _ transaction: SlotTransaction, watching absences: WatchedAbsences, validatedIn store: ShardedStore?,
+        at wall: WallTime,
         maximumValueByteCount: Int,
         maximumAnswerByteCount: Int
     ) {
         self.transaction = transaction
         self.absences = absences
+        validatedStore = store
         self.wall = wall
         self.maximumValueByteCount = maximumValueByteCount
         self.maximumAnswerByteCount = maximumAnswerByteCount
@@ -46,9 +52,7 @@ struct TransactionCourse {
         _ index: Int, held: EntryMetadata?, value: Span<UInt8>?, stamp: () -> Version
     ) -> EntryChange {
         guard index >= transaction.requirements.count else {
-            if !holds(transaction.requirements[index], held: held?.version, isLive: value != nil) {
-                isDeclined = true
-            }
+            check(transaction.requirements[index], held: held?.version, isLive: value != nil)
             return .none
         }
         guard !isDeclined else { return .none }
@@ -63,6 +67,12 @@ struct TransactionCourse {
         guard case .update(let update) = transaction.steps[number] else {
             if let held, let value { answers[number] = .found(FoundEntry(held, value, showsLabel: true)) }
             toldByteCount += answers[number].valueByteCount
+            return .none
+        }
+        if let lapse = lapsed.first(where: { $0.key == update.key }), lapse.isFlushed || update.appliesEffects
+        {
+            // The change has come just before the flush. The changes of a collection mean nothing without the rest of it.
+            answers[number] = .updated(UpdateResult())
             return .none
         }
         var rule = update.rule
@@ -103,6 +113,14 @@ struct TransactionCourse {
         toldByteCount += answers[step].valueByteCount
     }
 
+    private mutating func check(_ requirement: SlotTransaction.Requirement, held: Version?, isLive: Bool) {
+        guard !holds(requirement, held: held, isLive: isLive) else { return }
+        guard let store = validatedStore else { return isDeclined = true }
+        guard !isLive, let version = requirement.version else { return }
+        let key = requirement.key
+        lapsed.append((key, store.isFlushed(version, ofKey: key.span)))
+    }
+
     private func holds(_ requirement: SlotTransaction.Requirement, held: Version?, isLive: Bool) -> Bool {
         guard (isLive ? held : nil) == requirement.version else { return false }
         return requirement.absentSince.map {
@@ -119,6 +137,13 @@ struct TransactionCourse {
         return zip(answers, failures.dropFirst(transaction.requirements.count)).map { answer, failure in
             failure.map { .failed($0) } ?? answer
         }
+    }
+}
+
+extension EntryUpdate {
+    fileprivate var appliesEffects: Bool {
+        let operand = operand
+        return rule.operates && OperationHead(operand.span)?.code == .apply
     }
 }
 

@@ -106,8 +106,13 @@ package struct CrossSlotTransaction: Sendable {
         }
         guard let busy = answers.firstIndex(of: SlotTransaction.busyAnswer) else {
             phase = .finishing
+            let mayDecline = changingParts.count == 1
             return .ask(
-                parts.map { request(aim == .read ? .use : $0.stepIndices.isEmpty ? .release : .commit, $0) })
+                parts.map {
+                    request(
+                        aim == .read ? .use : $0.stepIndices.isEmpty ? .release : .commit, $0,
+                        mayDecline: mayDecline)
+                })
         }
         waitCount += 1
         guard waitCount <= 64 + parts.count else {
@@ -129,7 +134,7 @@ package struct CrossSlotTransaction: Sendable {
         for (part, answer) in zip(parts, answers) where !part.stepIndices.isEmpty {
             guard case .decided(let made?) = answer else {
                 let outcome = obstacle(answer) ?? .decided(nil)
-                let changing = parts.filter { $0.stepIndices.contains { steps[$0].isUpdate } }
+                let changing = changingParts
                 // If the only part that changes anything has declined, nothing was done.
                 let isSole = changing.count == 1 && changing[0].keys == part.keys && outcome == .decided(nil)
                 guard !changing.isEmpty, !isSole else { return release(then: outcome) }
@@ -142,16 +147,21 @@ package struct CrossSlotTransaction: Sendable {
         return .ended(.decided(results))
     }
 
+    private var changingParts: [Part] { parts.filter { $0.stepIndices.contains { steps[$0].isUpdate } } }
+
     private mutating func release(then outcome: Outcome) -> Progress {
         guard !parts.isEmpty else { return .ended(outcome) }
         phase = .releasing(then: outcome)
         return .ask(parts.map { request(.release, $0) })
     }
 
-    private func request(_ act: SlotTransaction.Locking.Act, _ part: Part) -> CacheRequest {
+    private func request(_ act: SlotTransaction.Locking.Act, _ part: Part, mayDecline: Bool = false)
+        -> CacheRequest
+    {
         let hasSteps = (act == .use || act == .commit) && !part.stepIndices.isEmpty
-        // A commit releases the keys that it names, and so names them all.
-        let named = act == .commit ? part.keys : []
+        // A commit releases the keys that it names, and so names them all. A locked key can still expire or be flushed. A commit that
+        // may decline for that also names the empty key, which is never locked, and so has its requirements checked again.
+        let named = act != .commit ? [] : mayDecline ? part.keys + [[]] : part.keys
         return .transaction(
             SlotTransaction(
                 requiring: act == .release ? [] : part.requirements,
