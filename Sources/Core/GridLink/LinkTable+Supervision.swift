@@ -38,16 +38,19 @@ extension LinkTable {
 
     /// Asks the member at `address` for a sign of life, unless that question is open.
     ///
-    /// While the connection is being made, its handshake is the question.
+    /// While the connection is being made, its handshake is the question. All connections to the member are asked: when a silent one
+    /// is given up, the next must not count as sound for having been idle.
     package mutating func probe(_ address: NodeAddress, at now: Instant, into effects: inout [LinkEffect]) {
         guard let link = usableLink(to: address) ?? open(address, at: now, into: &effects),
             links.read(link.key, { $0.probedAt == nil }) == true
         else {
             return
         }
-        _ = links.update(link.key) { $0.probedAt = now }
-        guard isEstablished(link) else { return }
-        _ = append(kind: HandshakeKind.ping, on: link, .signOfLife, unansweredSince: now) { _ in }
+        for link in routes.links(to: address) where links.read(link.key, { $0.probedAt == nil }) == true {
+            _ = links.update(link.key) { $0.probedAt = now }
+            guard isEstablished(link) else { continue }
+            _ = append(kind: HandshakeKind.ping, on: link, .signOfLife, unansweredSince: now) { _ in }
+        }
     }
 
     /// Since when the member at `address` has left a ``probe(_:at:)`` without any sign of life.

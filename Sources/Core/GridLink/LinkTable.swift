@@ -19,7 +19,7 @@ package struct LinkTable: ~Copyable, Sendable {
     package let configuration: LinkConfiguration
 
     var links = GenerationalTable<Link>()
-    private var routes = RouteTable()
+    private(set) var routes = RouteTable()
     private var unflushed: [LinkID] = []
     /// The connections that wait for their handshake or for a sign of life, and some that no longer do.
     var watched: [LinkID] = []

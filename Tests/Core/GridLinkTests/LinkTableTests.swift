@@ -415,4 +415,16 @@ struct LinkTableTests {
         endpoint.table.prefer(stranger)
         #expect(endpoint.send("three", to: 2, at: 3) == second)
     }
+
+    @Test("A peer stays silent when one of two connections to it is given up")
+    func secondSilentLink() {
+        let endpoint = Endpoint()
+        let first = endpoint.accept(from: 2, epoch: 1, at: 0)
+        _ = endpoint.accept(from: 2, epoch: 1, at: 0)
+        endpoint.table.probe(address(2), at: instant(1), into: &endpoint.effects)
+
+        _ = endpoint.table.closed(first, reason: .silent, at: instant(5_001))
+
+        #expect(endpoint.table.probeStart(at: address(2)) == instant(1))
+    }
 }
