@@ -1,6 +1,5 @@
 """Checks on four nodes with two copies what Redis clients rely on beyond single commands."""
 
-import argparse
 import signal
 import socket
 import stat
@@ -8,10 +7,10 @@ import tempfile
 import time
 from pathlib import Path
 
-import program
-from cluster import Cluster
-from node import ANY_PORT, LOOPBACK, Node, wait_for
-from resp import CheckError, ErrorReply, Reply, RESPClient, encode
+from Tests.System.rig import program
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.node import ANY_PORT, LOOPBACK, Node, wait_for
+from Tests.System.rig.resp import CheckError, ErrorReply, Reply, RESPClient, encode
 
 KEYS = [f"key:{number}" for number in range(200)]
 # After so long without a message no more is expected.
@@ -166,7 +165,7 @@ def check_local_clients(binaries: Path) -> None:
 
 
 def check() -> list[str]:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = program.bare_parser(__doc__)
     parser.add_argument("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
     binaries = parser.parse_args().binaries
     findings = []

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from node import wait_for
-from resp import CheckError
+from Tests.System.rig.node import wait_for
+from Tests.System.rig.resp import CheckError
 
 HOST = "127.0.0.1"
 

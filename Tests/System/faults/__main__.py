@@ -9,19 +9,16 @@ import itertools
 import time
 from pathlib import Path
 
-import program
-from fault_cases import CASES, MEMORIES, TRANSPORTS, Case
-from network import Sandbox
-from resp import CheckError
-from trial import Trial, Variant
+from Tests.System.faults.cases import CASES, MEMORIES, TRANSPORTS, Case
+from Tests.System.faults.trial import Trial, Variant
+from Tests.System.rig import program
+from Tests.System.rig.network import Sandbox
+from Tests.System.rig.resp import CheckError
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__,
-        epilog="cases:\n" + "\n".join(f"  {case.name:<23}{case.run.__doc__}" for case in CASES),
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-    )
+    parser = program.bare_parser(__doc__)
+    parser.epilog = "cases:\n" + "\n".join(f"  {case.name:<23}{case.run.__doc__}" for case in CASES)
     add = parser.add_argument
     add("cases", nargs="*", metavar="CASE", help="the cases to run (default: all)")
     add("--binaries", type=Path, required=True, help="the folder of the gridcached to check")

@@ -8,12 +8,12 @@ from contextlib import closing
 from dataclasses import dataclass
 from http import HTTPStatus
 
-from fault_load import Mixture
-from node import Node, wait_for
-from recorder import BALLAST
-from resp import encode
-from trial import NAMES, Trial
-from wall_clock import CACHE_SECONDS, WallClock
+from Tests.System.faults.load import Mixture
+from Tests.System.faults.recorder import BALLAST
+from Tests.System.faults.trial import NAMES, Trial
+from Tests.System.rig.node import Node, wait_for
+from Tests.System.rig.resp import encode
+from Tests.System.rig.wall_clock import CACHE_SECONDS, WallClock
 
 TRANSPORTS, MEMORIES = ("tcp", "quic"), ("room", "full")
 # How long after a lasting fault requests may fail.

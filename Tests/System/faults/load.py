@@ -8,10 +8,10 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import dataclass
 
-from cluster import Cluster
-from history import History
-from node import Node
-from recorder import BALLAST, Recorder
+from Tests.System.faults.history import History
+from Tests.System.faults.recorder import BALLAST, Recorder
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.node import Node
 
 MAXIMUM_SECONDS = 600
 # A quarter of the requests go to so few keys. The others change rarely, so that damage to them stays visible.

@@ -6,9 +6,9 @@ import time
 import zlib
 from collections.abc import Sequence
 
-from history import Change, Failure, History, Read
-from node import Node
-from resp import Argument, Command, ErrorReply, Reply, RESPClient
+from Tests.System.faults.history import Change, Failure, History, Read
+from Tests.System.rig.node import Node
+from Tests.System.rig.resp import Argument, Command, ErrorReply, Reply, RESPClient
 
 BATCH_SIZE = 100
 # Keys with this prefix only take up memory. They are never read, so their changes are not recorded.

@@ -3,7 +3,7 @@
 import math
 import unittest
 
-from history import Anomaly, Change, History, Read
+from Tests.System.faults.history import Anomaly, Change, History, Read
 
 
 def change(

@@ -11,13 +11,13 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Self
 
-from cluster import SMALL_MEMORY, Cluster
-from fault_load import BALLAST_SIZE, FaultLoad, Mixture
-from history import LAG_SECONDS, Anomaly, History, Read, Violation
-from network import Sandbox
-from node import Host, Node, wait_for
-from recorder import BALLAST, Recorder
-from resp import CheckError
+from Tests.System.faults.history import LAG_SECONDS, Anomaly, History, Read, Violation
+from Tests.System.faults.load import BALLAST_SIZE, FaultLoad, Mixture
+from Tests.System.faults.recorder import BALLAST, Recorder
+from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
+from Tests.System.rig.network import Sandbox
+from Tests.System.rig.node import Host, Node, wait_for
+from Tests.System.rig.resp import CheckError
 
 NAMES = ("n0", "n1", "n2", "n3", "n4")
 # A member may be held down for 30 s, and for twice that after a relapse.

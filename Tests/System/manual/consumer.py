@@ -8,9 +8,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-from coverage_rules import CONSUMER
-from page import GETTING_STARTED, README, Page, PageError
-from terminal import Terminal
+from Tests.System.manual.coverage_rules import CONSUMER
+from Tests.System.manual.page import GETTING_STARTED, README, Page, PageError
+from Tests.System.manual.terminal import Terminal
 
 PLACEHOLDER = "file:///path/to/gridcache"
 REQUIREMENT = 'branch: "main"'

@@ -2,7 +2,7 @@
 
 import re
 
-from page import ROOT, Block, Command, Page, PageError
+from Tests.System.manual.page import ROOT, Block, Command, Page, PageError
 
 SERVERS = (".ci/node", "swift run TwoMembers ")
 """Commands that the reader runs in a terminal of their own."""
@@ -43,7 +43,9 @@ def check_command(command: Command) -> None:
         if not any(command.text in line for line in lines if not line.lstrip().startswith("#")):
             raise PageError(f"{command.place}: {script} does not run `{command.text}`")
     elif not command.text.startswith(SERVERS + CLIENTS):
-        raise PageError(f"{command.place}: no test runs `{command.text}`; see .ci/manual/coverage_rules.py")
+        raise PageError(
+            f"{command.place}: no test runs `{command.text}`; see Tests/System/manual/coverage_rules.py"
+        )
     elif not command.output and not command.text.startswith(".ci/node"):
         raise PageError(f'{command.place}: document the output of `{command.text}`, as in # prints "OK"')
 

@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 README = Path("README.md")
 GETTING_STARTED = Path("Sources/GridCache/GridCache.docc/GettingStarted.md")
 

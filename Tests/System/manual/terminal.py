@@ -8,7 +8,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from page import Command, PageError
+from Tests.System.manual.page import Command, PageError
 
 
 class Terminal:

@@ -3,8 +3,8 @@
 import unittest
 from pathlib import Path
 
-from coverage_rules import check_coverage
-from page import Command, Page, PageError
+from Tests.System.manual.coverage_rules import check_coverage
+from Tests.System.manual.page import Command, Page, PageError
 
 
 class CoverageTests(unittest.TestCase):

@@ -10,10 +10,10 @@ import time
 import urllib.request
 from pathlib import Path
 
-from consumer import manifest
-from coverage_rules import SERVERS, check_coverage, is_in_walkthrough
-from page import GETTING_STARTED, README, Block, Command, Page, PageError
-from terminal import Terminal
+from Tests.System.manual.consumer import manifest
+from Tests.System.manual.coverage_rules import SERVERS, check_coverage, is_in_walkthrough
+from Tests.System.manual.page import GETTING_STARTED, README, Block, Command, Page, PageError
+from Tests.System.manual.terminal import Terminal
 
 
 class Walkthrough:

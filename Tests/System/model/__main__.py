@@ -11,14 +11,14 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
 
-import program
-from agreement import check_agreement
-from cluster import SMALL_MEMORY, Cluster
-from counters import SharedCounter
-from node import Node
-from oracle import Oracle
-from tally import Rule
-from worker import Worker
+from Tests.System.model.agreement import check_agreement
+from Tests.System.model.counters import SharedCounter
+from Tests.System.model.oracle import Oracle
+from Tests.System.model.tally import Rule
+from Tests.System.model.worker import Worker
+from Tests.System.rig import program
+from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
+from Tests.System.rig.node import Node
 
 # The database of each worker.
 DATABASES = (0, 0, 0, 0, 1, 2)

@@ -4,12 +4,12 @@ import time
 from collections.abc import Sequence
 from contextlib import closing
 
-from key_model import MAXIMUM_LAG_SECONDS, Key
-from node import Node
-from oracle import Oracle, has_ttl, has_value
-from resp import Reply
-from tally import Rule
-from worker import Worker
+from Tests.System.model.key_model import MAXIMUM_LAG_SECONDS, Key
+from Tests.System.model.oracle import Oracle, has_ttl, has_value
+from Tests.System.model.tally import Rule
+from Tests.System.model.worker import Worker
+from Tests.System.rig.node import Node
+from Tests.System.rig.resp import Reply
 
 
 def check_agreement(worker: Worker, nodes: Sequence[Node], oracle: Oracle, quiet_since: float) -> None:

@@ -6,8 +6,8 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import TypeAlias
 
-from key_model import Entry, State
-from resp import Command, ErrorReply, Reply
+from Tests.System.model.key_model import Entry, State
+from Tests.System.rig.resp import Command, ErrorReply, Reply
 
 # Times to live are multiples of this many seconds, so a TTL reply identifies the one that was set.
 TTL_UNIT = 10_000

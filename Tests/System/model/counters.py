@@ -3,8 +3,8 @@
 import threading
 from collections.abc import Callable
 
-from resp import CheckError, Reply
-from tally import Rule, Tally
+from Tests.System.model.tally import Rule, Tally
+from Tests.System.rig.resp import CheckError, Reply
 
 
 class SharedCounter:

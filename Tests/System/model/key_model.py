@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from tally import Rule, Tally
+from Tests.System.model.tally import Rule, Tally
 
 # For how long a node may serve a state that a change through another node has replaced.
 MAXIMUM_LAG_SECONDS = 5

@@ -3,10 +3,10 @@
 import itertools
 from collections.abc import Sequence
 
-from changes import TTL_UNIT, Change, Untouched
-from key_model import Key, Read, State
-from resp import Reply
-from tally import Rule, Tally
+from Tests.System.model.changes import TTL_UNIT, Change, Untouched
+from Tests.System.model.key_model import Key, Read, State
+from Tests.System.model.tally import Rule, Tally
+from Tests.System.rig.resp import Reply
 
 TTL_OF_MISSING, TTL_OF_PERSISTENT = -2, -1
 

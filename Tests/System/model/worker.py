@@ -6,16 +6,16 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 
-import changes
-from changes import Change, MemcachedRequest
-from cluster import Cluster
-from counters import SharedCounter
-from key_model import Key, Read, State
-from node import Node
-from oracle import Oracle, has_ttl, has_value
-from pool import Pool
-from resp import CheckError, ErrorReply, Reply
-from tally import Rule
+from Tests.System.model import changes
+from Tests.System.model.changes import Change, MemcachedRequest
+from Tests.System.model.counters import SharedCounter
+from Tests.System.model.key_model import Key, Read, State
+from Tests.System.model.oracle import Oracle, has_ttl, has_value
+from Tests.System.model.tally import Rule
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.node import Node
+from Tests.System.rig.pool import Pool
+from Tests.System.rig.resp import CheckError, ErrorReply, Reply
 
 PAIR_COUNT = 200
 # The relative frequencies of what a worker does in one turn.

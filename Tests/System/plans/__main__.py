@@ -15,11 +15,11 @@ from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from pathlib import Path
 
-import program
-import traces
-from cluster import Cluster
-from resp import Command, RESPClient
-from traces import Request
+from Tests.System.plans import traces
+from Tests.System.plans.traces import Request
+from Tests.System.rig import program
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.resp import Command, RESPClient
 
 RATE = 16_000
 KILL_RATE = 5000

@@ -11,9 +11,9 @@ import time
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-import program
-import traces
-from resp import CheckError
+from Tests.System.plans import traces
+from Tests.System.rig import program
+from Tests.System.rig.resp import CheckError
 
 KEY_COUNT = 2_000_000
 RATE = 20_000

@@ -5,10 +5,10 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from resp import CheckError
+from Tests.System.rig.resp import CheckError
 
 COMMIT = "7e39767"
-REPOSITORY = Path(__file__).resolve().parents[2]
+REPOSITORY = Path(__file__).resolve().parents[3]
 
 
 def add_option(parser: argparse.ArgumentParser) -> None:

@@ -8,10 +8,10 @@ import random
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-import baseline
-import program
-from cluster import SMALL_MEMORY, Cluster
-from resp import CheckError
+from Tests.System.releases import baseline
+from Tests.System.rig import program
+from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
+from Tests.System.rig.resp import CheckError
 
 # Nodes and copies.
 SHAPES = ((3, 3), (5, 2))

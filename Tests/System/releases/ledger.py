@@ -7,10 +7,10 @@ from collections import deque
 from contextlib import closing
 from dataclasses import dataclass
 
-from cluster import Cluster
-from node import Node
-from pool import Pool
-from resp import Command, ErrorReply
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.node import Node
+from Tests.System.rig.pool import Pool
+from Tests.System.rig.resp import Command, ErrorReply
 
 NO_EXPIRY, MISSING = -1, -2
 DAY_IN_MILLISECONDS = 86_400_000

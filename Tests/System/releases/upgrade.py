@@ -10,11 +10,11 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-import baseline
-import program
-from cluster import Cluster
-from ledger import NO_EXPIRY, Ledger, Record, count_differences
-from node import Node
+from Tests.System.releases import baseline
+from Tests.System.releases.ledger import NO_EXPIRY, Ledger, Record, count_differences
+from Tests.System.rig import program
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.node import Node
 
 NODE_COUNT = 3
 # Each of these databases is flushed once.

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Self
 
-from node import ANY_PORT, LOOPBACK, Host, Node, wait_for
+from Tests.System.rig.node import ANY_PORT, LOOPBACK, Host, Node, wait_for
 
 SLOT_COUNT = 16_384
 # A load of some tens of megabytes fills nodes with these flags.

@@ -5,8 +5,8 @@ import threading
 from collections.abc import Sequence
 from contextlib import suppress
 
-from node import Node
-from resp import Command, encode
+from Tests.System.rig.node import Node
+from Tests.System.rig.resp import Command, encode
 
 
 class Listener:

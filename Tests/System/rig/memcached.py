@@ -1,6 +1,6 @@
 """A blocking client of the text protocol of memcached."""
 
-from resp import CheckError, Connection, ErrorReply, Reply
+from Tests.System.rig.resp import CheckError, Connection, ErrorReply, Reply
 
 
 class MemcachedClient(Connection):

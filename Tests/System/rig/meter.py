@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from resp import CheckError
+from Tests.System.rig.resp import CheckError
 
 PERF = ("perf", "stat", "--field-separator", ",", "--event", "instructions:u")
 

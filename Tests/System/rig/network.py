@@ -11,8 +11,8 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Self
 
-from node import Host
-from resp import CheckError
+from Tests.System.rig.node import Host
+from Tests.System.rig.resp import CheckError
 
 CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWNET = 0x20000, 0x10000000, 0x40000000
 # Both are reserved for documentation by RFC 5737.

@@ -8,8 +8,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from memcached import MemcachedClient
-from resp import CheckError, Endpoint, RESPClient
+from Tests.System.rig.memcached import MemcachedClient
+from Tests.System.rig.resp import CheckError, Endpoint, RESPClient
 
 ANY_PORT = "127.0.0.1:0"
 

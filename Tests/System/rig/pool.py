@@ -3,9 +3,9 @@
 import itertools
 import random
 
-from memcached import MemcachedClient
-from node import Node
-from resp import RESPClient
+from Tests.System.rig.memcached import MemcachedClient
+from Tests.System.rig.node import Node
+from Tests.System.rig.resp import RESPClient
 
 # Connections are dealt to a node's I/O threads in turn, so several of them reach several threads.
 CONNECTIONS_PER_NODE = 3

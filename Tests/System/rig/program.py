@@ -7,7 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import NoReturn
 
-from resp import CheckError
+from Tests.System.rig.resp import CheckError
 
 
 def positive(text: str) -> int:
@@ -16,10 +16,18 @@ def positive(text: str) -> int:
     return number
 
 
-def options(description: str | None, operations: int, counted: str) -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(
-        description=description, formatter_class=argparse.RawDescriptionHelpFormatter
+def bare_parser(description: str | None) -> argparse.ArgumentParser:
+    """A parser whose usage line names the module that runs, not its file."""
+    spec = sys.modules["__main__"].__spec__
+    return argparse.ArgumentParser(
+        prog=f"python3 -B -m {spec.name.removesuffix('.__main__')}" if spec else None,
+        description=description,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
     )
+
+
+def options(description: str | None, operations: int, counted: str) -> argparse.ArgumentParser:
+    parser = bare_parser(description)
     parser.add_argument("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
     parser.add_argument(
         "--operations", type=positive, default=operations, help=f"{counted} (default: %(default)s)"

@@ -5,9 +5,9 @@ import time
 from dataclasses import replace
 from pathlib import Path
 
-from network import TOOL_TIMEOUT_SECONDS, tool
-from node import Host
-from resp import CheckError
+from Tests.System.rig.network import TOOL_TIMEOUT_SECONDS, tool
+from Tests.System.rig.node import Host
+from Tests.System.rig.resp import CheckError
 
 # How long a process may keep the old offset. Reading the file at every call would slow the node down.
 CACHE_SECONDS = 1

@@ -10,11 +10,11 @@ from collections.abc import Callable, Sequence
 from contextlib import closing
 from pathlib import Path
 
-import bucket
-import program
-from cluster import Cluster
-from node import ANY_PORT, LOOPBACK, Node, wait_for
-from resp import CheckError, Command
+from Tests.System.rig import program
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.node import ANY_PORT, LOOPBACK, Node, wait_for
+from Tests.System.rig.resp import CheckError, Command
+from Tests.System.snapshots import bucket
 
 KILL_COUNT = 100
 MINIMUM_FAULT_COUNT = 20

@@ -13,7 +13,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from xml.etree import ElementTree
 
-from node import wait_for
+from Tests.System.rig.node import wait_for
 
 KEY_ID, SECRET, BUCKET = "test-key", "test/secret+1", "snapshots"
 PAGE_SIZE = 7

@@ -17,9 +17,9 @@ from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
 
-import program
-from node import wait_for
-from resp import CheckError, RESPClient
+from Tests.System.rig import program
+from Tests.System.rig.node import wait_for
+from Tests.System.rig.resp import CheckError, RESPClient
 
 BATCH = 1_000
 BYTES_PER_KEY = 220

@@ -8,11 +8,11 @@ import statistics
 from contextlib import closing
 from dataclasses import dataclass
 
-import program
-from cluster import SMALL_MEMORY, Cluster
-from meter import Meter, best_meter, resident_mebibytes
-from resp import CheckError
-from soak_load import SoakLoad
+from Tests.System.rig import program
+from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
+from Tests.System.rig.meter import Meter, best_meter, resident_mebibytes
+from Tests.System.rig.resp import CheckError
+from Tests.System.soak.load import SoakLoad
 
 PHASE_COUNT, REFERENCE_PHASE = 8, 2
 FEATURES = (

@@ -4,10 +4,10 @@ import random
 from collections.abc import Sequence
 from contextlib import closing
 
-from listener import Listener
-from node import Node
-from pool import Pool
-from resp import CheckError, Command, ErrorReply, encode
+from Tests.System.rig.listener import Listener
+from Tests.System.rig.node import Node
+from Tests.System.rig.pool import Pool
+from Tests.System.rig.resp import CheckError, Command, ErrorReply, encode
 
 # Far more than fits into memory, so eviction never stops.
 COLD_KEY_COUNT = 200_000

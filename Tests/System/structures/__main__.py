@@ -13,11 +13,11 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-import program
-from cluster import SLOT_COUNT, SMALL_MEMORY, Cluster
-from network import Network, Sandbox
-from node import Node, wait_for
-from resp import CheckError, Command, ErrorReply, Reply, RESPClient
+from Tests.System.rig import program
+from Tests.System.rig.cluster import SLOT_COUNT, SMALL_MEMORY, Cluster
+from Tests.System.rig.network import Network, Sandbox
+from Tests.System.rig.node import Node, wait_for
+from Tests.System.rig.resp import CheckError, Command, ErrorReply, Reply, RESPClient
 
 NAMES = ["n0", "n1", "n2", "n3", "n4"]
 ACCOUNTS = [f"account:{number}" for number in range(8)]

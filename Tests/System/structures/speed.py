@@ -13,9 +13,9 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-import program
-from resp import Command, RESPClient
-from snapshot_speed import Server
+from Tests.System.rig import program
+from Tests.System.rig.resp import Command, RESPClient
+from Tests.System.snapshots.speed import Server
 
 RANDOM = "__rand_int__"
 LOADS: dict[str, list[str]] = {

@@ -8,7 +8,16 @@ from functools import partial
 from pathlib import Path
 from xml.etree import ElementTree
 
-from servers import MEMBER_COUNT, PORT, Server, cluster, output, redis_with, single_node
+from Tests.System.clients.conformance.servers import (
+    MEMBER_COUNT,
+    PORT,
+    Server,
+    cluster,
+    output,
+    redis_with,
+    single_node,
+)
+from Tests.System.rig import program
 
 # These run on one node, and through each member of a cluster.
 CLUSTER_UNITS = ["tracking", "introspection", "type/hash", "type/set", "type/zset", "type/list"]
@@ -60,7 +69,7 @@ def suites(gridcached: Sequence[str]) -> list[tuple[str, Suite, dict[str, Server
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = program.bare_parser(__doc__)
     parser.add_argument("--only", default="", help="a regular expression for the names of the suites to run")
     parser.add_argument("gridcached", nargs=argparse.REMAINDER, help="the program, and further flags for it")
     arguments = parser.parse_args()

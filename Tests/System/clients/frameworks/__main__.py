@@ -16,12 +16,11 @@ from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from pathlib import Path
 
-import program
-from cluster import Cluster
-from memcached import MemcachedClient
-from resp import CheckError, RESPClient
-
-import references
+from Tests.System.clients import references
+from Tests.System.rig import program
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.memcached import MemcachedClient
+from Tests.System.rig.resp import CheckError, RESPClient
 
 NODE_COUNT = 4
 COPY_COUNT = 2
@@ -121,9 +120,7 @@ def check(options: argparse.Namespace) -> list[str]:
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
+    parser = program.bare_parser(__doc__)
     subject = parser.add_mutually_exclusive_group(required=True)
     subject.add_argument("--binaries", type=Path, help="the folder of the gridcached to check")
     subject.add_argument("--reference", action="store_true", help="use redis-server and memcached instead")

@@ -11,15 +11,14 @@ from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-import program
-from cluster import Cluster
-from resp import CheckError, Command
-
-import references
-from command_dice import CommandDice
-from command_forms import DUMPS
-from comparison import NOT_QUEUED, Comparison, DifferenceError, RoundingError
-from typed_replies import TypedClient
+from Tests.System.clients import references
+from Tests.System.clients.replies.command_dice import CommandDice
+from Tests.System.clients.replies.command_forms import DUMPS
+from Tests.System.clients.replies.comparison import NOT_QUEUED, Comparison, DifferenceError, RoundingError
+from Tests.System.clients.replies.typed_replies import TypedClient
+from Tests.System.rig import program
+from Tests.System.rig.cluster import Cluster
+from Tests.System.rig.resp import CheckError, Command
 
 TRANSACTION_SHARE = 0.04
 SHOWN_COMMAND_COUNT = 8
@@ -105,9 +104,7 @@ def check(options: argparse.Namespace) -> list[str]:
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
+    parser = program.bare_parser(__doc__)
     subject = parser.add_mutually_exclusive_group(required=True)
     subject.add_argument("--binaries", type=Path, help="the folder of the gridcached to check")
     subject.add_argument("--reference", action="store_true", help="check a second redis-server instead")

@@ -5,9 +5,8 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from typing import TypeAlias
 
-from resp import Argument
-
-from command_forms import DUMPS, FORMS
+from Tests.System.clients.replies.command_forms import DUMPS, FORMS
+from Tests.System.rig.resp import Argument
 
 Choices: TypeAlias = list[list["str | tuple[str, Choices]"]]
 

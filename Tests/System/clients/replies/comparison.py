@@ -4,9 +4,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from decimal import Decimal
 
-from resp import Argument, CheckError, Command
-
-from typed_replies import TypedClient, Value
+from Tests.System.clients.replies.typed_replies import TypedClient, Value
+from Tests.System.rig.resp import Argument, CheckError, Command
 
 UNORDERED = {"SMEMBERS", "SUNION", "SINTER", "SDIFF", "HKEYS", "HVALS", "KEYS"}
 # How far the replies may differ, because the servers get a command at different moments.

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from resp import CheckError, Command, Connection, encode
+from Tests.System.rig.resp import CheckError, Command, Connection, encode
 
 
 @dataclass(frozen=True, order=True)

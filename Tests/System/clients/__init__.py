@@ -1,0 +1,1 @@
+"""The checks of what Redis and memcached clients rely on."""

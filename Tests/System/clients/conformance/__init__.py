@@ -1,0 +1,1 @@
+"""The test suites of Redis and redis-py."""

@@ -1,0 +1,1 @@
+"""Cache, session, lock and rate-limit libraries against a cluster."""

@@ -1,0 +1,1 @@
+"""The checks under faults and rollouts."""

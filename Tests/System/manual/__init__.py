@@ -1,0 +1,1 @@
+"""The checks of the pages that a new user follows."""

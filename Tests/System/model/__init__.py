@@ -1,0 +1,1 @@
+"""The check of a healthy cluster against a sequential model."""

@@ -1,0 +1,1 @@
+"""The checks against an earlier release."""

@@ -1,0 +1,1 @@
+"""What the system tests share: nodes, clusters, networks and clients."""

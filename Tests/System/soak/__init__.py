@@ -1,0 +1,1 @@
+"""The check that cost and memory stay flat."""
