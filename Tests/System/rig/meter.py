@@ -28,7 +28,7 @@ def best_meter() -> Meter:
         trial = subprocess.run([*PERF, "true"], capture_output=True, text=True, check=False)
         if _count(trial.stderr):
             return Meter("instructions", 0.15, _instructions)
-    return Meter("ns of CPU time", 0.5, _cpu_nanoseconds)
+    return Meter("ns of CPU time", 0.5, cpu_nanoseconds)
 
 
 def resident_mebibytes(process_id: int) -> float:
@@ -55,7 +55,7 @@ def _instructions(process_ids: Sequence[int], work: Callable[[], None]) -> float
     return count
 
 
-def _cpu_nanoseconds(process_ids: Sequence[int], work: Callable[[], None]) -> float:
+def cpu_nanoseconds(process_ids: Sequence[int], work: Callable[[], None]) -> float:
     def ticks() -> int:
         # User and system time are the 12th and 13th field behind the name, which is in parentheses.
         stats = (Path(f"/proc/{process_id}/stat").read_text() for process_id in process_ids)

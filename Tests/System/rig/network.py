@@ -53,6 +53,7 @@ class Sandbox:
         for folder in ("/run", "/dev/shm"):
             _run("mount", "-t", "tmpfs", "tmpfs", folder)
         script = f"""
+            link set dev lo up
             link add name peers up type bridge
             link add name clients up type bridge
             address add {CLIENT_NETWORK}.254/24 dev clients

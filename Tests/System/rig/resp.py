@@ -80,6 +80,21 @@ class RESPClient(Connection):
             replies += [self.read() for _ in batch]
         return replies
 
+    def perform(self, commands: Iterable[Command]) -> list[Reply]:
+        """A pipeline in which no command may fail."""
+        replies = self.pipeline(commands)
+        if errors := [reply for reply in replies if isinstance(reply, ErrorReply)]:
+            raise CheckError(f"{len(errors)} commands failed, such as with {errors[0].message}")
+        return replies
+
+    def number(self, *command: Argument) -> int:
+        if not isinstance(reply := self.call(*command), int):
+            raise CheckError(f"{command[0]!r} was answered with {reply!r}, not a number")
+        return reply
+
+    def count_present(self, keys: Iterable[str]) -> int:
+        return self.perform(("EXISTS", key) for key in keys).count(1)
+
     def store(self, keys: Sequence[str], value: bytes) -> None:
         for start in range(0, len(keys), 100):
             self.expect("OK", "MSET", *(part for key in keys[start : start + 100] for part in (key, value)))

@@ -1,0 +1,1 @@
+"""Cases of ordinary use that once gave wrong answers on real processes."""

@@ -1,0 +1,68 @@
+"""Runs cases of ordinary use on real nodes: four of them with two copies, unless a case says otherwise."""
+
+import argparse
+import time
+from pathlib import Path
+
+from Tests.System.cases import churn, commands, eviction, large_collections, membership
+from Tests.System.cases.stage import Stage
+from Tests.System.faults.cases import TRANSPORTS
+from Tests.System.rig import program
+from Tests.System.rig.network import Sandbox
+from Tests.System.rig.resp import CheckError
+
+CASES = {
+    case.__name__.replace("_", "-"): case
+    for case in (
+        commands.write_beside_edit,
+        commands.tag_rights,
+        commands.script_clock,
+        churn.capped_collections,
+        churn.limiter_memory,
+        eviction.locks_on_full_cache,
+        eviction.tag_indexes,
+        large_collections.large_collections,
+        membership.expired_events,
+        membership.one_way_cut,
+        membership.leave_together,
+    )
+}
+
+
+def parse_options() -> argparse.Namespace:
+    parser = program.bare_parser(__doc__)
+    parser.epilog = "cases:\n" + "\n".join(f"  {name:<21}{case.__doc__}" for name, case in CASES.items())
+    add = parser.add_argument
+    add("cases", nargs="*", metavar="CASE", help="the cases to run (default: all)")
+    add("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
+    add("--runs", type=program.positive, default=1, help="of each, with consecutive seeds (default: 1)")
+    add("--seed", type=int, default=1, help="varies sizes and choices; 1 gives those stated below (default)")
+    add("--transport", choices=TRANSPORTS, help="of one-way-cut and leave-together (default: both)")
+    add("--cut-seconds", type=program.positive, default=40, help="of one-way-cut (default: %(default)s)")
+    options = parser.parse_args()
+    if unknown := set(options.cases) - CASES.keys():
+        parser.error(f"no case is named {', '.join(sorted(unknown))}; --help lists them")
+    return options
+
+
+def check() -> list[str]:
+    options = parse_options()
+    sandbox, failed = Sandbox(), []
+    for seed in range(options.seed, options.seed + options.runs):
+        for name in options.cases or CASES:
+            print(title := f"{name} --seed {seed}", flush=True)
+            began, stage = time.monotonic(), Stage(sandbox, options, seed)
+            try:
+                with stage:
+                    CASES[name](stage)
+            except (CheckError, OSError) as failure:
+                stage.report(f"{type(failure).__name__}: {failure}", holds=False)
+            print(
+                f"    {'FAIL' if stage.findings else 'pass'} ({time.monotonic() - began:.0f} s)", flush=True
+            )
+            failed += [title] if stage.findings else []
+    return failed
+
+
+if __name__ == "__main__":
+    program.run(check)

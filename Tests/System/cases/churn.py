@@ -1,0 +1,111 @@
+"""Cases of small collections whose elements come and go."""
+
+import random
+import time
+from collections.abc import Sequence
+
+from Tests.System.cases.stage import Stage
+from Tests.System.rig.resp import Command, ErrorReply
+
+CAP, WINDOW_SIZE = 20, 10
+# Half as much again as a collection may hold by default.
+CHURNED_BYTE_COUNT = 24 * 2**20
+MAXIMUM_MEMORY_FACTOR, COLLECTION_SECONDS = 3, 15
+LIMITER = """
+redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', ARGV[1] - ARGV[3])
+redis.call('ZADD', KEYS[1], ARGV[1], ARGV[2])
+return redis.call('EXPIRE', KEYS[1], 3600)
+"""
+LENGTHS = {"zset": "ZCARD", "set": "SCARD", "hash": "HLEN", "list": "LLEN"}
+
+
+def _element(number: int, size: int) -> bytes:
+    return random.Random(number).randbytes(size)
+
+
+def _shift(kind: str, number: int, size: int) -> Sequence[Command]:
+    """Adds an element to the key `kind`, and removes the oldest beyond the cap."""
+    new, old = _element(number, size), _element(max(0, number - CAP), size)
+    ways: dict[str, list[Command]] = {
+        "zset": [("ZADD", kind, number, new), ("ZREMRANGEBYRANK", kind, 0, -CAP - 1)],
+        "set": [("SADD", kind, new), ("SREM", kind, old)],
+        "hash": [("HSET", kind, new, number), ("HDEL", kind, old)],
+        "list": [("RPUSH", kind, new), ("LTRIM", kind, -CAP, -1)],
+    }
+    return ways[kind]
+
+
+def capped_collections(stage: Stage) -> None:
+    """24 MiB of elements pass through collections that are capped at 20; no command is refused."""
+    cluster = stage.cluster()
+    for (kind, nominal), node in zip(
+        [("zset", 2000), ("set", 8000), ("hash", 30_000), ("list", 4000)], cluster.nodes, strict=True
+    ):
+        client, size = stage.client(node), stage.vary(nominal)
+        count = CHURNED_BYTE_COUNT // size
+        replies = client.pipeline((c for n in range(1, count + 1) for c in _shift(kind, n, size)), depth=50)
+        errors = [
+            (n // 2 + 1, reply.message) for n, reply in enumerate(replies) if isinstance(reply, ErrorReply)
+        ]
+        length = client.number(LENGTHS[kind], kind)
+        figure = f"{kind}, {count} elements of {size} bytes: {length} left, {len(errors)} errors {errors[:1]}"
+        stage.report(figure, holds=not errors and length == CAP)
+
+
+def _request(key: str, number: int, way: int) -> Sequence[Command]:
+    """Moves a sliding window on by one request."""
+    member = f"{number:032}"
+    add = ("ZADD", key, number, member)
+    ways: list[list[Command]] = [
+        [("EVAL", LIMITER, 1, key, number, member, WINDOW_SIZE)],
+        [("MULTI",), ("ZREMRANGEBYSCORE", key, "-inf", number - WINDOW_SIZE), add, ("EXEC",)],
+        [add, ("ZREMRANGEBYRANK", key, 0, -WINDOW_SIZE - 1)],
+    ]
+    return ways[way % len(ways)]
+
+
+def limiter_memory(stage: Stage) -> None:
+    """Sliding windows of 10 members take at most 3x the memory of new ones, 15 s after much use."""
+    cluster = stage.cluster()
+    clients = [stage.client(node) for node in cluster.nodes]
+    keys = [f"window:{number}" for number in range(60)]
+    empty = cluster.total("memory_used_bytes")
+
+    def advance(numbers: range) -> None:
+        for number in numbers:
+            commands = (c for way, key in enumerate(keys) for c in _request(key, number, way))
+            clients[number % len(clients)].perform(commands)
+
+    def sizes() -> tuple[int, int]:
+        """The largest window by MEMORY USAGE, and the memory of all nodes for each copy of a window."""
+        largest = max(client.number("MEMORY", "USAGE", key) for client in clients for key in keys)
+        return largest, (cluster.total("memory_used_bytes") - empty) // (2 * len(keys))
+
+    def compared(found: tuple[int, int]) -> str:
+        return (
+            f"MEMORY USAGE {found[0]} ({found[0] / new[0]:.1f}x), used {found[1]} ({found[1] / new[1]:.1f}x)"
+        )
+
+    def is_small(found: tuple[int, int]) -> bool:
+        return all(now <= MAXIMUM_MEMORY_FACTOR * first for now, first in zip(found, new, strict=True))
+
+    advance(range(WINDOW_SIZE))
+    time.sleep(1)
+    new = sizes()
+    stage.report(f"bytes of a new window: {compared(new)}")
+    busy_until = WINDOW_SIZE + stage.vary(1200)
+    began = time.monotonic()
+    advance(range(WINDOW_SIZE, busy_until))
+    stage.report(f"at {busy_until / (time.monotonic() - began):.0f} requests/s each: {compared(sizes())}")
+    for number in range(busy_until, busy_until + 2 * COLLECTION_SECONDS):
+        advance(range(number, number + 1))
+        time.sleep(0.5)
+    stage.report(f"at 2 requests/s each: {compared(sizes())}")
+    quiet_since = time.monotonic()
+    while not is_small(last := sizes()) and time.monotonic() < quiet_since + COLLECTION_SECONDS:
+        time.sleep(1)
+    stage.report(
+        f"{time.monotonic() - quiet_since:.0f} s after the load: {compared(last)}", holds=is_small(last)
+    )
+    lengths = set(clients[0].perform(("ZCARD", key) for key in keys))
+    stage.report(f"members of a window: {lengths}", holds=lengths == {WINDOW_SIZE})

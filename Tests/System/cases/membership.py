@@ -1,0 +1,123 @@
+"""Cases in which members join, leave or cannot hear each other."""
+
+import itertools
+import random
+import time
+from collections import Counter
+from collections.abc import Sequence
+
+from Tests.System.cases.stage import Stage
+from Tests.System.cases.traffic import Traffic
+from Tests.System.faults.cases import DETOUR_SECONDS
+from Tests.System.rig.listener import Listener
+from Tests.System.rig.resp import Command, Reply, RESPClient
+
+LONGEST_TTL_MILLISECONDS = 6000
+# An event follows its expiry within about a second; the rest is for a busy machine.
+EVENT_SECONDS = 10
+
+
+def expired_events(stage: Stage) -> None:
+    """Keys expire all through a join and a graceful leave; every subscriber hears of each."""
+    cluster = stage.cluster(flags=["--resp-key-events", "Ex"])
+    staying, leaving = cluster.nodes[:3], cluster.nodes[3]
+    subscribe = [("SUBSCRIBE", "__keyevent@0__:expired")]
+    listeners = [Listener(node, subscribe, b"expired", keeps=True) for node in staying[:2]]
+    for listener in listeners:
+        stage.callback(listener.close)
+    time.sleep(0.5)
+    numbers, written = itertools.count(), set[bytes]()
+
+    def write(client: RESPClient, _: int, dice: random.Random) -> Sequence[Reply]:
+        keys = [b"brief:%d" % next(numbers) for _ in range(8)]
+        written.update(keys)
+        return client.pipeline(command for key in keys for command in _expiring(key, dice))
+
+    with Traffic(staying, write, stage.dice, pause=0.02) as traffic:
+        time.sleep(3)
+        cluster.join("joined", stage.binaries)
+        cluster.settle()
+        time.sleep(stage.vary(2))
+        cluster.leave(leaving)
+        cluster.settle()
+    stage.report(str(traffic), holds=not traffic.failures)
+    time.sleep(LONGEST_TTL_MILLISECONDS / 1000)
+    for _ in range(EVENT_SECONDS):
+        time.sleep(1)
+        heard = [Counter(listener.received.split(b"\r\n")) for listener in listeners]
+        if all(written <= each.keys() for each in heard):
+            break
+    for node, each in zip(staying, heard, strict=False):
+        missing, repeated = len(written - each.keys()), sum(each[key] > 1 for key in written)
+        figure = f"at {node.name}, {missing} of {len(written)} events never came and {repeated} came again"
+        stage.report(figure, holds=missing == 0)
+
+
+def _expiring(key: bytes, dice: random.Random) -> Sequence[Command]:
+    ttl = dice.randint(50, LONGEST_TTL_MILLISECONDS)
+    ways: list[list[Command]] = [
+        [("SET", key, "v", "PX", ttl)],
+        [("PSETEX", key, ttl, dice.randbytes(2000))],
+        [("INCR", key), ("PEXPIRE", key, ttl)],
+        [("HSET", key, "field", "v"), ("PEXPIRE", key, ttl)],
+        [("ZADD", key, 1, "member"), ("PEXPIRE", key, ttl)],
+    ]
+    return dice.choice(ways)
+
+
+def one_way_cut(stage: Stage) -> None:
+    """Of five nodes one cannot hear one other, while clients count at all; nothing fails after 5 s."""
+    for transport in stage.transports:
+        with stage.trial(transport) as trial:
+            trial.start(copies=stage.dice.choice([2, 3]))
+            sender, receiver = trial.pick(2)[0]
+            with Traffic(trial.cluster.nodes * 2, _count, stage.dice, pause=0.01) as traffic:
+                time.sleep(2)
+                began = time.monotonic()
+                trial.network.cut([sender.name], [receiver.name])
+                time.sleep(stage.cut_seconds)
+            delays = [(each.start - began, each.node) for each in traffic.failures]
+            late = [f"{node} at {delay:.1f} s" for delay, node in delays if not -1 < delay < DETOUR_SECONDS]
+            figure = f"{transport}, {receiver.name} does not hear {sender.name}: {traffic}"
+            stage.report(f"{figure}; {len(late)} after {DETOUR_SECONDS} s {late[-6:]}", holds=not late)
+
+
+def _count(client: RESPClient, _: int, dice: random.Random) -> Sequence[Reply]:
+    number = dice.randrange(500)
+    counts: list[Command] = [
+        ("INCR", f"count:{number}"),
+        ("INCR", f"count:{number}"),
+        ("DECRBY", f"count:{number}", 3),
+        ("HINCRBY", f"counts:{number}", "field", 1),
+    ]
+    return [client.call(*dice.choice(counts))]
+
+
+def leave_together(stage: Stage) -> None:
+    """Three of five nodes leave together, thrice with each transport; nothing fails at the other two."""
+    for transport, (copies, seconds_apart) in itertools.product(stage.transports, [(2, 0), (3, 0), (2, 0.1)]):
+        with stage.trial(transport) as trial:
+            trial.start(copies=copies)
+            leaving, staying = trial.pick(3)
+            trial.client.write(staying[0], trial.keys("ballast", 5000))
+            with Traffic(staying * 4, _mixture, stage.dice, pause=0.001) as traffic:
+                time.sleep(1.5)
+                trial.cluster.leave(*leaving, seconds_apart=seconds_apart)
+                time.sleep(2)
+            figure = f"{transport}, {copies} copies, {seconds_apart} s apart: {traffic}"
+            stage.report(figure, holds=not traffic.failures)
+
+
+def _mixture(client: RESPClient, number: int, dice: random.Random) -> Sequence[Reply]:
+    key, other = (f"value:{dice.randrange(2000)}" for _ in range(2))
+    commands: list[Command] = [
+        ("GET", key),
+        ("MGET", key, other),
+        ("SET", key, dice.randbytes(dice.choice([10, 3000]))),
+        ("SET", key, "v", "NX"),
+        ("DEL", key),
+        ("EXPIRE", key, 1000),
+    ]
+    if dice.random() < 0.3:
+        return _count(client, number, dice)
+    return client.pipeline(dice.sample(commands, dice.choice([1, 1, 4])))
