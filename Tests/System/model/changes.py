@@ -59,7 +59,9 @@ def normalized(reply: Reply) -> Reply:
     return NOT_A_NUMBER if is_text else reply
 
 
-def _one(request: Command | MemcachedRequest, absent: tuple[Reply, Result], present: KeyEffect) -> Change:
+def keyed(request: Command | MemcachedRequest, absent: tuple[Reply, Result], present: KeyEffect) -> Change:
+    """A change of one key, from its reply and result without an entry and with one."""
+
     def effect(states: Sequence[State]) -> tuple[Reply, Sequence[Result]]:
         reply, result = absent if states[0] is None else present(states[0])
         return reply, [result]
@@ -79,59 +81,71 @@ def _appended(state: State, suffix: bytes) -> Entry:
 
 
 def of_one_key(dice: random.Random, key: str, value: bytes) -> Change:
-    ttl = dice.randint(1, 200) * TTL_UNIT
+    return dice.choice(list(on_string(key, value, dice.randint(1, 200) * TTL_UNIT).values()))()
+
+
+def on_string(key: str, value: bytes, ttl: int) -> dict[str, Callable[[], Change]]:
+    """Makes the changes of one string, by name."""
     plain, expiring, suffix = Entry(value), Entry(value, ttl), b"x" + value[:12]
-    return dice.choice(
-        [
-            _one(("SET", key, value), ("OK", plain), lambda _: ("OK", plain)),
-            _one(("SET", key, value, "EX", ttl), ("OK", expiring), lambda _: ("OK", expiring)),
-            _one(("SET", key, value, "NX"), ("OK", plain), lambda _: (None, KEEP)),
-            _one(("SET", key, value, "XX"), (None, KEEP), lambda _: ("OK", plain)),
-            _one(("SET", key, value, "GET"), (None, plain), lambda old: (old.value, plain)),
-            _one(("SET", key, value, "KEEPTTL"), ("OK", plain), lambda old: ("OK", Entry(value, old.ttl))),
-            _one((dice.choice(["DEL", "UNLINK"]), key), (0, None), lambda _: (1, None)),
-            _one(("GETDEL", key), (None, KEEP), lambda old: (old.value, None)),
-            _one(("GETEX", key, "EX", ttl), (None, KEEP), lambda old: (old.value, Entry(old.value, ttl))),
-            _one(("EXPIRE", key, ttl), (0, KEEP), lambda old: (1, Entry(old.value, ttl))),
-            _one(("PERSIST", key), (0, KEEP), lambda old: (1, Entry(old.value)) if old.ttl else (0, KEEP)),
-            _one(("INCR", key), (1, Entry(b"1")), _incremented),
-            _one(
-                ("APPEND", key, suffix),
-                (len(suffix), Entry(suffix)),
-                lambda old: (len(old.value + suffix), _appended(old, suffix)),
-            ),
-        ]
-    )
+    return {
+        "SET": lambda: keyed(("SET", key, value), ("OK", plain), lambda _: ("OK", plain)),
+        "SET EX": lambda: keyed(("SET", key, value, "EX", ttl), ("OK", expiring), lambda _: ("OK", expiring)),
+        "SET NX": lambda: keyed(("SET", key, value, "NX"), ("OK", plain), lambda _: (None, KEEP)),
+        "SET XX": lambda: keyed(("SET", key, value, "XX"), (None, KEEP), lambda _: ("OK", plain)),
+        "SET GET": lambda: keyed(("SET", key, value, "GET"), (None, plain), lambda old: (old.value, plain)),
+        "SET KEEPTTL": lambda: keyed(
+            ("SET", key, value, "KEEPTTL"), ("OK", plain), lambda old: ("OK", Entry(value, old.ttl))
+        ),
+        "DEL": lambda: keyed(("DEL", key), (0, None), lambda _: (1, None)),
+        "UNLINK": lambda: keyed(("UNLINK", key), (0, None), lambda _: (1, None)),
+        "GETDEL": lambda: keyed(("GETDEL", key), (None, KEEP), lambda old: (old.value, None)),
+        "GETEX": lambda: keyed(
+            ("GETEX", key, "EX", ttl), (None, KEEP), lambda old: (old.value, replace(old, ttl=ttl))
+        ),
+        "EXPIRE": lambda: keyed(("EXPIRE", key, ttl), (0, KEEP), lambda old: (1, replace(old, ttl=ttl))),
+        "PERSIST": lambda: keyed(
+            ("PERSIST", key), (0, KEEP), lambda old: (1, replace(old, ttl=None)) if old.ttl else (0, KEEP)
+        ),
+        "INCR": lambda: keyed(("INCR", key), (1, Entry(b"1")), _incremented),
+        "APPEND": lambda: keyed(
+            ("APPEND", key, suffix),
+            (len(suffix), Entry(suffix)),
+            lambda old: (len(old.value + suffix), _appended(old, suffix)),
+        ),
+    }
 
 
 def of_one_item(dice: random.Random, key: str, value: bytes) -> Change:
-    """A change in the protocol of memcached."""
     ttl = dice.randint(1, 200) * TTL_UNIT
-    new = Entry(value, dice.choice([None, ttl]))
+    return dice.choice(list(on_item(key, Entry(value, dice.choice([None, ttl])), ttl).values()))()
+
+
+def on_item(key: str, new: Entry, ttl: int) -> dict[str, Callable[[], Change]]:
+    """Makes the changes of one item in the protocol of memcached, by name."""
 
     def storing(verb: str) -> MemcachedRequest:
-        return MemcachedRequest(f"{verb} {key} 0 {new.ttl or 0} {len(value)}", value)
+        return MemcachedRequest(f"{verb} {key} 0 {new.ttl or 0} {len(new.value)}", new.value)
 
-    return dice.choice(
-        [
-            _one(storing("set"), ("STORED", new), lambda _: ("STORED", new)),
-            _one(storing("add"), ("STORED", new), lambda _: ("NOT_STORED", KEEP)),
-            _one(storing("replace"), ("NOT_STORED", KEEP), lambda _: ("STORED", new)),
-            _one(MemcachedRequest(f"incr {key} 1"), ("NOT_FOUND", KEEP), _incremented),
-            _one(MemcachedRequest(f"delete {key}"), ("NOT_FOUND", None), lambda _: ("DELETED", None)),
-            _one(
-                MemcachedRequest(f"touch {key} {ttl}"),
-                ("NOT_FOUND", KEEP),
-                lambda old: ("TOUCHED", Entry(old.value, ttl)),
-            ),
-        ]
-    )
+    return {
+        "set": lambda: keyed(storing("set"), ("STORED", new), lambda _: ("STORED", new)),
+        "add": lambda: keyed(storing("add"), ("STORED", new), lambda _: ("NOT_STORED", KEEP)),
+        "replace": lambda: keyed(storing("replace"), ("NOT_STORED", KEEP), lambda _: ("STORED", new)),
+        "incr": lambda: keyed(MemcachedRequest(f"incr {key} 1"), ("NOT_FOUND", KEEP), _incremented),
+        "delete": lambda: keyed(
+            MemcachedRequest(f"delete {key}"), ("NOT_FOUND", None), lambda _: ("DELETED", None)
+        ),
+        "touch": lambda: keyed(
+            MemcachedRequest(f"touch {key} {ttl}"),
+            ("NOT_FOUND", KEEP),
+            lambda old: ("TOUCHED", replace(old, ttl=ttl)),
+        ),
+    }
 
 
 def compare_and_store(key: str, value: bytes, token: int, *, is_current: bool) -> Change:
     outcome: tuple[Reply, Result] = ("STORED", Entry(value)) if is_current else ("EXISTS", KEEP)
     request = MemcachedRequest(f"cas {key} 0 0 {len(value)} {token}", value)
-    return _one(request, ("NOT_FOUND", KEEP), lambda _: outcome)
+    return keyed(request, ("NOT_FOUND", KEEP), lambda _: outcome)
 
 
 def of_many_keys(dice: random.Random, keys: Sequence[str], value: bytes) -> Change:

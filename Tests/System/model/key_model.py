@@ -17,6 +17,7 @@ class Entry:
     value: bytes
     # In seconds, as it was set. It is far longer than a run, so nothing expires by itself.
     ttl: int | None = None
+    is_tagged: bool = False
 
     def __repr__(self) -> str:
         return f"{self.value[:24]!r}/{self.ttl}"

@@ -3,10 +3,17 @@
 from Tests.System.rig.resp import CheckError, Connection, ErrorReply, Reply
 
 
+def encode_request(line: str, data: bytes | None = None) -> bytes:
+    return line.encode() + b"\r\n" + (b"" if data is None else data + b"\r\n")
+
+
 class MemcachedClient(Connection):
     def call(self, line: str, data: bytes | None = None) -> Reply:
         """Sends a command whose reply is one line: a word, a number or an error."""
-        self.socket.sendall(line.encode() + b"\r\n" + (b"" if data is None else data + b"\r\n"))
+        self.socket.sendall(encode_request(line, data))
+        return self.read()
+
+    def read(self) -> Reply:
         reply = self.read_line().decode()
         if "ERROR" in reply:
             return ErrorReply(reply)

@@ -1,0 +1,1 @@
+"""The check that racing threads leave a linearizable history of each key."""
