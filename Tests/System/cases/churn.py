@@ -6,16 +6,12 @@ from collections.abc import Sequence
 
 from Tests.System.cases.stage import Stage
 from Tests.System.rig.resp import Command, ErrorReply
+from Tests.System.soak.churn import LIMITER
 
 CAP, WINDOW_SIZE = 20, 10
 # Half as much again as a collection may hold by default.
 CHURNED_BYTE_COUNT = 24 * 2**20
 MAXIMUM_MEMORY_FACTOR, COLLECTION_SECONDS = 3, 15
-LIMITER = """
-redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', ARGV[1] - ARGV[3])
-redis.call('ZADD', KEYS[1], ARGV[1], ARGV[2])
-return redis.call('EXPIRE', KEYS[1], 3600)
-"""
 LENGTHS = {"zset": "ZCARD", "set": "SCARD", "hash": "HLEN", "list": "LLEN"}
 
 

@@ -1,10 +1,11 @@
 """Runs a cluster with every feature switched on, and requires that cost and memory stay flat.
 
 The load runs in equal phases. The first two fill the memory and the bounded tables; the last one is compared
-with the third.
+with the third. Collections must not grow by the elements that they once held.
 """
 
 import statistics
+import time
 from contextlib import closing
 from dataclasses import dataclass
 
@@ -12,6 +13,7 @@ from Tests.System.rig import program
 from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
 from Tests.System.rig.meter import Meter, best_meter, resident_mebibytes
 from Tests.System.rig.resp import CheckError
+from Tests.System.soak.churn import bytes_per_element
 from Tests.System.soak.load import SoakLoad
 
 PHASE_COUNT, REFERENCE_PHASE = 8, 2
@@ -26,12 +28,17 @@ MEMORY_TOLERANCE_IN_MEBIBYTES = 6
 # Phases are measured in slices. A run ends early when an operation costs so many times what it cost in the
 # first slice, because a cost that grows would keep it from ever ending.
 SLICE_OPERATION_COUNT, HOPELESS_FACTOR = 20_000, 4
+# Under load an element also pays for the removals of the last seconds, whose number varies with the machine's
+# speed. After a rest it takes at most so many times what it took in a new collection.
+ELEMENT_TOLERANCE, RESTED_ELEMENT_FACTOR, REST_SECONDS = 0.75, 3, 15
 
 
 @dataclass(frozen=True)
 class Phase:
     cost: float
     mebibytes: list[float]
+    # The most bytes for each live element after any slice.
+    element_size: float
 
 
 class Soak:
@@ -39,15 +46,34 @@ class Soak:
         self._cluster, self._load, self._meter = cluster, load, meter
         self._process_ids = [node.process.pid for node in cluster.nodes]
         self._first_cost = 0.0
+        self._new_element_size = bytes_per_element(cluster.nodes[0])
 
     def run_phase(self, operation_count: int) -> Phase:
         slice_count = -(-operation_count // SLICE_OPERATION_COUNT)
-        cost = statistics.mean(self._run_slice(operation_count // slice_count) for _ in range(slice_count))
-        phase = Phase(cost, list(map(resident_mebibytes, self._process_ids)))
+        costs, element_sizes = [], []
+        for _ in range(slice_count):
+            costs.append(self._run_slice(operation_count // slice_count))
+            element_sizes.append(bytes_per_element(self._cluster.nodes[0]))
+        cost = statistics.mean(costs)
+        phase = Phase(cost, list(map(resident_mebibytes, self._process_ids)), max(element_sizes))
         memory = ", ".join(f"{size:.1f}" for size in phase.mebibytes)
         done = self._load.operation_count
-        print(f"{done:>9} operations: {cost:.0f} {self._meter.unit} each; {memory} MiB", flush=True)
+        figures = (
+            f"{cost:.0f} {self._meter.unit} each; {memory} MiB; {phase.element_size:.0f} bytes an element"
+        )
+        print(f"{done:>9} operations: {figures}", flush=True)
         return phase
+
+    def rest(self) -> list[str]:
+        """Waits until the collections are about as small as new ones."""
+        limit = RESTED_ELEMENT_FACTOR * self._new_element_size
+        for _ in range(REST_SECONDS):
+            time.sleep(1)
+            if (size := max(map(bytes_per_element, self._cluster.nodes))) <= limit:
+                break
+        figure = f"at rest an element takes {size:.0f} bytes, and a new one {self._new_element_size:.0f}"
+        print(figure)
+        return [figure] if size > limit else []
 
     def _run_slice(self, operation_count: int) -> float:
         count_before = self._load.operation_count
@@ -72,6 +98,8 @@ def compare(early: Phase, last: Phase, meter: Meter) -> list[str]:
     ]
     if last.cost > early.cost * (1 + meter.tolerance):
         findings.append(f"an operation grew from {early.cost:.0f} to {last.cost:.0f} {meter.unit}")
+    if last.element_size > early.element_size * (1 + ELEMENT_TOLERANCE):
+        findings.append(f"a live element grew from {early.element_size:.0f} to {last.element_size:.0f} bytes")
     return findings
 
 
@@ -86,12 +114,13 @@ def check() -> list[str]:
         with closing(SoakLoad(cluster.nodes, options.seed)) as load:
             soak = Soak(cluster, load, meter)
             phases = [soak.run_phase(max(1, options.operations // PHASE_COUNT)) for _ in range(PHASE_COUNT)]
+        oversized = soak.rest()
         # A feature that the load does not reach is not soaked.
         unused = [f"{each.description} heard nothing" for each in load.listeners if not each.push_count]
-        unused += [
-            f"no {name}" for name in ("evictions", "expirations") if not cluster.total(f"{name}_total")
-        ]
-    return compare(phases[REFERENCE_PHASE], phases[-1], meter) + unused
+        events = ("evictions", "expirations", "invalidations")
+        unused += [f"no {name}" for name in events if not cluster.total(f"{name}_total")]
+        unused += [f"no {name} of loaders" for name, count in load.loads.items() if not count]
+    return compare(phases[REFERENCE_PHASE], phases[-1], meter) + oversized + unused
 
 
 if __name__ == "__main__":

@@ -8,16 +8,20 @@ from Tests.System.rig.listener import Listener
 from Tests.System.rig.node import Node
 from Tests.System.rig.pool import Pool
 from Tests.System.rig.resp import CheckError, Command, ErrorReply, encode
+from Tests.System.soak import churn
 
 # Far more than fits into memory, so eviction never stops.
 COLD_KEY_COUNT = 200_000
 HOT_KEY_COUNT = 200
+LOADED_KEY_COUNT, TAG_COUNT = 300, 7
 SCRIPT = "redis.call('SET', KEYS[1], ARGV[1], 'EX', 5) return redis.call('INCR', KEYS[2])"
 
 
 class SoakLoad:
     def __init__(self, nodes: Sequence[Node], seed: int) -> None:
         self.operation_count = 0
+        # How often a loader won a lease, found it taken, or found a value.
+        self.loads = dict.fromkeys(("leases", "waits", "hits"), 0)
         self._nodes, self._dice = nodes, random.Random(seed)
         self._pool = Pool(self._dice)
         self._turn = 0
@@ -33,6 +37,8 @@ class SoakLoad:
                 Listener(node, [("PSUBSCRIBE", "__keyevent@0__:e*")], b"evicted"),
             )
         ]
+        for turn in range(churn.FILLING_TURN_COUNT):
+            self._send(nodes[0], churn.commands(turn))
 
     def run(self, operation_count: int) -> None:
         goal = self.operation_count + operation_count
@@ -41,7 +47,9 @@ class SoakLoad:
             node = self._nodes[self._turn % len(self._nodes)]
             self._send(node, [command for _ in range(10) for command in self._mixture()])
             self._send(node, self._programs())
+            self._send(node, churn.commands(churn.FILLING_TURN_COUNT + self._turn - 1))
             self._use_memcached(node)
+            self._load(node)
             self._visit(node)
             if self._turn % 50 == 0:
                 self._scrape(node)
@@ -83,6 +91,7 @@ class SoakLoad:
             ("SET", first, "x"),
             ("INCR", second),
             ("EXEC",),
+            ("TAG.SET", self._cold(), "tagged", "TAGS", f"tag:{self._turn % TAG_COUNT}"),
         ]
 
     def _send(self, node: Node, commands: Sequence[Command]) -> None:
@@ -99,6 +108,20 @@ class SoakLoad:
         if any(isinstance(reply, ErrorReply) for reply in replies):
             raise CheckError(f"memcached at {node.name}: {replies}")
         self.operation_count += 3
+
+    def _load(self, node: Node) -> None:
+        """Gets a value or its lease. Some loaders never store a value, and some values are marked stale."""
+        client, key = self._pool.memcached(node), f"loaded:{self._dice.randrange(LOADED_KEY_COUNT)}"
+        replies = [client.call(f"mg {key} c N2")]
+        flags = {word[0]: word[1:] for word in str(replies[0]).split()[1:]}
+        self.loads["leases" if "W" in flags else "waits" if "Z" in flags else "hits"] += 1
+        if "W" in flags and self._dice.random() < 0.8:
+            replies.append(client.call(f"ms {key} {len(self._large)} T20 C{flags['c']}", self._large))
+        elif self._dice.random() < 0.3:
+            replies.append(client.call(f"md {key}{self._dice.choice(['', ' I T5'])}"))
+        if any(isinstance(reply, ErrorReply) for reply in replies):
+            raise CheckError(f"a loader at {node.name}: {replies}")
+        self.operation_count += len(replies)
 
     def _visit(self, node: Node) -> None:
         """A client registers for something under names of its own, and goes away without cleaning up."""
@@ -122,3 +145,4 @@ class SoakLoad:
         if not node.is_ready():
             raise CheckError(f"{node.name} is not ready")
         self._send(node, [("INFO", "all"), ("SCAN", 0, "COUNT", 100), ("CLIENT", "LIST")])
+        self._send(node, [("TAG.INVALIDATE", f"tag:{self._turn % TAG_COUNT}")])
