@@ -15,6 +15,7 @@ CASES = {
     case.__name__.replace("_", "-"): case
     for case in (
         commands.write_beside_edit,
+        commands.expiry_in_pipeline,
         commands.tag_rights,
         commands.script_clock,
         churn.capped_collections,

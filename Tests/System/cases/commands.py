@@ -62,6 +62,31 @@ def write_beside_edit(stage: Stage) -> None:
     stage.report(f"edits: {traffic}", holds=not traffic.failures)
 
 
+def expiry_in_pipeline(stage: Stage) -> None:
+    """A key expires in the middle of a pipeline; no command finds it after an earlier one has missed it."""
+    for count in (1, 3):
+        client = stage.client(stage.cluster(count).nodes[0])
+        returned = unnoticed = 0
+        for number in range(200):
+            key = f"brief:{number}"
+            look: list[Command] = [("WATCH", key), ("GET", key), ("MULTI",), ("GET", key), ("EXEC",)]
+            replies = client.perform([("SET", key, "v", "PX", 2), *look * 90])
+            pairs = list(zip(replies[2::5], replies[5::5], strict=True))
+            # A transaction that was aborted has read nothing.
+            reads = [
+                read
+                for plain, results in pairs
+                for read in (plain, *(results if isinstance(results, list) else []))
+            ]
+            found = [read is not None for read in reads]
+            returned += found != sorted(found, reverse=True)
+            unnoticed += (b"v", [None]) in pairs
+        figure = (
+            f"{returned} of 200 keys returned, and {unnoticed} passed a WATCH although they expired after it"
+        )
+        stage.report(f"{count} nodes: {figure}", holds=returned == unnoticed == 0)
+
+
 def tag_rights(stage: Stage) -> None:
     """A user who may not delete a key cannot invalidate it by its tag, alone or in a transaction."""
     users = stage.enter_context(tempfile.NamedTemporaryFile("w", prefix="gridcache-"))  # noqa: SIM115

@@ -15,6 +15,7 @@ from Tests.System.rig.resp import Command, Reply, RESPClient
 LONGEST_TTL_MILLISECONDS = 6000
 # An event follows its expiry within about a second; the rest is for a busy machine.
 EVENT_SECONDS = 10
+LEAVE_COUNT = 8
 
 
 def expired_events(stage: Stage) -> None:
@@ -94,18 +95,24 @@ def _count(client: RESPClient, _: int, dice: random.Random) -> Sequence[Reply]:
 
 
 def leave_together(stage: Stage) -> None:
-    """Three of five nodes leave together, thrice with each transport; nothing fails at the other two."""
-    for transport, (copies, seconds_apart) in itertools.product(stage.transports, [(2, 0), (3, 0), (2, 0.1)]):
+    """Three of five nodes leave together and join again, eight times; nothing fails at the other two."""
+    for transport in stage.transports:
         with stage.trial(transport) as trial:
-            trial.start(copies=copies)
+            trial.start(copies=2, flags=["--http-drain-delay", "200ms"])
             leaving, staying = trial.pick(3)
             trial.client.write(staying[0], trial.keys("ballast", 5000))
-            with Traffic(staying * 4, _mixture, stage.dice, pause=0.001) as traffic:
-                time.sleep(1.5)
-                trial.cluster.leave(*leaving, seconds_apart=seconds_apart)
-                time.sleep(2)
-            figure = f"{transport}, {copies} copies, {seconds_apart} s apart: {traffic}"
-            stage.report(figure, holds=not traffic.failures)
+            for turn in range(LEAVE_COUNT):
+                if turn > 0:
+                    leaving = [trial.join(node.name) for node in leaving]
+                    trial.cluster.settle()
+                seconds_apart = stage.dice.uniform(0, 0.3) * (turn % 2)
+                with Traffic(staying * 4, _mixture, stage.dice, pause=0.001) as traffic:
+                    time.sleep(stage.dice.uniform(0.1, 1))
+                    trial.cluster.leave(*leaving, seconds_apart=seconds_apart)
+                    time.sleep(1)
+                stage.report(
+                    f"{transport}, {seconds_apart:.2f} s apart: {traffic}", holds=not traffic.failures
+                )
 
 
 def _mixture(client: RESPClient, number: int, dice: random.Random) -> Sequence[Reply]:
