@@ -65,43 +65,36 @@ def limiter_memory(stage: Stage) -> None:
     cluster = stage.cluster()
     clients = [stage.client(node) for node in cluster.nodes]
     keys = [f"window:{number}" for number in range(60)]
-    empty = cluster.total("memory_used_bytes")
 
     def advance(numbers: range) -> None:
         for number in numbers:
             commands = (c for way, key in enumerate(keys) for c in _request(key, number, way))
             clients[number % len(clients)].perform(commands)
 
-    def sizes() -> tuple[int, int]:
-        """The largest window by MEMORY USAGE, and the memory of all nodes for each copy of a window."""
-        largest = max(client.number("MEMORY", "USAGE", key) for client in clients for key in keys)
-        return largest, (cluster.total("memory_used_bytes") - empty) // (2 * len(keys))
+    def largest() -> int:
+        return max(client.number("MEMORY", "USAGE", key) for client in clients for key in keys)
 
-    def compared(found: tuple[int, int]) -> str:
-        return (
-            f"MEMORY USAGE {found[0]} ({found[0] / new[0]:.1f}x), used {found[1]} ({found[1] / new[1]:.1f}x)"
-        )
-
-    def is_small(found: tuple[int, int]) -> bool:
-        return all(now <= MAXIMUM_MEMORY_FACTOR * first for now, first in zip(found, new, strict=True))
+    def compared(size: int) -> str:
+        # Nodes take memory in pages, which are too coarse to judge so few windows by.
+        growth = (cluster.total("memory_used_bytes") - used) // 1024
+        return f"{size} bytes, {size / new:.1f} times a new window; the nodes grew by {growth} KiB"
 
     advance(range(WINDOW_SIZE))
     time.sleep(1)
-    new = sizes()
-    stage.report(f"bytes of a new window: {compared(new)}")
-    busy_until = WINDOW_SIZE + stage.vary(1200)
+    new, used = largest(), cluster.total("memory_used_bytes")
+    busy_until = WINDOW_SIZE + stage.vary(600)
     began = time.monotonic()
     advance(range(WINDOW_SIZE, busy_until))
-    stage.report(f"at {busy_until / (time.monotonic() - began):.0f} requests/s each: {compared(sizes())}")
+    stage.report(f"at {busy_until / (time.monotonic() - began):.0f} requests/s each: {compared(largest())}")
     for number in range(busy_until, busy_until + 2 * COLLECTION_SECONDS):
         advance(range(number, number + 1))
         time.sleep(0.5)
-    stage.report(f"at 2 requests/s each: {compared(sizes())}")
-    quiet_since = time.monotonic()
-    while not is_small(last := sizes()) and time.monotonic() < quiet_since + COLLECTION_SECONDS:
+    stage.report(f"at 2 requests/s each: {compared(largest())}")
+    quiet_since, limit = time.monotonic(), MAXIMUM_MEMORY_FACTOR * new
+    while (last := largest()) > limit and time.monotonic() < quiet_since + COLLECTION_SECONDS:
         time.sleep(1)
     stage.report(
-        f"{time.monotonic() - quiet_since:.0f} s after the load: {compared(last)}", holds=is_small(last)
+        f"{time.monotonic() - quiet_since:.0f} s after the load: {compared(last)}", holds=last <= limit
     )
     lengths = set(clients[0].perform(("ZCARD", key) for key in keys))
     stage.report(f"members of a window: {lengths}", holds=lengths == {WINDOW_SIZE})

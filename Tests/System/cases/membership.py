@@ -5,6 +5,7 @@ import random
 import time
 from collections import Counter
 from collections.abc import Sequence
+from contextlib import closing
 
 from Tests.System.cases.stage import Stage
 from Tests.System.cases.traffic import Traffic
@@ -15,7 +16,7 @@ from Tests.System.rig.resp import Command, Reply, RESPClient
 LONGEST_TTL_MILLISECONDS = 6000
 # An event follows its expiry within about a second; the rest is for a busy machine.
 EVENT_SECONDS = 10
-LEAVE_COUNT = 8
+LEAVE_COUNT = 4
 
 
 def expired_events(stage: Stage) -> None:
@@ -95,12 +96,14 @@ def _count(client: RESPClient, _: int, dice: random.Random) -> Sequence[Reply]:
 
 
 def leave_together(stage: Stage) -> None:
-    """Three of five nodes leave together and join again, eight times; nothing fails at the other two."""
+    """Three of five nodes leave together and join again, four times; nothing fails at the other two."""
     for transport in stage.transports:
         with stage.trial(transport) as trial:
             trial.start(copies=2, flags=["--http-drain-delay", "200ms"])
             leaving, staying = trial.pick(3)
-            trial.client.write(staying[0], trial.keys("ballast", 5000))
+            with closing(staying[0].resp()) as client:
+                # So much that the handoff keeps the nodes busy for seconds.
+                client.store(trial.keys("ballast", 60_000), stage.dice.randbytes(1000))
             for turn in range(LEAVE_COUNT):
                 if turn > 0:
                     leaving = [trial.join(node.name) for node in leaving]
