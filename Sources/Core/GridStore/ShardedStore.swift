@@ -54,7 +54,7 @@ package final class ShardedStore: Sendable {
     /// What every call may retain, on whichever thread.
     package var sharedObjects: [AnyObject] {
         [self, reader, shared.readers, shared.keySpaces, shared.fences, shared.tags, shared.horizon]
-            + [shared.collections]
+            + [shared.collections, shared.tagIndexes]
     }
 
     /// How many shards there are: the configured count, or fewer when the memory limit is small.

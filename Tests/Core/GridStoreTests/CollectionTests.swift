@@ -199,7 +199,6 @@ struct CollectionTests {
         let store = makeStore(memoryLimitInBytes: 1 << 20, shardCount: 1)
         let addition = CollectionOperation.adding([noise(byteCount: 200, seed: 1)], to: .set)
         for number in 0..<count { try store.operate(addition, bytes("tag \(number)"), version(1)) }
-        try store.operate(addition, key, version(1), expiry: start + .seconds(999))
 
         let value = noise(byteCount: 220, seed: 2)
         for number in 0..<9_000 {
@@ -209,7 +208,6 @@ struct CollectionTests {
 
         let keptCount = (0..<count).count { store.metadata(bytes("tag \($0)")) != nil }
         #expect((keptCount == count) == areKept && keptCount >= 200)
-        #expect(store.metadata(key) == nil)
         store.checkInvariants()
     }
 }

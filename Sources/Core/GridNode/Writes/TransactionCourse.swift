@@ -76,6 +76,10 @@ struct TransactionCourse {
                 .map(EntryChange.operate) ?? EntryChange.none
             : decision.decide(held: held, value: value, stamp: stamp)
         if case .operate = change { operation = (number, decision) } else { note(decision, ofStep: number) }
+        // A script takes a lock by requiring that the key is absent.
+        if case .store(let version, let expiry) = change, value == nil, !transaction.requirements.isEmpty {
+            return .claim(version: version, expiry: expiry)
+        }
         return change
     }
 

@@ -110,6 +110,9 @@ package struct UpdateDecision {
         let byteCount = live?.valueByteCount(storedByteCount: value?.count ?? 0) ?? 0
         switch rule.action {
         case .store:
+            if case .ifAbsent = rule.condition, rule.labelling != .leasing {
+                return .claim(version: apply(stamp), expiry: expiry)
+            }
             guard case .ifVersion = rule.condition else {
                 return .store(version: apply(stamp), expiry: expiry)
             }

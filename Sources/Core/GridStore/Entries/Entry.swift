@@ -36,6 +36,10 @@ import Synchronization
         static let used = Marks(rawValue: 2)
         /// The entry is on probation, see ``Probation``.
         static let newcomer = Marks(rawValue: 4)
+        /// The entry was written on a condition, as locks are; see ``Reprieves``.
+        static let claimed = Marks(rawValue: 8)
+        /// Two bits that count its reprieves since it was last used.
+        static let reprieves = Marks(rawValue: 48)
     }
 
     private static let tombstoneFlag: UInt8 = 2
@@ -80,9 +84,6 @@ import Synchronization
     var isLabelled: Bool { @inline(__always) get { flags & Self.labelledFlag != 0 } }
     var isCollection: Bool { @inline(__always) get { flags >> Self.kindShift != 0 } }
     var collectionKind: CollectionKind? { CollectionKind(rawValue: flags >> Self.kindShift) }
-    var isLastingSet: Bool {
-        @inline(__always) get { flags == CollectionKind.set.rawValue << Self.kindShift && !expires }
-    }
     /// Whether it is a tombstone, or has only a label.
     var isValueless: Bool { @inline(__always) get { flags & (Self.tombstoneFlag | Self.voidFlag) != 0 } }
 
@@ -142,6 +143,16 @@ import Synchronization
     @inline(__always)
     func noteUse() {
         if !marks.contains(.used) { add(.used) }
+    }
+
+    /// Takes the mark of use away; the reprieves count from that use.
+    func forgetUse() { if marks.contains(.used) { remove([.used, .reprieves]) } }
+
+    var reprieveCount: UInt8 { marks.intersection(.reprieves).rawValue >> 4 }
+
+    func setReprieveCount(_ count: UInt8) {
+        remove(.reprieves)
+        add(Marks(rawValue: count << 4))
     }
 
     /// The bytes in use, before rounding.

@@ -7,6 +7,8 @@ package enum EntryChange: Hashable, Sendable {
     case none
     /// Store the new value.
     case store(version: Version, expiry: WallTime?)
+    /// The same because the key had none, which is how locks are taken.
+    case claim(version: Version, expiry: WallTime?)
     /// The same in place of a value that the writer has read: a label stays, as it does with the three edits that follow.
     case swap(version: Version, expiry: WallTime?)
     /// Store this value, which was made from the old one; it is not compressed, because others wait meanwhile.
@@ -21,6 +23,12 @@ package enum EntryChange: Hashable, Sendable {
     case delete(version: Version)
     /// Carry out the ``CollectionOperation`` that is the new value.
     case operate(CollectionChange)
+
+    /// Whether it may take or renew a lock; a swap that brings a label is a loader's.
+    @inline(__always)
+    func mayTakeLock(isLabelled: Bool) -> Bool {
+        if case .claim = self { true } else if case .swap = self { !isLabelled } else { false }
+    }
 
     /// Asks `decide` about what is held, within the lock of its shard.
     init(

@@ -15,7 +15,7 @@ struct MemoryPressure {
 /// theirs (see ``Probation``). Then a hand goes round the pages: it drops the entries that were not used since its last visit
 /// and takes the mark of use from the others. Because whole pages are visited, pages empty and can be given to another size
 /// class: what survives on a page moves into gaps of other pages of its class. The cost of taking marks away is paid for by the
-/// uses that set them.
+/// uses that set them. Locks and counters get ``Reprieves``, and tag indexes go last (see ``TagIndexClass``).
 ///
 /// Source: Corbató, "A Paging Experiment with the Multics System" (1968), for the hand.
 struct Evictor {
@@ -47,6 +47,12 @@ struct Evictor {
     /// How many entries a write looks at gently, at least, before pressure rises: bounds the time of a write.
     private static var gentleEntryCount: Int { 4_096 }
 
+    /// After so many rounds no mark of use and no reprieve is left.
+    static var gentleRoundCount: Int { 6 }
+
+    /// How many reprieves one write grants at most: bounds its time among nothing but counters.
+    private static var maximumReprieveCount: Int { 65_536 }
+
     /// How many newcomers are judged at a time: a few more than needed, for the writes that follow.
     private static var judgedCount: Int { 16 }
 
@@ -55,6 +61,9 @@ struct Evictor {
     /// What they were when shards were last compared.
     private var compared = (evictionCount: UInt64(0), returnCount: UInt64(0))
     private var probation = Probation()
+    private var reprieves = Reprieves()
+    /// How many were granted since the search for room began.
+    private var reprieveCount = 0
     /// What time it was at the last sweep, if there was one.
     private var sweptAt: WallTime?
     /// The page at which eviction goes on.
@@ -74,6 +83,7 @@ struct Evictor {
         handPageNumber = 0
         tombstoneHandPageNumber = 0
         probation = Probation()
+        reprieves = Reprieves()
     }
 
     /// How short of memory the shard was since the last call.
@@ -155,9 +165,9 @@ struct Evictor {
         }
         var entryCount = 0
         var pageCount = 0
-        // In the fourth round no mark of use is left.
-        while entryCount < Self.gentleEntryCount || pageCount < gentlePageCount,
-            pageCount < 4 * table.arena.pageCount
+        reprieveCount = 0
+        while entryCount - reprieveCount < Self.gentleEntryCount || pageCount < gentlePageCount,
+            pageCount < Self.gentleRoundCount * table.arena.pageCount
         {
             // Newcomers are of many sizes; a few more of them often have the one that is needed.
             for _ in 0..<4 where hasManyNewcomers(&table) {
@@ -179,6 +189,7 @@ struct Evictor {
 
     /// Drops what is not in use, until there is room for `byteCount` bytes or twice as much was looked at.
     mutating func dropUnused(byteCount: Int, at now: WallTime, _ table: inout EntryTable) {
+        reprieveCount = 0
         for _ in 0..<2 * byteCount / table.arena.pageByteCount where !isMet(.bytes(byteCount), &table) {
             if hasManyNewcomers(&table) { _ = judgeNewcomers(at: now, &table) }
             _ = visitNextPage(.gentle, for: .bytes(byteCount), at: now, &table)
@@ -270,7 +281,9 @@ struct Evictor {
         var coldest: EntryReference?
         var placeIndex = 0
         while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
-            guard !entry.isTombstone, !table.spares(entry, at: now) else { continue }
+            guard !entry.isTombstone, !table.spares(entry, at: now), !isReprieved(entry, table) else {
+                continue
+            }
             coldest = reference
             if !entry.marks.contains(.used) { break }
         }
@@ -297,11 +310,31 @@ struct Evictor {
         guard pressure != .slight, pressure == .extreme || !table.spares(entry, at: now) else { return false }
         let marks = entry.marks
         if pressure == .gentle, !marks.isDisjoint(with: [.used, .newcomer]) {
-            if !marks.contains(.newcomer) { entry.remove(.used) }
+            if !marks.contains(.newcomer) { entry.forgetUse() }
             return false
         }
+        guard pressure == .extreme || !isReprieved(entry, table) else { return false }
         counts.evictionCount += 1
         return true
+    }
+
+    /// Whether a live value that would have to go stays, because it may be a lock or a counter.
+    private mutating func isReprieved(_ entry: Entry, _ table: borrowing EntryTable) -> Bool {
+        if entry.marks.contains(.used), entry.reprieveCount > 0 { entry.forgetUse() }
+        guard reprieveCount < Self.maximumReprieveCount,
+            reprieves.grant(to: entry, limitInBytes: table.budget.reachableLimitInBytes)
+        else { return false }
+        reprieveCount += 1
+        return true
+    }
+
+    /// Whether the hand of a key space that is over its limit passes over a live value in a gentle round.
+    mutating func passesOver(_ entry: Entry, _ table: borrowing EntryTable) -> Bool {
+        defer { entry.forgetUse() }
+        return entry.marks.contains(.used) || table.isSparedIndexOfKeySpace(entry)
+            || reprieves.grant(
+                to: entry,
+                limitInBytes: table.shared.keySpaces[limitOf: entry.keySpace] / table.settings.shardCount)
     }
 
     /// Gives up the entry of `key` if it is older than `version`, for which there is no room.
@@ -346,8 +379,10 @@ struct Evictor {
         for judgedCount in 0..<Self.judgedCount {
             guard let newcomer = probation.popFirst() else { return judgedCount }
             guard let (entry, fingerprint) = entry(of: newcomer, &table) else { continue }
-            if entry.marks.contains(.used) || table.isSparedSet(entry), !entry.isExpired(at: now) {
-                entry.remove(.used)
+            if !entry.isExpired(at: now),
+                entry.marks.contains(.used) || table.isSparedIndex(entry) || isReprieved(entry, table)
+            {
+                entry.forgetUse()
                 table.establish(entry, at: newcomer.reference)
                 continue
             }

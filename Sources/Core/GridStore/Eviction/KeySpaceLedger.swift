@@ -28,6 +28,8 @@ final class KeySpaceLedger: Sendable {
     private struct Account: ~Copyable {
         let entryCount = Atomic(0)
         let byteCount = Atomic(0)
+        /// The part of it that sets and sorted sets take.
+        let indexByteCount = Atomic(0)
         let limitInBytes = Atomic(Int.max)
         let hand = Locked(Hand())
     }
@@ -46,6 +48,14 @@ final class KeySpaceLedger: Sendable {
     func add(entryCount: Int, byteCount: Int, to space: KeySpace) {
         accounts[Int(space.number)].entryCount.add(entryCount, ordering: .relaxed)
         accounts[Int(space.number)].byteCount.add(byteCount, ordering: .relaxed)
+    }
+
+    func add(indexByteCount: Int, to space: KeySpace) {
+        accounts[Int(space.number)].indexByteCount.add(indexByteCount, ordering: .relaxed)
+    }
+
+    func sparesIndexes(of space: KeySpace) -> Bool {
+        accounts[Int(space.number)].indexByteCount.load(ordering: .relaxed) <= self[limitOf: space] / 2
     }
 
     subscript(limitOf space: KeySpace) -> Int {
@@ -92,9 +102,10 @@ final class KeySpaceLedger: Sendable {
     func trim(_ space: KeySpace, sparing key: Span<UInt8>, in shards: [LockedShard], at now: WallTime) {
         accounts[Int(space.number)].hand.withLock { hand in
             var passedShardCount = 0
-            // Readers may set marks of use as fast as they are taken away, so after a whole round they count no more.
-            while isOverLimit(space), passedShardCount <= 2 * shards.count + 1 {
-                let isGentle = passedShardCount <= shards.count
+            // Readers may set marks of use as fast as they are taken away, so after the gentle rounds they count no more.
+            let gentleShardCount = Evictor.gentleRoundCount * shards.count
+            while isOverLimit(space), passedShardCount <= gentleShardCount + shards.count + 1 {
+                let isGentle = passedShardCount <= gentleShardCount
                 let hasMore = shards[hand.shardIndex].withLock {
                     $0.trimPage(of: space, from: &hand.position, sparing: key, isGentle: isGentle, at: now)
                 }

@@ -15,8 +15,8 @@ struct EntryTable: ~Copyable {
         var probationByteCount = 0
         var compressionSavedByteCount = 0
         var labelledCount = 0
-        /// The places of sets without a TTL.
-        var lastingSetByteCount = 0
+        /// The places of each ``TagIndexClass``, by its number.
+        var tagIndexByteCounts = SIMD8<Int>.zero
         /// Plain values included.
         var expiring = ExpiringCounts()
 
@@ -31,8 +31,8 @@ struct EntryTable: ~Copyable {
                 compressionSavedByteCount +=
                     sign * (entry.uncompressedByteCount + entry.labelByteCount - entry.storedByteCount)
                 if entry.isLabelled { labelledCount += sign }
-            } else if entry.isLastingSet {
-                lastingSetByteCount += sign * arena.placeByteCount(of: place)
+            } else if let indexClass = TagIndexClass(of: entry) {
+                tagIndexByteCounts[indexClass.number] += sign * arena.placeByteCount(of: place)
             }
             if entry.expires { expiring.add(sign, to: entry.keySpace) }
             if entry.marks.contains(.newcomer) {
@@ -231,6 +231,7 @@ struct EntryTable: ~Copyable {
         budget.giveBack(budget.usedByteCount)
         arena.removeAll(budget: &budget)
         index.removeAll()
+        shared.tagIndexes.subtract(sums.tagIndexByteCounts)
         sums = Sums()
         slotCounts.removeAll()
         digests.removeAll()
@@ -408,6 +409,9 @@ struct EntryTable: ~Copyable {
         if sign < 0, isFlushed(entry), !entry.isTombstone { shared.fences.noteRemoval(from: entry.keySpace) }
         if entry.isTombstone { hasHeldTombstone = true }
         sums.add(entry, at: reference, in: arena, by: sign)
+        if let indexClass = TagIndexClass(of: entry) {
+            shared.tagIndexes.add(sign * arena.placeByteCount(of: reference), to: indexClass)
+        }
         if sign > 0, entry.isLabelled { noteLabel(of: entry) }
     }
 
@@ -421,8 +425,11 @@ struct EntryTable: ~Copyable {
     private mutating func adjustKeySpace(of entry: Entry, at reference: EntryReference, by sign: Int) {
         let space = entry.keySpace
         guard isAccountedFor(entry) else { return }
-        shared.keySpaces.add(
-            entryCount: sign, byteCount: sign * arena.placeByteCount(of: reference), to: space)
+        let byteCount = sign * arena.placeByteCount(of: reference)
+        shared.keySpaces.add(entryCount: sign, byteCount: byteCount, to: space)
+        if TagIndexClass(of: entry)?.isLikely == true {
+            shared.keySpaces.add(indexByteCount: byteCount, to: space)
+        }
         arena.pages[arena.pageNumber(of: reference)].keySpaces |= 1 << space.number
     }
 
@@ -473,19 +480,6 @@ struct EntryTable: ~Copyable {
 
     /// Beyond this, tombstones make room before live entries do, and expired values leave none.
     var tombstoneLimitInBytes: Int { budget.reachableLimitInBytes / 4 }
-
-    /// Whether an entry is evicted only as a last resort: a lease, or a set without a TTL while those take less than a quarter.
-    ///
-    /// Cache frameworks list the keys of a tag in such a set. If it went before them, invalidating the tag would miss them.
-    @inline(__always)
-    func spares(_ entry: Entry, at now: WallTime) -> Bool {
-        entry.isLeased(at: now) || isSparedSet(entry)
-    }
-
-    @inline(__always)
-    func isSparedSet(_ entry: Entry) -> Bool {
-        entry.isLastingSet && sums.lastingSetByteCount <= budget.reachableLimitInBytes / 4
-    }
 
     /// A larger entry is not kept twice while it is replaced.
     var hugeEntryByteCount: Int { budget.hugeEntryByteCount }

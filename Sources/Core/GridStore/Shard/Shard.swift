@@ -117,9 +117,11 @@ struct Shard: ~Copyable {
         switch change {
         case .none, .operate:
             return nil
-        case .store(let version, let expiry), .swap(let version, let expiry):
+        case .store(let version, let expiry), .claim(let version, let expiry), .swap(let version, let expiry):
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
-            return try admit(stored, metadata, forKey: key, fingerprint, at: now)
+            let outcome = try admit(stored, metadata, forKey: key, fingerprint, at: now)
+            if change.mayTakeLock(isLabelled: metadata.isLabelled) { markClaimed(key, fingerprint) }
+            return outcome
         case .rewrite(let value, let version, let expiry):
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: .raw)
             return try admit(value.span, metadata, forKey: key, fingerprint, at: now)
@@ -154,6 +156,13 @@ struct Shard: ~Copyable {
             return try admit(bytes.span, revised.metadata, forKey: key, fingerprint, at: now)
         }
         return try make(change, ofKey: key, fingerprint, newValue, storedAs: stored, encoding, at: now)
+    }
+
+    private func markClaimed(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) {
+        guard let entry = table.directory.find(key, fingerprint)?.entry,
+            entry.byteCount <= Reprieves.maximumLockByteCount
+        else { return }
+        entry.add(.claimed)
     }
 
     private func liveLocation(of key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime)
@@ -243,7 +252,7 @@ struct Shard: ~Copyable {
             return .applied
         }
         let copy = table.arena.entry(at: place)
-        location.entry.copy(to: copy, marks: Self.rewrittenMarks)
+        location.entry.copy(to: copy, marks: Self.rewrittenMarks.union(held.marks.intersection(.claimed)))
         copy.writeVersion(version, expiry: incoming.expiry)
         copy.endLease()
         table.replace(location, with: copy, at: place)
@@ -346,10 +355,7 @@ struct Shard: ~Copyable {
             guard entry.keySpace == space, !entry.isTombstone else { continue }
             mayKeepSome = true
             guard !entry.hasKey(key) else { continue }
-            if isGentle, entry.marks.contains(.used) || table.isSparedSet(entry), !entry.isExpired(at: now) {
-                entry.remove(.used)
-                continue
-            }
+            if isGentle, !entry.isExpired(at: now), evictor.passesOver(entry, table) { continue }
             evictor.dropValue(entry, at: reference, now: now, &table)
             guard table.shared.keySpaces.isOverLimit(space) else { return true }
         }

@@ -54,6 +54,7 @@ struct SharedLedgers: Sendable {
     let readers = ReaderRegistry()
     let reserve = MemoryReserve()
     let keySpaces = KeySpaceLedger()
+    let tagIndexes = TagIndexLedger()
     let fences = FenceLedger()
     let tags = TagFences()
     let collections = CollectionPolicy()

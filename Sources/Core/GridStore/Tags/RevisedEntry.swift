@@ -18,7 +18,7 @@ struct RevisedEntry {
         let (version, expiry): (Version, WallTime?)
         var byteCount: Int?
         switch change {
-        case .none, .store, .changeExpiry, .delete, .operate:
+        case .none, .store, .claim, .changeExpiry, .delete, .operate:
             return nil
         case .swap(let new, let end):
             (value, version, expiry, byteCount) = ([UInt8](copying: block), new, end, newValue.count)

@@ -26,7 +26,7 @@ struct EntryCopy: Sendable {
         var label = current?.label
         switch change {
         case .none, .operate: return
-        case .store(let version, let expiry):
+        case .store(let version, let expiry), .claim(let version, let expiry):
             (current, label) = (FoundEntry(value: newValue, version: version, expiry: expiry), nil)
         case .swap(let version, let expiry):
             current = FoundEntry(value: newValue, version: version, expiry: expiry)

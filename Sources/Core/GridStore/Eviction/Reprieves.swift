@@ -1,0 +1,73 @@
+import GridCollections
+
+/// Keeps what may be a lock or a counter at least as long as LRU would, although nobody reads it.
+///
+/// Such an entry is passed over three times where another would go, so the hand completes two rounds after its last use. By then
+/// every entry that was last used before it has gone: the first round takes its mark of use, and the second one drops it.
+///
+/// A counter is known by its value, and a lock at its primary by the condition of the write. Other owners see only the entry.
+/// For them every small entry counts whose shape is rare among those that have to go; so a scan of small values gets no reprieves.
+struct Reprieves {
+    /// The largest entry that is taken for a lock because it was written on a condition, or is a collection.
+    static var maximumLockByteCount: Int { 1_024 }
+    /// The largest string that is taken for one by its shape: room for a key and a token of well over a hundred bytes each.
+    private static var maximumLookalikeByteCount: Int { 320 }
+    /// A shape is rare while it has no more than one in so many of the bytes that the limit allows.
+    private static var rarity: Int { 32 }
+
+    /// How many granules of each shape had to go lately, and of all entries; they are halved when all come to the limit.
+    private var granuleCounts = SIMD64<Int32>.zero
+    private var totalGranuleCount = 0
+
+    /// Returns whether a live value stays that would have to go, and notes that in its marks.
+    mutating func grant(to entry: Entry, limitInBytes: Int) -> Bool {
+        let count = entry.reprieveCount
+        guard count == 0 ? isDue(to: entry, limitInBytes: limitInBytes) : count < 3 else { return false }
+        entry.setReprieveCount(count + 1)
+        return true
+    }
+
+    private mutating func isDue(to entry: Entry, limitInBytes: Int) -> Bool {
+        if entry.marks.contains(.claimed) || entry.isCounter { return true }
+        let granules = SizeClasses.granules(forByteCount: entry.byteCount)
+        let limit = SizeClasses.granules(
+            forByteCount: min(limitInBytes, StoreConfiguration.maximumShardByteCount))
+        totalGranuleCount += granules
+        if totalGranuleCount > limit {
+            granuleCounts &>>= 1
+            totalGranuleCount /= 2
+        }
+        guard let shape = Self.shape(of: entry, granules: granules) else { return false }
+        granuleCounts[shape] += Int32(granules)
+        return granuleCounts[shape] <= limit / Self.rarity
+    }
+
+    /// Tells small entries apart by whether they expire, and by the size of a string or the kind of a collection.
+    private static func shape(of entry: Entry, granules: Int) -> Int? {
+        guard entry.byteCount <= (entry.isCollection ? maximumLockByteCount : maximumLookalikeByteCount)
+        else { return nil }
+        return 2 * (entry.collectionKind.map { 32 - Int($0.rawValue) } ?? granules) + (entry.expires ? 1 : 0)
+    }
+}
+
+extension Entry {
+    /// Whether the value is an integer, or a hash of which half of the first few values are; its shard must be locked.
+    fileprivate var isCounter: Bool {
+        // The lock keeps the bytes in place.
+        if isRawValue { return Int64(decimal: unsafe storedBytes.span) != nil }
+        if isLabelledRawValue {
+            let value = unsafe label.rawValue
+            return Int64(decimal: unsafe value.span) != nil
+        }
+        guard collectionKind == .hash, let body = collectionBody() else { return false }
+        var (recordCount, balance) = (0, 0)
+        body.header.elements.visit(in: body.memory) { record in
+            if let value = body.element(of: record).value {
+                balance += value.withSpan { Int64(decimal: $0) } == nil ? -1 : 1
+            }
+            recordCount += 1
+            return recordCount < 16
+        }
+        return balance >= 0
+    }
+}
