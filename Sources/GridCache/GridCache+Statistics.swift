@@ -79,6 +79,8 @@ extension GridCache {
         public var ownedSlotCount = 0
         /// Owned slots that are fully synced; fewer than the owned slots during a handoff.
         public var settledSlotCount = 0
+        /// Slots in which this member lacks replicas, because it was full and its eviction policy let it make no room.
+        public var incompleteSlotCount = 0
         /// Changes queued for other owners.
         public var waitingReplicationCount = 0
         /// Times that the fence of a tag or namespace has risen on this member.
@@ -169,6 +171,7 @@ extension GridCache {
         statistics.clockCorrection = self.replica.clusterTime.correction
         statistics.ownedSlotCount = self.replica.slots.ownedCount
         statistics.settledSlotCount = self.replica.slots.settledCount
+        statistics.incompleteSlotCount = self.replica.slots.incompleteCount
         statistics.invalidationCount = self.replica.tags.invalidationCount
         statistics.tagByteCount = self.replica.tags.fences.byteCount
         statistics.watcherCount = changeFeed.usage.watcherCount

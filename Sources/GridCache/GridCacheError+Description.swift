@@ -32,6 +32,8 @@ extension GridCacheError: CustomStringConvertible {
             "the member is no longer running: it was shut down, or another process took its name"
         case .notAString:
             "the key holds a hash, set, sorted set or list; read it with a Redis client, or replace or delete it"
+        case .outOfMemory:
+            "out of memory, and the eviction policy allows no eviction; delete keys, or raise the memory limit"
         case .notText(let byteCount):
             "the \(byteCount) bytes of the value are not UTF-8 text"
         case .notAnInteger:

@@ -53,6 +53,8 @@ public enum GridCacheError: Error, Hashable, Sendable {
     case snapshotFailed(String)
     /// The key holds a hash, a set, a sorted set or a list, which only clients of the Redis protocol can read. Nothing changed.
     case notAString
+    /// The key's primary is full, and ``GridCache/Options/evictionPolicy`` lets it make no room. Nothing changed.
+    case outOfMemory
 
     init(_ failure: OperationFailure) {
         switch failure {
@@ -69,6 +71,7 @@ public enum GridCacheError: Error, Hashable, Sendable {
             self = .stalenessUnproven(holdingBack: holders.map(\.name))
         case .outdated: self = .outdated
         case .notAString: self = .notAString
+        case .outOfMemory: self = .outOfMemory
         case .clockTooFarAhead: self = .clockTooFarAhead
         case .overloaded(let pending, let maximum): self = .overloaded(pending: pending, maximum: maximum)
         case .notReady: self = .notReady

@@ -65,7 +65,8 @@ extension World {
         case .overloaded: marks.reach(.overloadAnswered)
         case .outdated: marks.reach(.outdatedAnswered)
         case .stalenessUnproven: marks.reach(.stalenessUnproven)
-        case .invalidKey, .valueTooLarge, .clockTooFarAhead, .shuttingDown, .notReady, .needsUpgrade,
+        case .invalidKey, .valueTooLarge, .outOfMemory, .clockTooFarAhead, .shuttingDown, .notReady,
+            .needsUpgrade,
             .notAString:
             break
         }

@@ -196,6 +196,7 @@ extension OperationFailure {
         case .invalidKey: "invalid key"
         case .valueTooLarge: "too large"
         case .clockTooFarAhead: "clock too far ahead"
+        case .outOfMemory: "out of memory"
         case .overloaded: "overloaded"
         case .shuttingDown: "shutting down"
         case .notReady: "not ready"

@@ -41,7 +41,8 @@ extension ShardedStore {
         let isFound = reader.visitEntry(of: key, fingerprint, { $0 <= now }) {
             wasCostly = $0.visit(part, $1, body)
         }
-        guard wasCostly else { return isFound }
+        // Nothing could be evicted for the expanded value.
+        guard wasCostly, !shared.pins.pinsAny else { return isFound }
         shard(of: fingerprint.slot).withLock { $0.expand(key, fingerprint, at: now) }
         trim(afterWriting: key, at: now)
         return isFound

@@ -14,7 +14,7 @@ extension ShardedStore {
     ///
     /// `decide` is asked for each update in turn, by its index, and sees what those before have changed. Who reads meanwhile
     /// may see some of the changes made. An entry that is evicted for one update is put back for a later one. `report` hears
-    /// what came of an operation on a collection before the next decision.
+    /// what came of an operation on a collection before the next decision. The caller asks the ``Admission`` beforehand, once for all.
     ///
     /// - Returns: why updates could not be made; `nil` for those that could.
     /// - Precondition: ``canLock(slotCount:)`` says so for the slots of the keys.

@@ -94,6 +94,8 @@ extension ShardedStore {
         var byteCounts = [Int](repeating: 0, count: KeySpace.count)
         for shard in shards { shard.withLock { $0.checkInvariants(keySpaceByteCounts: &byteCounts) } }
         shared.keySpaces.checkInvariants(byteCounts: byteCounts)
-        memory.checkInvariants()
+        memory.checkInvariants(mayExceed: shared.pins.pinsAny)
+        let pinnedByteCount = shards.sum { $0.table.pinnedByteCount }
+        precondition(pinnedByteCount == shared.pins.byteCount, "the shards pin \(pinnedByteCount) bytes")
     }
 }

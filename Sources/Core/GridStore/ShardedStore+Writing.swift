@@ -26,6 +26,9 @@ extension ShardedStore {
             try check(block: stored, claimedByteCount: claimedByteCount)
         }
         do throws(StoreError) {
+            if _slowPath(shared.pins.pinsAny) {
+                try Admission(of: self).check(copy: stored, metadata, forKey: key, in: slot)
+            }
             if metadata.isCollection {
                 return try CollectionEntries(of: self).merge(
                     stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now
@@ -93,18 +96,20 @@ extension ShardedStore {
         guard value.count <= maximum else {
             throw .valueTooLarge(byteCount: value.count, maximumByteCount: maximum)
         }
-        return try compressAndMerge(value, forKey: key, in: slot, version: version, expiry: expiry, at: now)
+        return try compressAndMerge(
+            value, forKey: key, in: slot, version: version, expiry: expiry, isOfUser: true, at: now)
     }
 
     @inline(never)
     private func compressAndMerge(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, version: Version, expiry: WallTime?,
-        refillsEvicted: Bool = true, at now: WallTime
+        refillsEvicted: Bool = true, isOfUser: Bool = false, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         try compressor.withStoredForm(of: value) { (stored, encoding) throws(StoreError) in
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
             return try mergeChecked(
-                stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now)
+                stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,
+                isOfUser: isOfUser, at: now)
         }
     }
 
@@ -143,6 +148,8 @@ extension ShardedStore {
                 let held = heldEntry(key, fingerprint)
                 let change = EntryChange(
                     of: held, settings.dictionary, shared.tags, readsValue: readsValue, at: now, decide)
+                try Admission(of: self).check(
+                    change, byteCounts: (newValue.count, stored.count), forKey: key, over: held)
                 return try shard.make(
                     change, overLabel: held?.isLabelled == true, ofKey: key, fingerprint, newValue,
                     storedAs: stored, encoding, at: now)
@@ -152,13 +159,16 @@ extension ShardedStore {
 
     func mergeChecked(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
-        refillsEvicted: Bool = true, at now: WallTime
+        refillsEvicted: Bool = true, isOfUser: Bool = false, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let fingerprint = settings.fingerprint(of: key, in: slot)
         defer { trim(afterWriting: key, at: now) }
         return try shard(of: slot).withLock { (shard) throws(StoreError) in
             if !refillsEvicted, shard.table.mayHaveEvicted(key, fingerprint, since: metadata.version) {
                 return .superseded
+            }
+            if isOfUser {
+                try Admission(of: self).check(storedByteCount: stored.count, forKey: key, fingerprint)
             }
             return try shard.admit(stored, metadata, forKey: key, fingerprint, at: now)
         }

@@ -49,12 +49,13 @@ package final class ShardedStore: Sendable {
         memory = MemoryLimit(
             configuration.memoryLimitInBytes, shards: shards, reserve: shared.reserve, pool: pool)
         self.states = states
+        setEvictionPolicy(configuration.evictionPolicy)
     }
 
     /// What every call may retain, on whichever thread.
     package var sharedObjects: [AnyObject] {
         [self, reader, shared.readers, shared.keySpaces, shared.fences, shared.tags, shared.horizon]
-            + [shared.collections, shared.tagIndexes]
+            + [shared.collections, shared.tagIndexes, shared.pins]
     }
 
     /// How many shards there are: the configured count, or fewer when the memory limit is small.

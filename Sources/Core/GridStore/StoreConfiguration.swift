@@ -37,6 +37,8 @@ package struct StoreConfiguration: Hashable, Sendable {
     ///
     /// Take it from the operating system, once per store.
     package let hashSeed: UInt64
+    /// The policy that the store begins with.
+    package var evictionPolicy = EvictionPolicy.standard
 
     /// Makes a configuration.
     ///

@@ -14,4 +14,6 @@ package enum StoreError: Error, Hashable, Sendable {
     /// Evicting everything that may be evicted did not free enough. Other entries, and the older entry under the
     /// key, may have been evicted on the way.
     case noRoom(neededByteCount: Int, limitInBytes: Int)
+    /// What the ``EvictionPolicy`` pins leaves no room for a write that adds to it. Nothing changed.
+    case outOfMemory
 }

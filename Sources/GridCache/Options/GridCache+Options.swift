@@ -1,4 +1,5 @@
 package import GridMembership
+internal import GridStore
 
 extension GridCache {
     /// How a member of the cluster is set up.
@@ -95,6 +96,8 @@ extension GridCache {
         }
         /// `nil` stands for the default, which depends on where the member runs.
         package var chosenMemoryLimitInBytes: Int?
+        /// What ``evictionPolicy`` stands for, under the name that a file has given it.
+        var namedEvictionPolicy = GridStore.EvictionPolicy.standard
         /// The number of shards in the store, each with its own lock: a power of two.
         ///
         /// `nil` means 64, or fewer if needed for the largest value to fit into one shard.

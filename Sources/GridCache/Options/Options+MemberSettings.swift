@@ -22,6 +22,7 @@ extension GridCache.Options {
             settings.maximumClockOffset = maximumClockOffset
             settings.connectTimeout = connectTimeout
             settings.memoryLimitInBytes = memoryLimitInBytes
+            settings.evictionPolicy = namedEvictionPolicy
             settings.shardCount = shardCount
             settings.maximumValueByteCount = maximumValueByteCount
             settings.compressionThresholdInBytes = compressionThresholdInBytes
@@ -47,6 +48,7 @@ extension GridCache.Options {
             maximumClockOffset = newValue.maximumClockOffset
             connectTimeout = newValue.connectTimeout
             memoryLimitInBytes = newValue.memoryLimitInBytes
+            namedEvictionPolicy = newValue.evictionPolicy
             shardCount = newValue.shardCount
             maximumValueByteCount = newValue.maximumValueByteCount
             compressionThresholdInBytes = newValue.compressionThresholdInBytes

@@ -21,6 +21,7 @@ extension SidecarConfiguration {
         settings.maximumClockOffset = replication.maximumClockOffset
         settings.connectTimeout = network.connectTimeout
         settings.memoryLimitInBytes = storage.memoryLimitInBytes
+        settings.evictionPolicy = storage.evictionPolicy
         settings.shardCount = storage.shardCount
         settings.maximumValueByteCount = storage.maximumValueByteCount
         settings.compressionThresholdInBytes =

@@ -1,6 +1,7 @@
 package import GridIdentity
 package import GridMembership
 package import GridReplication
+package import GridStore
 
 /// Everything that `gridcached` can be told, checked and complete.
 ///
@@ -116,6 +117,7 @@ extension SidecarConfiguration {
     /// How much the node holds, and how.
     package struct Storage: Hashable, Sendable {
         package var memoryLimitInMebibytes = 1_024
+        package var evictionPolicy = EvictionPolicy.standard
         /// The setting `storage.shard_count`: derived from the two others unless set.
         package var shardCount = 32
         package var maximumValueInMebibytes = 16

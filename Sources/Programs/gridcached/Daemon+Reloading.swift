@@ -44,6 +44,8 @@ extension Daemon {
         }
         log.level = latest.log.level
         adoptClientCount(latest.resp.maximumClientCount)
+        // Before the limits, which evict by it.
+        node.replica.store.setEvictionPolicy(latest.storage.evictionPolicy)
         adoptKeySpaceLimits(of: latest)
         let memoryLimit = latest.storage.memoryLimitInBytes
         if memoryLimit != cache.memoryLimitInBytes, (try? cache.setMemoryLimit(memoryLimit)) == nil {
@@ -101,7 +103,7 @@ extension SidecarConfiguration {
     /// The settings that are taken over while the node runs.
     private static let liveSettings: Set = [
         "log.level", "resp.max_clients", "resp.key_space_limits", "storage.max_memory_mb", "http.token_file",
-        "http.host_names",
+        "http.host_names", "storage.eviction_policy",
         "http.h3.certificate_file", "http.h3.key_file", "otlp.headers_file",
     ]
 

@@ -147,7 +147,7 @@ struct Daemon {
             case .started, .ready, .changed, .clockCorrected, .keptOut, .refused, .distrusted, .foreign,
                 .crowded,
                 .notAccepted,
-                .traced, .troubled, .unfinished, .snapshot:
+                .traced, .troubled, .unfinished, .lacksCopies, .snapshot:
                 occurrences.write(occurrence)
             }
             if case .ready(let count) = occurrence, count < options.minimumInitialMemberCount {

@@ -42,6 +42,7 @@ final class ControlDriver: @unchecked Sendable {
     private var acceptor: Acceptor?
     private var wasStarted = false
     private var isClockBehind = false
+    private var lacksCopies = false
     private var listener: (any PeerListener)?
     private var sweepTimer: LoopTimer?
     private var pulseTimer: LoopTimer?
@@ -388,6 +389,10 @@ final class ControlDriver: @unchecked Sendable {
             let now = Moment(instant: loop.now, wall: replica.wall)
             if replica.sweep(budget: Self.sweepBudget, at: now).didCompleteRound {
                 sweepBeganAt = nil
+                if lacksCopies != (replica.slots.incompleteCount > 0) {
+                    lacksCopies.toggle()
+                    observer(.lacksCopies(lacksCopies))
+                }
                 remainingSweepRestCount = max(0, Self.sweepIntervalCount - intervalCount - 1)
                 return remainingSweepRestCount == 0 ? Self.sweepTime : Self.sweepInterval
             }

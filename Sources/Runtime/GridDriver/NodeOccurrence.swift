@@ -30,6 +30,8 @@ package enum NodeOccurrence: Hashable, Sendable {
     case troubled(LinkReport)
     /// The node leaves, and another one does not get everything that it should have.
     case unfinished(UnfinishedHandOver)
+    /// The node has begun to refuse copies because it is full and may not evict, or has them all again.
+    case lacksCopies(Bool)
     /// The wall clock is behind the cluster's, and the node adds so much to it; zero when that has ended.
     case clockCorrected(by: Duration)
     /// The node stays unready instead of founding a cluster, because a seed refuses it.

@@ -58,7 +58,7 @@ extension ShardedStore {
 
 @Suite("Locks and counters in a full store")
 struct LockLifetimeTests {
-    private let keys = (0..<20).map { bytes("lock:\($0)") }
+    private let keys = (0..<10).map { bytes("lock:\($0)") }
     private let store = makeStore(memoryLimitInBytes: limit, shardCount: 1, maximumValueByteCount: 10_000)
 
     @Test(

@@ -53,6 +53,7 @@ struct DefaultTests {
                 "network.tls.certificate_file ",
                 "network.tls.key_file ",
                 "storage.max_memory_mb <1024, or half of the cgroup's memory limit if that is less>",
+                "storage.eviction_policy default",
                 "storage.shard_count <64, or fewer if the largest value would not fit in a shard>",
                 "storage.max_value_mb 16",
                 "storage.compression true", "storage.compression_dictionary false",

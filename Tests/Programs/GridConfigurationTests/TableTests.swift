@@ -30,7 +30,7 @@ struct TableTests {
         "network.tls.ca_file": "ca.pem", "network.tls.certificate_file": "n.pem",
         "network.tls.key_file": "n.key", "storage.max_memory_mb": "2048",
         "storage.shard_count": "32", "storage.max_value_mb": "8", "storage.compression": "false",
-        "storage.compression_dictionary": "true",
+        "storage.compression_dictionary": "true", "storage.eviction_policy": "noeviction",
         "storage.compression_threshold_bytes": "1024", "storage.tombstone_grace": "2h",
         "snapshot.url": "s3://b/p", "snapshot.interval": "2m", "snapshot.max_age": "1h", "snapshot.keep": "3",
         "snapshot.mb_per_sec": "9", "snapshot.shutdown_timeout": "20s", "snapshot.source_url": "file:///s",

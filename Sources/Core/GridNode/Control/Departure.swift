@@ -106,18 +106,21 @@ struct Departure: Sendable {
     }
 }
 
-/// What an owner did not get of a node that left, because its time was over or the owner is gone.
+/// What an owner did not get of a node that left, because its time was over, or the owner is gone or full.
 package struct UnfinishedHandOver: Hashable, Sendable {
     package let owner: NodeID
     /// Changed keys that had yet to be confirmed.
     package let keyCount: Int
     /// Slots of which the owner was to get everything.
     package let slotCount: Int
+    /// Slots of which the owner may have refused entries for lack of memory.
+    package let refusedSlotCount: Int
 
     /// What the owner behind an outbox lacks; `nil` when it is nothing.
     init?(_ outbox: Outbox) {
         let missing = outbox.missing
-        guard missing.keyCount + missing.slotCount > 0 else { return nil }
+        refusedSlotCount = outbox.refusedSlotCount
+        guard missing.keyCount + missing.slotCount + refusedSlotCount > 0 else { return nil }
         owner = outbox.peer
         (keyCount, slotCount) = missing
     }

@@ -32,6 +32,7 @@ package struct MemberSettings: Hashable, Sendable {
     package var readsFromPrimary = false
     package var connectTimeout: Duration = .seconds(2)
     package var memoryLimitInBytes = 1 << 30
+    package var evictionPolicy = EvictionPolicy.standard
     /// `nil` for as many as suit the memory limit and the largest value.
     package var shardCount: Int?
     package var maximumValueByteCount = 16 << 20
@@ -71,11 +72,13 @@ extension MemberSettings {
     ///
     /// `hashSeed`: the secret of its index.
     package func storeConfiguration(hashSeed: UInt64) -> StoreConfiguration {
-        StoreConfiguration(
+        var store = StoreConfiguration(
             shardCount: effectiveShardCount, memoryLimitInBytes: memoryLimitInBytes,
             compressionThresholdInBytes: compressionThresholdInBytes, trainsDictionary: trainsDictionary,
             maximumValueByteCount: maximumValueByteCount, tombstoneGracePeriod: tombstoneGracePeriod,
             hashSeed: hashSeed)
+        store.evictionPolicy = evictionPolicy
+        return store
     }
 
     package var placement: PlacementConfiguration {

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridIdentity
+import GridPlacement
 import GridReplication
 import GridStore
 
@@ -11,7 +12,8 @@ import GridStore
 ///
 /// Entries of such slots can also come later, from members that place the slots as this one did before; they are passed on,
 /// and looked for again from time to time. A slot that such a member has compared with this node since the offer stays until the
-/// next one: otherwise two members that take each other for the owner would both forget it.
+/// next one: otherwise two members that take each other for the owner would both forget it. So does a slot that all its owners have
+/// refused for lack of memory.
 struct Disposal: Sendable {
     /// How often it is looked whether the owners have everything.
     private static let deliveryInterval = Duration.seconds(1)
@@ -88,8 +90,12 @@ struct Disposal: Sendable {
     ) -> SlotSet {
         var rest = slots ?? SlotSet()
         var removed = SlotSet()
+        let ownership = replica.ownership
         while removed.count < Self.slotsAtOnce, let slot = rest.popFirst() {
-            guard !replica.slots.isReliedOn(slot) else {
+            let isRefused = ownership.table.owners(of: slot).allSatisfy {
+                ownership.outboxes[Int($0)]?.hasRefused(slot) == true
+            }
+            guard !replica.slots.isReliedOn(slot), !isRefused else {
                 replica.slots.noteStray(in: slot)
                 continue
             }

@@ -33,6 +33,10 @@ package struct SlotTable: ~Copyable, Sendable {
     /// Every change of a state is made within its lock.
     private let published = Locked(Ownership.none)
     private let serving = AtomicSlotSet()
+    /// The slots in which this node has refused a copy for lack of memory: they stay syncing, so that a miss here is no answer.
+    private let incomplete = AtomicSlotSet()
+    /// Those of them that would be serving otherwise.
+    private let heldBack = AtomicSlotSet()
     private let draining = AtomicSlotSet()
     /// The slots of others for which a member has taken this node to be an owner.
     private let reliedOn = AtomicSlotSet()
@@ -68,8 +72,13 @@ package struct SlotTable: ~Copyable, Sendable {
     /// How many slots this node owns and answers for.
     package var ownedCount: Int { owned.count }
 
-    /// How many owned slots this node is settled in: it has received what the others held of them.
-    package var settledCount: Int { serving.count }
+    /// How many owned slots this node is settled in: it has received, or refused, what the others held of them.
+    package var settledCount: Int { serving.count + heldBack.count }
+
+    /// In how many slots this node lacks copies that it had no memory for.
+    package var incompleteCount: Int { incomplete.count }
+
+    func isIncomplete(_ slot: KeySlot) -> Bool { incomplete.contains(slot) }
 
     /// Whether this node was ever settled in a slot.
     var wasSettled: Bool { progress.load(ordering: .relaxed) != Progress.none.rawValue }
@@ -102,6 +111,10 @@ package struct SlotTable: ~Copyable, Sendable {
             draining.formUnion(ownership.localSlots.subtracting(new.localSlots))
             owned.formIntersection(new.localSlots)
             serving.formIntersection(new.localSlots)
+            if incomplete.count > 0 {
+                heldBack.formIntersection(new.localSlots)
+                incomplete.subtract(ownership.localSlots.subtracting(new.localSlots))
+            }
             memberCount.store(new.table.members.count, ordering: .releasing)
             // Whoever stores what is owned looks up the other owners afterwards, and so waits for those of now.
             ownership = new
@@ -121,14 +134,14 @@ package struct SlotTable: ~Copyable, Sendable {
     /// Settles those of `slots` that this node answers for.
     func settle(_ slots: SlotSet) {
         guard !slots.isEmpty else { return }
-        published.withLock { _ in serving.formUnion(owned.intersection(slots)) }
+        published.withLock { _ in serve(owned.intersection(slots)) }
         reach(.someSettled)
     }
 
     /// Settles every slot that is owned, apart from `others`; `isOver` tells whether nothing is expected any more.
     func settleEverything(except others: SlotSet = SlotSet(), isOver: Bool = true) {
         guard lifecycle.acceptsRequests else { return }
-        published.withLock { serving.formUnion($0.localSlots.subtracting(others)) }
+        published.withLock { serve($0.localSlots.subtracting(others)) }
         reach(isOver ? .complete : .someSettled)
     }
 
@@ -144,7 +157,30 @@ package struct SlotTable: ~Copyable, Sendable {
     func expectHandOver(at now: Instant) { latestHandOver.max(now.nanoseconds, ordering: .relaxed) }
 
     /// Others may hold something of these slots that this node lacks.
-    func unsettle(_ slots: SlotSet) { published.withLock { _ in serving.subtract(slots) } }
+    func unsettle(_ slots: SlotSet) {
+        published.withLock { _ in
+            serving.subtract(slots)
+            heldBack.subtract(slots)
+        }
+    }
+
+    func markIncomplete(_ slot: KeySlot) {
+        published.withLock { _ in
+            incomplete.insert(slot)
+            guard serving.contains(slot) else { return }
+            serving.remove(slot)
+            heldBack.insert(slot)
+        }
+    }
+
+    func markComplete(except slots: SlotSet) {
+        published.withLock { _ in
+            incomplete.formIntersection(slots)
+            let released = heldBack.intersection(.all).subtracting(slots)
+            heldBack.subtract(released)
+            serving.formUnion(released)
+        }
+    }
 
     /// An entry was stored whose slot this node does not answer for.
     func noteStray(in slot: KeySlot) {
@@ -165,6 +201,13 @@ package struct SlotTable: ~Copyable, Sendable {
 
     /// Nothing is held of these slots.
     func disposed(of slots: SlotSet) { published.withLock { _ in draining.subtract(slots) } }
+
+    private func serve(_ slots: SlotSet) {
+        guard incomplete.count > 0 else { return serving.formUnion(slots) }
+        let lacking = incomplete.intersection(slots)
+        heldBack.formUnion(lacking)
+        serving.formUnion(slots.subtracting(lacking))
+    }
 
     private func reach(_ step: Progress) { progress.max(step.rawValue, ordering: .relaxed) }
 }

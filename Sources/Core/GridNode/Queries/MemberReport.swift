@@ -41,11 +41,19 @@ struct MemberReport {
     }
 
     private var custody: Custody {
-        Custody(
+        var custody = Custody(
             placement: replica.ownership.table.fingerprint, ownedSlotCount: replica.slots.ownedCount,
             settledSlotCount: replica.slots.settledCount, wasSettled: replica.slots.wasSettled,
             isLeaving: replica.isLeaving || !replica.acceptsRequests,
             expectsChange: replica.isPlacementDue)
+        custody.lacksCopies = replica.slots.incompleteCount > 0
+        // Without one member the others own more, unless each owns everything already.
+        let (table, store) = (replica.ownership.table, replica.store)
+        let count = table.members.count
+        custody.lacksRoom =
+            count > table.ownerCount
+            && Admission(of: store).pinnedByteCount * count > store.memoryLimitInBytes / 16 * 15 * (count - 1)
+        return custody
     }
 
     private func page(for question: KeyListQuestion, at wall: WallTime) -> KeyPage {

@@ -261,6 +261,9 @@ struct RepairScheduler: Sendable {
 
     private mutating func finish(_ outcome: ReplicaComparison.Outcome) {
         comparison.missed.remove(outcome.slot)
+        if outcome.difference.toSend == .nothing, outcome.difference.withheld == .nothing {
+            outbox.forgetRefusal(in: outcome.slot)
+        }
         outbox.finishComparison(
             of: outcome.slot, isHandOver: outcome.isHandOver, lacking: outcome.difference.toSend)
     }

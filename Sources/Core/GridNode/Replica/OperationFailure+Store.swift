@@ -11,6 +11,7 @@ extension OperationFailure {
             self = .valueTooLarge(byteCount: byteCount, maximum: maximum)
         case .corruptCompression(let byteCount): self = .valueTooLarge(byteCount: byteCount, maximum: 0)
         case .noRoom(let needed, let limit): self = .valueTooLarge(byteCount: needed, maximum: limit)
+        case .outOfMemory: self = .outOfMemory
         }
     }
 }

@@ -83,6 +83,7 @@ extension Replica {
                 form.bytes.span, forKey: key.span, in: KeySlot(of: key.span), metadata: form.metadata,
                 at: form.metadata.version.timestamp.wall)
         } catch {
+            if error == .outOfMemory { shortage.noteRefusal(in: KeySlot(of: key.span), of: self) }
             counters.count(.entryRefused)
         }
     }

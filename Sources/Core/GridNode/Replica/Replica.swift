@@ -47,6 +47,7 @@ package final class Replica: Sendable {
     let completeness = Completeness()
     let directWrites = DirectWrites()
     let refusedCopies = RefusedCopies()
+    let shortage = Shortage()
     let backPressure = BackPressure()
     let kinship: Kinship
     private let steadyClock = Locked(SteadyWallClock())
@@ -133,6 +134,7 @@ package final class Replica: Sendable {
                 hotCache.byteCount + changeLog.byteCount
                 + min(tags.fences.byteCount, store.memoryLimitInBytes / 8)
             store.setAside(byteCount: outboxes.reduce(tables) { $0 + $1.byteCount }, at: wall)
+            shortage.review(of: self, at: now.instant)
         }
         return result
     }

@@ -4,6 +4,7 @@ import GridIdentity
 import GridLink
 import GridPlacement
 import GridReplication
+import GridStore
 import GridWire
 
 /// Drains the outboxes that are assigned to one data plane: batches, retries, detours and the pace of handoffs.
@@ -95,6 +96,10 @@ struct ReplicationSender: ~Copyable {
         let index = index(of: outbox)
         switch answer.receipt {
         case .merged, .refusedEntries:
+            // What could be evicted here may as well be lost on its way.
+            if answer.receipt == .refusedEntries, replica.store.evictionScope != .allKeys {
+                outbox.noteRefusal(of: batch.rawValue) { [replica] in replica.isLeaving || !replica.owns($0) }
+            }
             outbox.confirm(batch.rawValue, at: now.wall)
             replica.backPressure.observe(outbox, at: now.wall)
             if !answer.isOwner { rpc.effects.dissenter = outbox.address }

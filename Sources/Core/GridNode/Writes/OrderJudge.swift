@@ -107,6 +107,7 @@ struct OrderJudge: Sendable {
         case .update(let update):
             ruling = try decide(update, at: now.wall, if: isPermitted)
         case .transaction(var transaction):
+            guard hasRoom(for: transaction) else { throw .outOfMemory }
             // What was validated under the locks may have expired since, and the other primaries commit all the same.
             if let locking = transaction.locking, locking.act == .commit,
                 replica.locks.holdsAll(of: locking.keys, for: locking.holder, at: now.instant)
@@ -129,6 +130,24 @@ struct OrderJudge: Sendable {
             return .read(.read(held.form, marks: isOld ? marks : [], absentSince: absentSince))
         }
         return ruling.map(Verdict.made) ?? obstacle ?? .refused(.again)
+    }
+
+    /// Whether a transaction is admitted as a whole; one with several primaries is asked about when it locks, and then commits at all.
+    private func hasRoom(for transaction: SlotTransaction) -> Bool {
+        let admission = Admission(of: store)
+        guard admission.isSelective else { return true }
+        if let locking = transaction.locking {
+            return locking.act != .attempt
+                || locking.keys.allSatisfy { admission.hasRoom(for: $0.count, in: KeySpace(of: $0.span)) }
+        }
+        var byteCount = 0
+        return transaction.steps.filter(\.mayGrow).allSatisfy { step in
+            byteCount += step.byteCount
+            if case .update(let update) = step, case .edit(.overwrite(_, let offset)) = update.value {
+                byteCount += min(offset, store.configuration.maximumValueByteCount)
+            }
+            return admission.hasRoom(for: byteCount, in: KeySpace(of: step.key.span))
+        }
     }
 
     /// The stamp of the key's absence; `nil` when it has a live entry, whose version serves instead.

@@ -30,6 +30,9 @@ extension WireWriter {
             write(tag: FailureTag.invalidKey, byteCount, maximum)
         case .valueTooLarge(let byteCount, let maximum):
             write(tag: FailureTag.valueTooLarge, byteCount, maximum)
+        case .outOfMemory:
+            // Sizes that no value can fail with, so that members which do not know this failure still report one.
+            write(tag: FailureTag.valueTooLarge, 0, 1)
         case .clockTooFarAhead:
             write(FailureTag.clockTooFarAhead)
         case .overloaded(let pending, let maximum):
@@ -77,6 +80,7 @@ extension WireReader {
         case FailureTag.stalenessUnproven: return .stalenessUnproven(holders: nodes)
         case FailureTag.needsUpgrade: return .needsUpgrade(members: nodes)
         case FailureTag.invalidKey: return .invalidKey(byteCount: first, maximum: second)
+        case FailureTag.valueTooLarge where (first, second) == (0, 1): return .outOfMemory
         case FailureTag.valueTooLarge: return .valueTooLarge(byteCount: first, maximum: second)
         case FailureTag.overloaded: return .overloaded(pending: first, maximum: second)
         default: throw .invalidValue(field: "failure", value: UInt64(tag))

@@ -247,6 +247,18 @@ package final class Outbox: Sendable {
         state.withLock { $0.confirm(batch, at: wall) }
     }
 
+    /// The owner has refused entries of a batch that is yet to be confirmed; remembers its slots that this node gives up.
+    package func noteRefusal(of batch: UInt64, where isGivenUp: (KeySlot) -> Bool) {
+        state.withLock { $0.noteRefusal(of: batch, where: isGivenUp) }
+    }
+
+    /// A comparison has found that the owner lacks nothing of a slot.
+    package func forgetRefusal(in slot: KeySlot) { state.withLock { _ = $0.refused.remove(slot) } }
+
+    package func hasRefused(_ slot: KeySlot) -> Bool { state.withLock { $0.refused.contains(slot) } }
+
+    package var refusedSlotCount: Int { state.withLock { $0.refused.count } }
+
     /// The owner confirmed a change that was sent to it directly.
     package func noteArrival(of version: Version, at wall: WallTime) {
         state.withLock { $0.lag.add(wall.elapsed(since: version.timestamp.wall)) }

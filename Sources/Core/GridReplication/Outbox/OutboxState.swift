@@ -89,6 +89,8 @@ struct OutboxState: Sendable {
     private var deliveries = Deliveries()
     /// The slots that were handed over, and of which the owner lacks nothing; it does not know yet.
     private var complete = SlotSet()
+    /// The slots that this node gives up, and of which the owner may have refused entries for lack of memory.
+    var refused = SlotSet()
     /// When the owner last confirmed a batch.
     private(set) var confirmedAt = WallTime(milliseconds: 0)
     /// What has changed of the keys that the member copied.
@@ -347,6 +349,7 @@ struct OutboxState: Sendable {
 
     mutating func finishComparison(ofEmpty slots: SlotSet, isHandOver: Bool) {
         self.slots.finish(slots)
+        if !refused.isEmpty { refused = refused.subtracting(slots) }
         if !doubted.isEmpty { doubted = doubted.subtracting(slots) }
         if isHandOver { complete.formUnion(slots) }
     }
@@ -473,6 +476,16 @@ struct OutboxState: Sendable {
         guard let rest else { return }
         precondition(scan == nil, "two slots are sent in part at once")
         scan = rest
+    }
+
+    mutating func noteRefusal(of batch: UInt64, where isGivenUp: (KeySlot) -> Bool) {
+        for item in flights.first(where: { $0.batch == batch })?.items ?? [] {
+            switch item {
+            case .held(_, let slot, _, _, _): if isGivenUp(slot) { refused.insert(slot) }
+            case .slot(let delivery, _): if isGivenUp(delivery.slot) { refused.insert(delivery.slot) }
+            case .carried, .complete, .gaps: break
+            }
+        }
     }
 
     mutating func confirm(_ batch: UInt64, at wall: WallTime) {

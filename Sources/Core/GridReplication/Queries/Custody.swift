@@ -15,6 +15,10 @@ package struct Custody: Hashable, Sendable {
     package var isLeaving: Bool
     /// Whether it is about to place the slots anew.
     package var expectsChange: Bool
+    /// Whether it has refused copies for lack of memory, and still lacks them.
+    package var lacksCopies = false
+    /// Whether what it cannot evict leaves no room for its part of what another member holds.
+    package var lacksRoom = false
 
     package init(
         placement: UInt64, ownedSlotCount: Int, settledSlotCount: Int, wasSettled: Bool = true,

@@ -27,6 +27,8 @@ private enum Flag {
     static let wasSettled: UInt8 = 1
     static let isLeaving: UInt8 = 2
     static let expectsChange: UInt8 = 4
+    static let lacksCopies: UInt8 = 8
+    static let lacksRoom: UInt8 = 16
 }
 
 extension MemberAnswer {
@@ -58,11 +60,13 @@ extension Custody {
             settledSlotCount: try reader.readCount(of: "settled slots", maximum: KeySlot.count),
             wasSettled: flags & Flag.wasSettled != 0, isLeaving: flags & Flag.isLeaving != 0,
             expectsChange: flags & Flag.expectsChange != 0)
+        (lacksCopies, lacksRoom) = (flags & Flag.lacksCopies != 0, flags & Flag.lacksRoom != 0)
     }
 
     fileprivate var flags: UInt8 {
         (wasSettled ? Flag.wasSettled : 0) | (isLeaving ? Flag.isLeaving : 0)
-            | (expectsChange ? Flag.expectsChange : 0)
+            | (expectsChange ? Flag.expectsChange : 0) | (lacksCopies ? Flag.lacksCopies : 0)
+            | (lacksRoom ? Flag.lacksRoom : 0)
     }
 }
 

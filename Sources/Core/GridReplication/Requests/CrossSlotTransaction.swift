@@ -151,7 +151,10 @@ package struct CrossSlotTransaction: Sendable {
     private func request(_ act: SlotTransaction.Locking.Act, _ part: Part) -> CacheRequest {
         let hasSteps = (act == .use || act == .commit) && !part.stepIndices.isEmpty
         // A commit releases the keys that it names, and so names them all.
-        let named = act == .commit ? part.keys : []
+        var named = act == .commit ? part.keys : []
+        if act == .attempt, let growing = part.stepIndices.first(where: { steps[$0].mayGrow }) {
+            named = [steps[growing].key]
+        }
         return .transaction(
             SlotTransaction(
                 requiring: act == .release ? [] : part.requirements,

@@ -28,4 +28,6 @@ package enum OperationFailure: Error, Hashable, Sendable {
     case needsUpgrade(members: [NodeID])
     /// A loader has met a collection under its key. Nothing changed.
     case notAString
+    /// The primary is full, and its eviction policy lets it make no room. Nothing changed.
+    case outOfMemory
 }

@@ -1,4 +1,5 @@
 package import GridIdentity
+import GridStore
 package import GridVersioning
 
 /// Reads and changes of keys that one owner carries out together.
@@ -43,6 +44,16 @@ package struct SlotTransaction: Hashable, Sendable {
 
         package var isUpdate: Bool { if case .update(let update) = self { !update.isRead } else { false } }
 
+        /// Whether it may make the owners hold more.
+        package var mayGrow: Bool {
+            guard case .update(let update) = self else { return false }
+            return switch update.value {
+            case .keep, .delete: false
+            case .edit(.operate(let bytes, _)): CollectionOperation.mayAdd(bytes.span)
+            case .store, .edit(.append), .edit(.overwrite), .edit(.add), .edit(.addDecimal): true
+            }
+        }
+
         /// Whether the answer, or what is to be done, depends on the value itself.
         package var readsValue: Bool {
             switch self {
@@ -83,7 +94,7 @@ package struct SlotTransaction: Hashable, Sendable {
 
         package let act: Act
         package let holder: UInt64
-        /// What a commit releases.
+        /// What a commit releases; when locks are taken, a key that the commit may grow, so that a full primary refuses in time.
         package let keys: [[UInt8]]
 
         package init(_ act: Act, holder: UInt64, keys: [[UInt8]] = []) {

@@ -38,6 +38,7 @@ package struct CollectionEntries {
                 (metadata, isLive) = (.tombstone(version: entry.version), false)
             }
             guard let terms = decide(head, metadata, isLive) else { return nil }
+            try Admission(of: store).check(operation: operand, forKey: key)
             return try shard.withCollection(at: location, key, fingerprint, operand, at: now) {
                 (held, operand, shard) throws(StoreError) in
                 try held.carryOut(head, operand, terms, in: &shard)

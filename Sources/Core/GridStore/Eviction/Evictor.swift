@@ -16,6 +16,7 @@ struct MemoryPressure {
 /// and takes the mark of use from the others. Because whole pages are visited, pages empty and can be given to another size
 /// class: what survives on a page moves into gaps of other pages of its class. The cost of taking marks away is paid for by the
 /// uses that set them. Locks and counters get ``Reprieves``, and tag indexes go last (see ``TagIndexClass``).
+/// What the ``EvictionScope`` pins is only ever moved.
 ///
 /// Source: Corbató, "A Paging Experiment with the Multics System" (1968), for the hand.
 struct Evictor {
@@ -116,7 +117,7 @@ struct Evictor {
         if let place = table.freePlace(byteCount: byteCount) { return place }
         let sizeClass = table.arena.classes.sizeClass(forByteCount: byteCount)
         let need = sizeClass.map(MemoryNeed.place) ?? .bytes(EntryArena.rounded(byteCount))
-        guard evict(for: need, at: now, &table) else { return nil }
+        guard secure(need, at: now, &table) else { return nil }
         return table.freePlace(byteCount: byteCount)
     }
 
@@ -124,13 +125,13 @@ struct Evictor {
     mutating func prepareIndex(at now: WallTime, _ table: inout EntryTable) -> Bool {
         while table.index.availableOverflowCount < table.index.neededOverflowCount {
             guard !table.directory.overflows.addPage(budget: &table.budget) else { continue }
-            guard evict(for: .bytes(table.directory.overflows.growthByteCount), at: now, &table) else {
+            guard secure(.bytes(table.directory.overflows.growthByteCount), at: now, &table) else {
                 return false
             }
         }
         while table.index.homeCount == table.directory.homes.capacity {
             guard !table.directory.homes.addPage(budget: &table.budget) else { break }
-            guard evict(for: .bytes(table.directory.homes.growthByteCount), at: now, &table) else {
+            guard secure(.bytes(table.directory.homes.growthByteCount), at: now, &table) else {
                 return table.index.homeCount > 0
             }
         }
@@ -138,11 +139,19 @@ struct Evictor {
         return true
     }
 
+    /// Meets the need of a write; among pinned entries that is one which was admitted, and other shards make room if this one cannot.
+    private mutating func secure(_ need: MemoryNeed, at now: WallTime, _ table: inout EntryTable) -> Bool {
+        if evict(for: need, at: now, &table) { return true }
+        guard table.scope != .allKeys else { return false }
+        let byteCount = if case .bytes(let byteCount) = need { byteCount } else { table.arena.pageByteCount }
+        return table.budget.overdraw(for: table.arena.cost(ofPage: byteCount))
+    }
+
     /// Evicts until `need` can be met; returns whether it can.
     mutating func evict(for need: MemoryNeed, at wall: WallTime, _ table: inout EntryTable) -> Bool {
         if isMet(need, &table) { return true }
         let now = sweptAt.map { min(wall, $0 + Self.longestSweepInterval) } ?? wall
-        if !probation.suits(limitInBytes: table.budget.reachableLimitInBytes) {
+        if !probation.suits(limitInBytes: table.budget.reachableLimitInBytes), table.hasEvictableValues {
             resizeProbation(at: now, &table)
         }
         return makeRoom(for: need, at: now, &table)
@@ -166,7 +175,9 @@ struct Evictor {
         var entryCount = 0
         var pageCount = 0
         reprieveCount = 0
-        while entryCount - reprieveCount < Self.gentleEntryCount || pageCount < gentlePageCount,
+        // Among pinned entries the hand finds only gaps and what has expired.
+        let gentleEntryCount = Self.gentleEntryCount / (table.hasEvictableValues ? 1 : 8)
+        while entryCount - reprieveCount < gentleEntryCount || pageCount < gentlePageCount,
             pageCount < Self.gentleRoundCount * table.arena.pageCount
         {
             // Newcomers are of many sizes; a few more of them often have the one that is needed.
@@ -181,6 +192,7 @@ struct Evictor {
         for pressure in [Pressure.strong, .extreme] {
             for _ in 0..<table.arena.pageCount {
                 if isMet(need, &table) { return true }
+                guard table.hasEvictableValues else { return false }
                 _ = visitNextPage(pressure, for: need, at: now, &table)
             }
         }
@@ -198,7 +210,9 @@ struct Evictor {
 
     /// Drops the tombstones of one page after the other, until `need` can be met or they take no more than their part.
     private mutating func dropTombstones(for need: MemoryNeed, at now: WallTime, _ table: inout EntryTable) {
-        while table.sums.tombstoneByteCount > table.tombstoneLimitInBytes, !isMet(need, &table),
+        // Beside pinned entries their part is half of what users cannot fill.
+        let limitInBytes = table.tombstoneLimitInBytes / (table.scope == .allKeys ? 1 : 4)
+        while table.sums.tombstoneByteCount > limitInBytes, !isMet(need, &table),
             let number = table.arena.nextPage(
                 from: tombstoneHandPageNumber, where: { $0.ends.deletion != .max })
         {
@@ -236,6 +250,7 @@ struct Evictor {
             return 0
         }
         handPageNumber = number + 1
+        if pressure != .gentle, table.scope != .allKeys, table[endsOfPage: number].expiry == .max { return 0 }
         let entryCount = table.arena.occupiedCount(ofPage: number)
         visit(page: number, under: pressure, for: need, at: now, &table)
         return entryCount
@@ -281,7 +296,9 @@ struct Evictor {
         var coldest: EntryReference?
         var placeIndex = 0
         while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &placeIndex) {
-            guard !entry.isTombstone, !table.spares(entry, at: now), !isReprieved(entry, table) else {
+            guard !entry.isTombstone, !table.scope.pins(entry), !table.spares(entry, at: now),
+                !isReprieved(entry, table)
+            else {
                 continue
             }
             coldest = reference
@@ -299,7 +316,7 @@ struct Evictor {
         if table.isFlushed(entry) { return true }
         if entry.isTombstone {
             if table.shared.horizon.isPastGrace(entry.version, at: now) { return true }
-            guard pressure == .slight || pressure == .extreme else { return false }
+            guard pressure == .slight || pressure == .extreme && table.scope == .allKeys else { return false }
             counts.evictedTombstoneCount += 1
             return true
         }
@@ -307,7 +324,9 @@ struct Evictor {
             counts.expirationCount += 1
             return true
         }
-        guard pressure != .slight, pressure == .extreme || !table.spares(entry, at: now) else { return false }
+        guard pressure != .slight, !table.scope.pins(entry),
+            pressure == .extreme || !table.spares(entry, at: now)
+        else { return false }
         let marks = entry.marks
         if pressure == .gentle, !marks.isDisjoint(with: [.used, .newcomer]) {
             if !marks.contains(.newcomer) { entry.forgetUse() }
@@ -380,7 +399,8 @@ struct Evictor {
             guard let newcomer = probation.popFirst() else { return judgedCount }
             guard let (entry, fingerprint) = entry(of: newcomer, &table) else { continue }
             if !entry.isExpired(at: now),
-                entry.marks.contains(.used) || table.isSparedIndex(entry) || isReprieved(entry, table)
+                entry.marks.contains(.used) || table.scope.pins(entry) || table.isSparedIndex(entry)
+                    || isReprieved(entry, table)
             {
                 entry.forgetUse()
                 table.establish(entry, at: newcomer.reference)

@@ -30,6 +30,8 @@ final class KeySpaceLedger: Sendable {
         let byteCount = Atomic(0)
         /// The part of it that sets and sorted sets take.
         let indexByteCount = Atomic(0)
+        /// The part of it that cannot be evicted.
+        let pinnedByteCount = Atomic(0)
         let limitInBytes = Atomic(Int.max)
         let hand = Locked(Hand())
     }
@@ -37,6 +39,8 @@ final class KeySpaceLedger: Sendable {
     private let accounts = InlineArray<16, Account> { _ in Account() }
     /// Mostly no key space has ever had a limit, and a write then pays for one look.
     private let hasHadLimit = Atomic(false)
+    /// Whether the store's own limit refuses writes, whatever their key space.
+    private let areAllLimited = Atomic(false)
 
     func usage(of space: KeySpace) -> KeySpaceUsage {
         KeySpaceUsage(
@@ -52,6 +56,19 @@ final class KeySpaceLedger: Sendable {
 
     func add(indexByteCount: Int, to space: KeySpace) {
         accounts[Int(space.number)].indexByteCount.add(indexByteCount, ordering: .relaxed)
+    }
+
+    func add(pinnedByteCount: Int, to space: KeySpace) {
+        accounts[Int(space.number)].pinnedByteCount.add(pinnedByteCount, ordering: .relaxed)
+    }
+
+    func pinnedByteCount(of space: KeySpace) -> Int {
+        accounts[Int(space.number)].pinnedByteCount.load(ordering: .relaxed)
+    }
+
+    func limitAll(_ areLimited: Bool) {
+        if areLimited { hasHadLimit.store(true, ordering: .relaxed) }
+        areAllLimited.store(areLimited, ordering: .relaxed)
     }
 
     func sparesIndexes(of space: KeySpace) -> Bool {
@@ -74,12 +91,18 @@ final class KeySpaceLedger: Sendable {
     @inline(__always)
     func isLimited(_ space: KeySpace) -> Bool { self[limitOf: space] != .max }
 
+    /// Whether a limit may refuse a write of the key, or have to be restored after it.
     @inline(__always)
     func isLimited(spaceOf key: Span<UInt8>) -> Bool {
-        _slowPath(hasHadLimit.load(ordering: .relaxed)) && isLimited(KeySpace(of: key))
+        _slowPath(hasHadLimit.load(ordering: .relaxed))
+            && (isLimited(KeySpace(of: key)) || areAllLimited.load(ordering: .relaxed))
     }
 
-    func isOverLimit(_ space: KeySpace) -> Bool { usage(of: space).byteCount > self[limitOf: space] }
+    /// Whether a key space takes too much, and has something that may be evicted.
+    func isOverLimit(_ space: KeySpace) -> Bool {
+        let byteCount = usage(of: space).byteCount
+        return byteCount > self[limitOf: space] && byteCount > pinnedByteCount(of: space)
+    }
 
     /// Sets or lifts the limit of a key space, and evicts what is too much; no shard may be locked.
     func setLimit(_ byteCount: Int?, of space: KeySpace, in shards: [LockedShard], at now: WallTime) {

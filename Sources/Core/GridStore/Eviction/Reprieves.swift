@@ -12,8 +12,8 @@ struct Reprieves {
     static var maximumLockByteCount: Int { 1_024 }
     /// The largest string that is taken for one by its shape: room for a key and a token of well over a hundred bytes each.
     private static var maximumLookalikeByteCount: Int { 320 }
-    /// A shape is rare while it has no more than one in so many of the bytes that the limit allows.
-    private static var rarity: Int { 32 }
+    /// A shape is rare while it and all rarer ones have no more than one in so many of the bytes that the limit allows.
+    private static var rarity: Int { 128 }
 
     /// How many granules of each shape had to go lately, and of all entries; they are halved when all come to the limit.
     private var granuleCounts = SIMD64<Int32>.zero
@@ -39,7 +39,10 @@ struct Reprieves {
         }
         guard let shape = Self.shape(of: entry, granules: granules) else { return false }
         granuleCounts[shape] += Int32(granules)
-        return granuleCounts[shape] <= limit / Self.rarity
+        let own = granuleCounts[shape]
+        return own <= limit / Self.rarity
+            && granuleCounts.replacing(with: 0, where: granuleCounts .> own).wrappedSum() <= limit
+                / Self.rarity
     }
 
     /// Tells small entries apart by whether they expire, and by the size of a string or the kind of a collection.

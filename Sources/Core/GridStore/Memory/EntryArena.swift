@@ -84,6 +84,12 @@ struct EntryArena: ~Copyable {
         Int(pages[pageNumber(of: reference)].placeByteCount)
     }
 
+    /// What an entry costs with its part of its page, of the record of that, and of the index.
+    func grossByteCount(of reference: EntryReference) -> Int {
+        let page = pages[pageNumber(of: reference)]
+        return (byteCount(ofPage: page) + 96) / Int(page.placeCount) + 12
+    }
+
     /// Notes when an entry ends.
     @inline(__always)
     mutating func noteEnd(of entry: Entry, at reference: EntryReference) {

@@ -52,6 +52,16 @@ struct MemoryBudget {
         return true
     }
 
+    /// Makes room for `byteCount` more bytes whatever the reserve has; returns `false` when a shard cannot be so large.
+    mutating func overdraw(for byteCount: Int) -> Bool {
+        let missing = usedByteCount + byteCount - limitInBytes
+        guard missing > 0 else { return true }
+        guard limitInBytes + missing <= StoreConfiguration.maximumShardByteCount else { return false }
+        reserve.overdraw(missing)
+        limitInBytes += missing
+        return true
+    }
+
     /// Takes `byteCount` bytes.
     ///
     /// - Precondition: there is room for them.

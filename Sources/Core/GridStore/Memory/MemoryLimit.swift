@@ -9,7 +9,8 @@ import Synchronization
 /// to go soonest gets a few pages of another. So entries stay about as long as if all shards were one.
 ///
 /// No memory is held back for a shard. Up to its guarantee, which has room for the largest value, a shard overdraws an empty
-/// reserve instead of evicting. The writer repays that from other shards after it has unlocked its own.
+/// reserve instead of evicting. The writer repays that from other shards after it has unlocked its own. So does a shard whose entries are pinned,
+/// beyond its guarantee; if no other shard can repay that, the store stays above its limit and its ``Admission`` refuses writes.
 struct MemoryLimit: ~Copyable, Sendable {
     let pool: MemoryPool
     private let shards: [LockedShard]
@@ -18,6 +19,7 @@ struct MemoryLimit: ~Copyable, Sendable {
     private let greatestLimit: Atomic<Int>
     /// The part of the limit that is for other things than entries and their index.
     private let asideByteCount = Locked(0)
+    private let wantedAside = Atomic(0)
     /// The shard that was asked last for memory that it can do without: they take turns.
     private let giverIndex = Atomic(0)
 
@@ -33,6 +35,9 @@ struct MemoryLimit: ~Copyable, Sendable {
     }
 
     var limitInBytes: Int { limit.load(ordering: .relaxed) }
+
+    /// What other things than entries and their index ask of the limit.
+    var wantedAsideByteCount: Int { wantedAside.load(ordering: .relaxed) }
 
     /// The highest limit that there was.
     var greatestLimitInBytes: Int { greatestLimit.load(ordering: .relaxed) }
@@ -54,6 +59,7 @@ struct MemoryLimit: ~Copyable, Sendable {
     func setAside(byteCount: Int, at now: WallTime) {
         let digestByteCount = shards.sum { $0.table.digests.byteCount }
         let wanted = min(byteCount + digestByteCount, limitInBytes / 4)
+        wantedAside.store(wanted, ordering: .relaxed)
         asideByteCount.withLock { aside in
             reserve.add(aside - wanted)
             if reserve.byteCount < 0 { refillReserve(at: now) }
@@ -61,6 +67,7 @@ struct MemoryLimit: ~Copyable, Sendable {
             reserve.add(missing)
             aside = wanted - missing
         }
+        if reserve.byteCount >= 0 { reserve.forgetUnpaid() }
     }
 
     /// Evicts for what shards have overdrawn, if anything; follows whatever may take memory, and no shard may be locked.
@@ -84,6 +91,7 @@ struct MemoryLimit: ~Copyable, Sendable {
         collect(&debt, at: now) { $0.table.guaranteeInBytes }
         // Large tables can make the guarantees add up to more than the limit.
         collect(&debt, at: now) { _ in 0 }
+        if debt > 0 { reserve.noteUnpaid(debt) }
     }
 
     /// Pays off `debt` with what shards have beyond their `kept` bytes, beginning with the one that has most.
@@ -140,11 +148,12 @@ struct MemoryLimit: ~Copyable, Sendable {
         }
     }
 
-    func checkInvariants() {
+    /// `mayExceed`: whether pinned entries may keep the store above its limit.
+    func checkInvariants(mayExceed: Bool = false) {
         let sum =
             reserve.byteCount + asideByteCount.withLock { $0 } + shards.sum { $0.table.budget.limitInBytes }
         precondition(
-            reserve.byteCount >= 0 && sum == limitInBytes,
+            (mayExceed || reserve.byteCount >= 0) && sum == limitInBytes,
             "the shards and the reserve, \(reserve.byteCount) bytes, have \(sum), not \(limitInBytes)")
         pool.checkInvariants()
     }

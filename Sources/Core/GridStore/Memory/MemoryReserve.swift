@@ -7,6 +7,15 @@ final class MemoryReserve: Sendable {
     private let rest = Atomic<Int>(0)
     /// What was overdrawn, and nobody has undertaken to repay.
     private let overdraft = Atomic<Int>(0)
+    /// What was overdrawn and could not be repaid, since the reserve was last seen to be in order.
+    private let unpaid = Atomic<Int>(0)
+
+    /// By how much the store exceeds its limit because nothing more could be evicted.
+    var shortfall: Int { min(unpaid.load(ordering: .relaxed), max(0, -byteCount)) }
+
+    func noteUnpaid(_ byteCount: Int) { unpaid.add(byteCount, ordering: .relaxed) }
+
+    func forgetUnpaid() { unpaid.store(0, ordering: .relaxed) }
 
     /// How many bytes there are; below zero while shards have yet to make up for an overdraft or a lowered limit.
     var byteCount: Int { rest.load(ordering: .relaxed) }

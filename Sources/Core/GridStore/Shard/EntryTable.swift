@@ -55,12 +55,15 @@ struct EntryTable: ~Copyable {
     private(set) var sums = Sums()
     private(set) var hasHeldTombstone = false
     private(set) var slotCounts = SlotCounts()
+    private(set) var scope = EvictionScope.allKeys
+    /// What the values cost that are outside of the scope.
+    private(set) var pinnedByteCount = 0
     /// Which of the store's shards this is.
     private let number: Int
     private var retired = RetiredPlaces()
     /// Whether key space 0 has an account like the others, which it gets with its first limit.
     private var accountsForSpaceZero = false
-    /// Whether ordinary entries are counted, too: for digests, for key space 0, by slot, or because some are flushed.
+    /// Whether ordinary entries are counted, too: for digests, for key space 0, by slot, or because some are flushed or pinned.
     private var countsEveryEntry = false
 
     init(_ settings: ShardSettings, number: Int, directory: ShardDirectory, shared: SharedLedgers) {
@@ -232,6 +235,7 @@ struct EntryTable: ~Copyable {
         arena.removeAll(budget: &budget)
         index.removeAll()
         shared.tagIndexes.subtract(sums.tagIndexByteCounts)
+        shared.pins.add(byteCount: -exchange(&pinnedByteCount, with: 0))
         sums = Sums()
         slotCounts.removeAll()
         digests.removeAll()
@@ -368,6 +372,28 @@ struct EntryTable: ~Copyable {
         while let (entry, _) = arena.nextEntry(from: &position) { slotCounts.add(entry, by: 1) }
     }
 
+    /// Changes which values may be evicted, and adds up the others.
+    mutating func setScope(_ latest: EvictionScope) {
+        guard latest != scope else { return }
+        let former = exchange(&scope, with: latest)
+        updateCountsEveryEntry()
+        var position = ArenaPosition()
+        while let (entry, reference) = arena.nextEntry(from: &position) {
+            guard former.pins(entry) != latest.pins(entry) else { continue }
+            let sign = latest.pins(entry) ? 1 : -1
+            adjustPins(at: reference, by: sign)
+            guard isAccountedFor(entry) else { continue }
+            shared.keySpaces.add(
+                pinnedByteCount: sign * arena.placeByteCount(of: reference), to: entry.keySpace)
+        }
+    }
+
+    private mutating func adjustPins(at reference: EntryReference, by sign: Int) {
+        let byteCount = sign * arena.grossByteCount(of: reference)
+        pinnedByteCount += byteCount
+        shared.pins.add(byteCount: byteCount)
+    }
+
     /// Hides the entries behind a fence that has risen to `stamp`, until they are removed.
     mutating func beginFlush(upTo stamp: HybridTimestamp) {
         directory.unsweptFence = max(directory.unsweptFence, stamp.packed)
@@ -377,7 +403,13 @@ struct EntryTable: ~Copyable {
     /// No flushed entry is left.
     mutating func endFlush() {
         directory.unsweptFence = 0
-        countsEveryEntry = digests.isKept || accountsForSpaceZero || slotCounts.isKept
+        updateCountsEveryEntry()
+    }
+
+    private mutating func updateCountsEveryEntry() {
+        countsEveryEntry =
+            digests.isKept || accountsForSpaceZero || slotCounts.isKept || scope != .allKeys
+            || directory.unsweptFence != 0
     }
 
     /// Adds the entry's share to the counters.
@@ -406,6 +438,7 @@ struct EntryTable: ~Copyable {
         if digests.isKept { digests.add(entry, by: sign) }
         if slotCounts.isKept { slotCounts.add(entry, by: sign) }
         adjustKeySpace(of: entry, at: reference, by: sign)
+        if scope.pins(entry) { adjustPins(at: reference, by: sign) }
         if sign < 0, isFlushed(entry), !entry.isTombstone { shared.fences.noteRemoval(from: entry.keySpace) }
         if entry.isTombstone { hasHeldTombstone = true }
         sums.add(entry, at: reference, in: arena, by: sign)
@@ -427,6 +460,7 @@ struct EntryTable: ~Copyable {
         guard isAccountedFor(entry) else { return }
         let byteCount = sign * arena.placeByteCount(of: reference)
         shared.keySpaces.add(entryCount: sign, byteCount: byteCount, to: space)
+        if scope.pins(entry) { shared.keySpaces.add(pinnedByteCount: byteCount, to: space) }
         if TagIndexClass(of: entry)?.isLikely == true {
             shared.keySpaces.add(indexByteCount: byteCount, to: space)
         }
@@ -459,12 +493,14 @@ struct EntryTable: ~Copyable {
             return fingerprint(of: entry)
         }
         var (position, entryCount, expected) = (ArenaPosition(), 0, Sums())
+        var pinned = 0
         while let (entry, reference) = arena.nextEntry(from: &position) {
             let placeByteCount = arena.placeByteCount(of: reference)
             precondition(location(of: reference, fingerprint(of: entry)).reference == reference)
             precondition(entry.byteCount <= placeByteCount)
             entryCount += 1
             expected.add(entry, at: reference, in: arena, by: 1)
+            if scope.pins(entry) { pinned += arena.grossByteCount(of: reference) }
             guard isAccountedFor(entry) else { continue }
             precondition(
                 arena.pages[position.pageNumber].keySpaces >> entry.keySpace.number & 1 == 1,
@@ -473,6 +509,7 @@ struct EntryTable: ~Copyable {
         }
         precondition(entryCount == index.count, "\(entryCount) entries, \(index.count) references")
         precondition(expected == sums, "the entries add up to \(expected), not \(sums)")
+        precondition(pinned == pinnedByteCount, "\(pinned) bytes are pinned, not \(pinnedByteCount)")
         if digests.isKept { digests.checkInvariants(against: arena) }
     }
 
@@ -480,6 +517,11 @@ struct EntryTable: ~Copyable {
 
     /// Beyond this, tombstones make room before live entries do, and expired values leave none.
     var tombstoneLimitInBytes: Int { budget.reachableLimitInBytes / 4 }
+
+    /// Whether there may be a value that the policy allows to evict.
+    var hasEvictableValues: Bool {
+        scope == .allKeys || scope == .expiringKeys && sums.expiring != ExpiringCounts()
+    }
 
     /// A larger entry is not kept twice while it is replaced.
     var hugeEntryByteCount: Int { budget.hugeEntryByteCount }

@@ -354,7 +354,7 @@ struct Shard: ~Copyable {
         while let (entry, reference) = table.arena.nextEntry(inPage: number, from: &position.placeIndex) {
             guard entry.keySpace == space, !entry.isTombstone else { continue }
             mayKeepSome = true
-            guard !entry.hasKey(key) else { continue }
+            guard !entry.hasKey(key), !table.scope.pins(entry) else { continue }
             if isGentle, !entry.isExpired(at: now), evictor.passesOver(entry, table) { continue }
             evictor.dropValue(entry, at: reference, now: now, &table)
             guard table.shared.keySpaces.isOverLimit(space) else { return true }

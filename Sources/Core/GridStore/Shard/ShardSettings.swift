@@ -55,6 +55,7 @@ struct SharedLedgers: Sendable {
     let reserve = MemoryReserve()
     let keySpaces = KeySpaceLedger()
     let tagIndexes = TagIndexLedger()
+    let pins = PinLedger()
     let fences = FenceLedger()
     let tags = TagFences()
     let collections = CollectionPolicy()

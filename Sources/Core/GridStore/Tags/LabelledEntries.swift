@@ -53,9 +53,10 @@ package struct LabelledEntries {
         try store.compressor.withStoredForm(of: value, behind: label) {
             (stored, encoding) throws(StoreError) in
             try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
-                let change = change(
-                    of: store.heldEntry(key, fingerprint), showsLabel: seesKept, readsValue: true, at: now,
-                    decide)
+                let held = store.heldEntry(key, fingerprint)
+                let change = change(of: held, showsLabel: seesKept, readsValue: true, at: now, decide)
+                try Admission(of: store).check(
+                    change, byteCounts: (value.count, stored.count), forKey: key, over: held)
                 _ = try shard.make(
                     change, ofKey: key, fingerprint, value, storedAs: stored, encoding, at: now)
             }

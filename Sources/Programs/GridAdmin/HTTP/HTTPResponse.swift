@@ -17,6 +17,7 @@ package struct HTTPResponse: Hashable, Sendable {
         case contentTooLarge = 413
         case serviceUnavailable = 503
         case gatewayTimeout = 504
+        case insufficientStorage = 507
     }
 
     /// One line of the header.

@@ -45,6 +45,18 @@ extension LogEvent {
         case .snapshot(let event):
             guard let line = LogEvent(event) else { return nil }
             self = line
+        case .lacksCopies(true):
+            self = LogEvent(.warn, "node.out_of_memory")
+                .with(
+                    "reason", "the eviction policy allows no eviction, so replicas of some keys were refused"
+                )
+                .with("remedy", "raise storage.max_memory_mb, add a node or delete keys")
+        case .lacksCopies(false):
+            self = LogEvent(.info, "node.memory_recovered")
+        case .unfinished(let handOver) where handOver.refusedSlotCount > 0:
+            self = LogEvent(.warn, "node.hand_over_unfinished").with("member", handOver.owner.name)
+                .with("keys", handOver.keyCount).with("slots", handOver.slotCount + handOver.refusedSlotCount)
+                .with("remedy", "entries with no other replica are lost; the member is out of memory")
         case .unfinished(let handOver):
             self = LogEvent(.warn, "node.hand_over_unfinished").with("member", handOver.owner.name)
                 .with("keys", handOver.keyCount).with("slots", handOver.slotCount)
@@ -117,7 +129,8 @@ extension LogEvent {
             return "crowded \(address?.host ?? "")"
         case .notAccepted:
             return "not accepted"
-        case .started, .clockCorrected, .keptOut, .ready, .changed, .traced, .unfinished, .snapshot, .failed:
+        case .started, .clockCorrected, .keptOut, .ready, .changed, .traced, .unfinished, .lacksCopies,
+            .snapshot, .failed:
             return nil
         }
     }

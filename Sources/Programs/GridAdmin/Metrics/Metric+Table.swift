@@ -143,6 +143,10 @@ extension Metric {
             "Owned slots that are fully synced; fewer than the owned slots during a handoff."
         ) { .count($0.cache.settledSlotCount) },
         Metric(
+            .gauge, "gridcache_incomplete_slots",
+            "Slots in which this node lacks replicas that it refused because it was out of memory."
+        ) { .count($0.cache.incompleteSlotCount) },
+        Metric(
             .gauge, "gridcache_clock_correction_seconds",
             "What this node adds to its wall clock, which is behind the cluster's; normally 0."
         ) { .seconds($0.cache.clockCorrection) },

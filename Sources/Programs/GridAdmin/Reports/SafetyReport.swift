@@ -71,9 +71,14 @@ struct SafetyReport {
         let custody = member.custody
         if custody.isLeaving { return "'\(member.node.name)' is leaving" }
         // What the node itself lacks, the others have.
-        guard member.node.name != nodeName, custody.settledSlotCount < custody.ownedSlotCount else {
-            return nil
+        guard member.node.name != nodeName else { return nil }
+        if custody.lacksCopies {
+            return "'\(member.node.name)' has refused replicas because it is out of memory"
         }
+        if custody.lacksRoom {
+            return "'\(member.node.name)' may not evict, and has no memory for its share of this node's keys"
+        }
+        guard custody.settledSlotCount < custody.ownedSlotCount else { return nil }
         return
             "'\(member.node.name)' has synced \(custody.settledSlotCount) of its "
             + "\(custody.ownedSlotCount) slots"

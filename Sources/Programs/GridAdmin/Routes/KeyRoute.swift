@@ -132,6 +132,7 @@ extension GridCacheError {
         case .invalidKey, .notText, .notAnInteger, .integerOverflow, .undecodable, .invalidTags, .notAString:
             .badRequest
         case .valueTooLarge: .contentTooLarge
+        case .outOfMemory: .insufficientStorage
         case .timedOut, .loadTimedOut: .gatewayTimeout
         case .ownersUnreachable, .stalenessUnproven, .outdated, .clockTooFarAhead, .overloaded, .notReady,
             .shutDown,

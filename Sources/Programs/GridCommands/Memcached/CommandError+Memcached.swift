@@ -17,6 +17,7 @@ extension CommandError {
         if text.hasPrefix("CLIENT_ERROR ") || text.hasPrefix("SERVER_ERROR ") { return text }
         if text.hasPrefix("ERR unknown command") || text.hasPrefix("ERR wrong number") { return "ERROR" }
         if text.hasPrefix("ERR string exceeds") { return CommandError.itemTooLong.memcachedLine }
+        if text.hasPrefix("OOM ") { return "SERVER_ERROR out of memory storing object" }
         if text.hasPrefix("ERR Protocol error") { return "CLIENT_ERROR bad data chunk" }
         return "SERVER_ERROR " + text.trimmingPrefix("ERR ")
     }
@@ -30,6 +31,7 @@ extension CommandError {
         return switch String(decoding: message.prefix { $0 != UInt8(ascii: " ") }, as: UTF8.self) {
         case "CLIENT_ERROR": .invalidArguments
         case "NOAUTH", "NOPERM", "WRONGPASS": .authenticationError
+        case "OOM": .outOfMemory
         case "BUSY": .busy
         case "LOADING", "TRYAGAIN", "CLUSTERDOWN": .temporaryFailure
         default: .internalError

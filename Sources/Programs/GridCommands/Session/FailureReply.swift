@@ -53,6 +53,8 @@ extension CommandError {
                     + "\(Self.list(holders, as: "waiting for")); \(consequence)")
         case .notAString:
             self = .wrongType
+        case .outOfMemory:
+            self.init("OOM command not allowed when used memory > 'maxmemory'.")
         case .outdated:
             self.init("TRYAGAIN the owners do not have this connection's writes; \(consequence)")
         case .invalidKey(let byteCount, let maximum):
@@ -107,7 +109,7 @@ extension OperationFailure {
         case .ownersUnreachable: true
         case .clockTooFarAhead: true
         case .stalenessUnproven, .outdated, .invalidKey, .valueTooLarge, .overloaded, .shuttingDown,
-            .notReady, .needsUpgrade, .notAString:
+            .notReady, .needsUpgrade, .notAString, .outOfMemory:
             false
         }
     }

@@ -8,9 +8,6 @@ import GridStore
 
 // CONFIG GET and CONFIG SET: what clients and exporters look at, and what can change while the server runs.
 extension Administration {
-    /// Libraries that keep tags in sets without a TTL refuse a server that says `allkeys`; the store spares such sets.
-    static var advertisedEvictionPolicy: String { "volatile-lru" }
-
     /// What `CONFIG GET` tells: settings that clients and exporters look at, under the names that Redis gives them.
     var settings: [ServerSetting] {
         (fixedSettings + limits + observations + encodings.settings).sorted { $0.name < $1.name }
@@ -28,7 +25,6 @@ extension Administration {
             .init(name: "daemonize", value: "no"),
             .init(name: "databases", value: "\(KeySpace.count)"),
             .init(name: "maxmemory-clients", value: "0"),
-            .init(name: "maxmemory-policy", value: Self.advertisedEvictionPolicy),
             .init(name: "maxmemory-samples", value: "5"),
             .init(name: "port", value: "\(boundAddress.port)"),
             .init(name: "proto-max-bulk-len", value: "\(configuration.session.limits.maximumBulkByteCount)"),
@@ -55,6 +51,12 @@ extension Administration {
                 // A much lower limit takes a while, in which this thread has clients to serve.
                 Task.detached { _ = store.setMemoryLimit(byteCount, at: SystemClock().wall) }
             },
+            ServerSetting(
+                name: "maxmemory-policy", value: store.evictionPolicy.settingName,
+                parse: { EvictionPolicy(rawValue: $0.lowercased()) },
+                otherwise: "argument(s) must be one of the following: "
+                    + EvictionPolicy.allCases.map(\.rawValue).joined(separator: ", "),
+                apply: store.setEvictionPolicy),
             ServerSetting(
                 name: "timeout", number: idleTimeoutInSeconds.withLock { $0 }, in: 0...Int(Int32.max)
             ) { latest in self.idleTimeoutInSeconds.withLock { $0 = latest } },
@@ -123,7 +125,9 @@ extension Administration {
             return refuse(repeated, "duplicate parameter")
         }
         var applications: [() -> Void] = []
-        for change in changes {
+        // A lower limit evicts by the policy that is set along with it.
+        let isPolicy = { (change: AdministrativeAnswer.Setting) in change.name == "maxmemory-policy" }
+        for change in changes.filter(isPolicy) + changes.filter({ !isPolicy($0) }) {
             guard let current = settings.first(where: { $0.name == change.name }) else {
                 return .refused("ERR Unknown option or number of arguments for CONFIG SET - '\(change.name)'")
             }

@@ -199,6 +199,7 @@ final class Administration: Sendable {
             keySpaces: KeySpace.all.map(node.replica.store.usage),
             expiringCounts: KeySpace.all.map(KeyCensus(of: node.replica.store).expiringCount),
             memoryLimitInBytes: node.replica.store.memoryLimitInBytes,
+            evictionPolicy: node.replica.store.evictionPolicy,
             replica: node.replica.statistics, settledSlotCount: node.replica.slots.settledCount,
             planes: planes, commands: commands, percentiles: percentiles.withLock { $0 },
             overview: node.overview, snapshots: node.snapshots?.statistics ?? SnapshotStatistics())

@@ -33,6 +33,7 @@ struct ServerSnapshot: Sendable {
     /// How many keys of each key space have an expiry.
     var expiringCounts = KeySpace.all.map { _ in 0 }
     var memoryLimitInBytes: Int
+    var evictionPolicy = EvictionPolicy.standard
     var replica: ReplicaStatistics
     /// How many slots this node owns and knows completely.
     var settledSlotCount: Int

@@ -104,6 +104,19 @@ struct CollectionEditor: ~Copyable {
         return true
     }
 
+    /// Whether effects do nothing but take elements away.
+    static func onlyRemove(_ effects: ByteView) -> Bool {
+        var cursor = ByteCursor(effects)
+        while let tag = cursor.read(1) {
+            switch Effect(rawValue: tag[0]) {
+            case .remove: _ = cursor.readCounted()
+            case .cut: _ = (cursor.readCount(), cursor.readCount())
+            case .put, .insert, nil: return false
+            }
+        }
+        return true
+    }
+
     mutating func beginTrial() { inverses = [] }
 
     /// Takes back what was done since the trial began.

@@ -9,6 +9,7 @@ enum BinaryStatus: UInt16, Hashable, Sendable {
     case notNumeric = 0x06
     case authenticationError = 0x20
     case unknownCommand = 0x81
+    case outOfMemory = 0x82
     case internalError = 0x84
     case busy = 0x85
     case temporaryFailure = 0x86

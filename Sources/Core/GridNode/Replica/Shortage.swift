@@ -1,0 +1,35 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridStore
+
+/// Gets the copies back that this node has refused, because it was full and could not evict.
+///
+/// A slot with a refusal is incomplete (see ``SlotTable``), and counts as evicted from, so nobody sends the same again. Once there
+/// is room the refusals are forgotten, and anti-entropy brings what is missing. A slot is complete after a period without another.
+final class Shortage: Sendable {
+    /// Long enough for a check of anti-entropy, and for former owners to offer what they have kept.
+    private static let period = Duration.seconds(30)
+
+    private let state = Locked((refused: SlotSet(), reviewAt: Instant.zero))
+
+    func noteRefusal(in slot: KeySlot, of replica: Replica) {
+        state.withLock { state in
+            state.refused.insert(slot)
+            replica.slots.markIncomplete(slot)
+        }
+    }
+
+    func review(of replica: Replica, at now: Instant) {
+        guard replica.slots.incompleteCount > 0, Admission(of: replica.store).hasRoomForRefill else { return }
+        let refused: SlotSet? = state.withLock { state in
+            guard state.reviewAt <= now else { return nil }
+            state.reviewAt = now + Self.period
+            replica.slots.markComplete(except: state.refused)
+            return exchange(&state.refused, with: SlotSet())
+        }
+        guard let refused else { return }
+        for slot in refused.sorted { replica.store.forgetEvictions(in: slot) }
+        replica.ownership.suspect(refused)
+    }
+}

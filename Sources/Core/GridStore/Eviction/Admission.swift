@@ -1,0 +1,160 @@
+import GridCollections
+import GridDeterminism
+package import GridIdentity
+import GridVersioning
+private import Synchronization
+
+/// The eviction policy of a store, and what the values take that it pins; all shards share it.
+final class PinLedger: Sendable {
+    let policy = Locked(EvictionPolicy.standard)
+    private let scopeNumber = Atomic(EvictionScope.allKeys.rawValue)
+    private let pinned = Atomic(0)
+
+    var scope: EvictionScope {
+        get { EvictionScope(rawValue: scopeNumber.load(ordering: .relaxed)) ?? .allKeys }
+        set { scopeNumber.store(newValue.rawValue, ordering: .relaxed) }
+    }
+
+    @inline(__always)
+    var pinsAny: Bool { scopeNumber.load(ordering: .relaxed) != EvictionScope.allKeys.rawValue }
+
+    /// With their parts of pages and index.
+    var byteCount: Int { pinned.load(ordering: .relaxed) }
+
+    func add(byteCount: Int) { pinned.add(byteCount, ordering: .relaxed) }
+}
+
+/// Decides whether a write may add to a store that cannot evict everything.
+///
+/// That is decided before anything changes, and a write that is admitted gets its memory even from an empty reserve. So a refusal
+/// never costs the entry that was there, and a transaction is refused whole. Users are refused an eighth before the limit: the rest
+/// is for tombstones and for the copies of what other primaries have accepted.
+package struct Admission {
+    private let store: ShardedStore
+
+    package init(of store: ShardedStore) { self.store = store }
+
+    /// Whether any write can be refused.
+    @inline(__always)
+    package var isSelective: Bool { store.shared.pins.pinsAny }
+
+    /// What the values take that cannot be evicted.
+    package var pinnedByteCount: Int { store.shared.pins.byteCount }
+
+    /// Whether a user may add so many bytes to a key space.
+    package func hasRoom(for byteCount: Int, in space: KeySpace) -> Bool {
+        let limit = store.memory.limitInBytes
+        return fits(byteCount, in: space, eighths: 7, of: limit - store.memory.wantedAsideByteCount)
+            && store.shared.reserve.shortfall <= limit / 128
+    }
+
+    /// Whether the store is so far from its limit that copies which it has refused are worth another try.
+    package var hasRoomForRefill: Bool { pinnedByteCount <= store.memory.limitInBytes / 8 * 7 }
+
+    private func hasRoomForCopy(of byteCount: Int, in space: KeySpace) -> Bool {
+        let limit = store.memory.limitInBytes
+        return fits(byteCount, in: space, eighths: 8, of: limit)
+            && store.shared.reserve.shortfall <= limit / 32
+    }
+
+    /// What is flushed counts until it is swept, which is soon; only the shortfall refuses writes meanwhile.
+    private func fits(_ byteCount: Int, in space: KeySpace, eighths: Int, of limit: Int) -> Bool {
+        let (spaces, fences) = (store.shared.keySpaces, store.shared.fences)
+        return (pinnedByteCount + byteCount <= limit / 8 * eighths || fences.unsweptCount > 0)
+            && (spaces.pinnedByteCount(of: space) + byteCount <= spaces[limitOf: space] / 8 * eighths
+                || fences.unsweptCount(of: space) > 0)
+    }
+
+    /// By how much the entry of `key` grows when it is stored with so many bytes in place of `held`.
+    private func growth(of key: Span<UInt8>, to storedByteCount: Int, over held: Entry?) -> Int {
+        guard let held, !held.isValueless else {
+            return Entry.headerByteCount + key.count + storedByteCount
+        }
+        return storedByteCount - held.storedByteCount
+    }
+
+    private func require(_ growth: Int, for key: Span<UInt8>) throws(StoreError) {
+        guard growth <= 0 || hasRoom(for: growth, in: KeySpace(of: key)) else { throw .outOfMemory }
+    }
+
+    // MARK: Within the lock of the shard
+
+    /// Requires room for a user's value of so many bytes.
+    @inline(__always)
+    func check(storedByteCount: Int, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint)
+        throws(StoreError)
+    {
+        guard _slowPath(isSelective) else { return }
+        try require(growth(of: key, to: storedByteCount, over: store.heldEntry(key, fingerprint)), for: key)
+    }
+
+    /// Requires room for a user's change, whose new value has so many bytes as it is and as it is stored.
+    @inline(__always)
+    func check(
+        _ change: EntryChange, byteCounts: (raw: Int, stored: Int), forKey key: Span<UInt8>, over held: Entry?
+    ) throws(StoreError) {
+        guard _slowPath(isSelective) else { return }
+        try require(growth(of: key, by: change, byteCounts, over: held), for: key)
+    }
+
+    @inline(never)
+    private func growth(
+        of key: Span<UInt8>, by change: EntryChange, _ byteCounts: (raw: Int, stored: Int), over held: Entry?
+    ) -> Int {
+        switch change {
+        case .none, .changeExpiry, .delete: 0
+        case .store, .claim, .swap, .operate: growth(of: key, to: byteCounts.stored, over: held)
+        case .rewrite(let value, _, _): growth(of: key, to: value.count, over: held)
+        // A counter that exists goes on counting.
+        case .number: growth(of: key, to: 1, over: held)
+        case .splice(let offset, _, _):
+            growth(of: key, to: max(offset + byteCounts.raw, held?.uncompressedByteCount ?? 0), over: held)
+        }
+    }
+
+    /// Requires room for a user's operation on a collection.
+    @inline(__always)
+    func check(operation: Span<UInt8>, forKey key: Span<UInt8>) throws(StoreError) {
+        guard _slowPath(isSelective), CollectionOperation.mayAdd(operation) else { return }
+        try require(operation.count, for: key)
+    }
+
+    // MARK: Without a lock
+
+    /// Requires room for the entry of another owner; what is refused counts as evicted, so that it is not sent again and again.
+    @inline(never)
+    func check(copy stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>, in slot: KeySlot)
+        throws(StoreError)
+    {
+        guard !metadata.isTombstone else { return }
+        let fingerprint = store.settings.fingerprint(of: key, in: slot)
+        try store.shard(of: slot).withLock { (shard) throws(StoreError) in
+            let held = store.heldEntry(key, fingerprint)
+            if let held, held.version >= metadata.version { return }
+            let isPatch = metadata.isCollection && CollectionExtent.isPatch(stored)
+            let growth = isPatch ? stored.count : growth(of: key, to: stored.count, over: held)
+            guard growth > 0, !hasRoomForCopy(of: growth, in: KeySpace(of: key)) else { return }
+            shard.table.noteRefusal(of: metadata.version, slotIndex: fingerprint.slotIndex)
+            throw .outOfMemory
+        }
+    }
+}
+
+extension ShardedStore {
+    package var evictionPolicy: EvictionPolicy { shared.pins.policy.withLock { $0 } }
+
+    /// The scope of ``evictionPolicy``, which takes no lock.
+    package var evictionScope: EvictionScope { shared.pins.scope }
+
+    /// Changes which entries may be evicted.
+    ///
+    /// - Complexity: another scope looks at every entry, a shard at a time.
+    package func setEvictionPolicy(_ policy: EvictionPolicy) {
+        shared.pins.policy.withLock { current in
+            current = policy
+            for shard in shards { shard.withLock { $0.table.setScope(policy.scope) } }
+            shared.pins.scope = policy.scope
+            shared.keySpaces.limitAll(policy.scope != .allKeys)
+        }
+    }
+}
