@@ -26,6 +26,9 @@ extension ShardedStore {
             try check(block: stored, claimedByteCount: claimedByteCount)
         }
         do throws(StoreError) {
+            if _slowPath(shared.pins.pinsAny) {
+                try Admission(of: self).check(copy: stored, metadata, forKey: key, in: slot)
+            }
             if metadata.isCollection {
                 return try CollectionEntries(of: self).merge(
                     stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now
@@ -156,6 +159,8 @@ extension ShardedStore {
                     isLive = value != nil
                     return decide(metadata, value)
                 }
+                try Admission(of: self).check(
+                    change, byteCounts: (newValue.count, stored.count), forKey: key, over: held)
                 return try shard.make(
                     change, overLabel: isLive && held?.isLabelled == true, ofKey: key, fingerprint, newValue,
                     storedAs: stored, encoding, at: now)

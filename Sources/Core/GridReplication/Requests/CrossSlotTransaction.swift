@@ -161,7 +161,10 @@ package struct CrossSlotTransaction: Sendable {
         let hasSteps = (act == .use || act == .commit) && !part.stepIndices.isEmpty
         // A commit releases the keys that it names, and so names them all. A locked key can still expire or be flushed. A commit that
         // may decline for that also names the empty key, which is never locked, and so has its requirements checked again.
-        let named = act != .commit ? [] : mayDecline ? part.keys + [[]] : part.keys
+        var named = act != .commit ? [] : mayDecline ? part.keys + [[]] : part.keys
+        if act == .attempt, let growing = part.stepIndices.first(where: { steps[$0].mayGrow }) {
+            named = [steps[growing].key]
+        }
         return .transaction(
             SlotTransaction(
                 requiring: act == .release ? [] : part.requirements,

@@ -28,6 +28,10 @@ final class KeySpaceLedger: Sendable {
     private struct Account: ~Copyable {
         let entryCount = Atomic(0)
         let byteCount = Atomic(0)
+        /// The part of it that sets and sorted sets take.
+        let indexByteCount = Atomic(0)
+        /// The part of it that cannot be evicted.
+        let pinnedByteCount = Atomic(0)
         let limitInBytes = Atomic(Int.max)
         let hand = Locked(Hand())
     }
@@ -35,6 +39,8 @@ final class KeySpaceLedger: Sendable {
     private let accounts = InlineArray<16, Account> { _ in Account() }
     /// Mostly no key space has ever had a limit, and a write then pays for one look.
     private let hasHadLimit = Atomic(false)
+    /// Whether the store's own limit refuses writes, whatever their key space.
+    private let areAllLimited = Atomic(false)
 
     func usage(of space: KeySpace) -> KeySpaceUsage {
         KeySpaceUsage(
@@ -46,6 +52,27 @@ final class KeySpaceLedger: Sendable {
     func add(entryCount: Int, byteCount: Int, to space: KeySpace) {
         accounts[Int(space.number)].entryCount.add(entryCount, ordering: .relaxed)
         accounts[Int(space.number)].byteCount.add(byteCount, ordering: .relaxed)
+    }
+
+    func add(indexByteCount: Int, to space: KeySpace) {
+        accounts[Int(space.number)].indexByteCount.add(indexByteCount, ordering: .relaxed)
+    }
+
+    func add(pinnedByteCount: Int, to space: KeySpace) {
+        accounts[Int(space.number)].pinnedByteCount.add(pinnedByteCount, ordering: .relaxed)
+    }
+
+    func pinnedByteCount(of space: KeySpace) -> Int {
+        accounts[Int(space.number)].pinnedByteCount.load(ordering: .relaxed)
+    }
+
+    func limitAll(_ areLimited: Bool) {
+        if areLimited { hasHadLimit.store(true, ordering: .relaxed) }
+        areAllLimited.store(areLimited, ordering: .relaxed)
+    }
+
+    func sparesIndexes(of space: KeySpace) -> Bool {
+        accounts[Int(space.number)].indexByteCount.load(ordering: .relaxed) <= self[limitOf: space] / 2
     }
 
     subscript(limitOf space: KeySpace) -> Int {
@@ -64,12 +91,18 @@ final class KeySpaceLedger: Sendable {
     @inline(__always)
     func isLimited(_ space: KeySpace) -> Bool { self[limitOf: space] != .max }
 
+    /// Whether a limit may refuse a write of the key, or have to be restored after it.
     @inline(__always)
     func isLimited(spaceOf key: Span<UInt8>) -> Bool {
-        _slowPath(hasHadLimit.load(ordering: .relaxed)) && isLimited(KeySpace(of: key))
+        _slowPath(hasHadLimit.load(ordering: .relaxed))
+            && (isLimited(KeySpace(of: key)) || areAllLimited.load(ordering: .relaxed))
     }
 
-    func isOverLimit(_ space: KeySpace) -> Bool { usage(of: space).byteCount > self[limitOf: space] }
+    /// Whether a key space takes too much, and has something that may be evicted.
+    func isOverLimit(_ space: KeySpace) -> Bool {
+        let byteCount = usage(of: space).byteCount
+        return byteCount > self[limitOf: space] && byteCount > pinnedByteCount(of: space)
+    }
 
     /// Sets or lifts the limit of a key space, and evicts what is too much; no shard may be locked.
     func setLimit(_ byteCount: Int?, of space: KeySpace, in shards: [LockedShard], at now: WallTime) {
@@ -92,9 +125,10 @@ final class KeySpaceLedger: Sendable {
     func trim(_ space: KeySpace, sparing key: Span<UInt8>, in shards: [LockedShard], at now: WallTime) {
         accounts[Int(space.number)].hand.withLock { hand in
             var passedShardCount = 0
-            // Readers may set marks of use as fast as they are taken away, so after a whole round they count no more.
-            while isOverLimit(space), passedShardCount <= 2 * shards.count + 1 {
-                let isGentle = passedShardCount <= shards.count
+            // Readers may set marks of use as fast as they are taken away, so after the gentle rounds they count no more.
+            let gentleShardCount = Evictor.gentleRoundCount * shards.count
+            while isOverLimit(space), passedShardCount <= gentleShardCount + shards.count + 1 {
+                let isGentle = passedShardCount <= gentleShardCount
                 let hasMore = shards[hand.shardIndex].withLock {
                     $0.trimPage(of: space, from: &hand.position, sparing: key, isGentle: isGentle, at: now)
                 }

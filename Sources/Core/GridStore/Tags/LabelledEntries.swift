@@ -54,10 +54,10 @@ package struct LabelledEntries {
             (stored, encoding) throws(StoreError) in
             try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
                 shard.endExpired(key, fingerprint, at: now)
-                let change = change(
-                    of: store.heldEntry(key, fingerprint), showsLabel: seesKept,
-                    readsValue: true, at: now,
-                    decide)
+                let held = store.heldEntry(key, fingerprint)
+                let change = change(of: held, showsLabel: seesKept, readsValue: true, at: now, decide)
+                try Admission(of: store).check(
+                    change, byteCounts: (value.count, stored.count), forKey: key, over: held)
                 _ = try shard.make(
                     change, ofKey: key, fingerprint, value, storedAs: stored, encoding, at: now)
             }
