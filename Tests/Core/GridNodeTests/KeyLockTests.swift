@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridIdentity
 import GridReplication
+import GridStore
 import GridVersioning
 import Testing
 
@@ -121,14 +122,13 @@ struct CrossSlotTests {
     }
 
     @Test("A commit carries no value over a flush that came while its keys were locked", arguments: [1, 2])
-    func flushed(changedCount: Int) throws {
-        let versions = try keys.enumerated().map { number, key in
+    func flushed(changedCount: Int) {
+        let versions = keys.enumerated().map { number, key in
             _ = cluster.write("1", key, at: number)
-            return try #require(
-                cluster.replicas[number].store.metadata(forKey: key.span, in: KeySlot(of: key.span)))
+            return cluster.replicas[number].store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version
         }
         var transaction = CrossSlotTransaction(
-            requiring: zip(keys, versions).map { .init(key: $0, version: $1.version) },
+            requiring: zip(keys, versions).map { .init(key: $0, version: $1) },
             steps: keys.prefix(changedCount).map { .update(EntryUpdate(key: $0, value: .store(bytes("2")))) },
             holder: cluster.replicas[2].locks.makeHolder(), concern: .one)
         let commit = transaction.receive(answers(to: transaction.begin(), at: 2))

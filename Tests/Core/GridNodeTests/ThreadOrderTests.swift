@@ -1,14 +1,19 @@
-import GridCollections
 import GridDeterminism
 import GridIdentity
+import GridLink
 import GridReplication
 import GridStore
 import GridVersioning
+import Synchronization
 import Testing
 
 @testable import GridNode
 
 private let wall = WallTime(milliseconds: 1_000_000_000_000)
+
+private final class Flag: Sendable {
+    let value = Atomic(false)
+}
 
 extension Replica {
     @discardableResult
@@ -39,14 +44,14 @@ struct ThreadOrderTests {
     private func failureCount(
         of step: @escaping @Sendable (Int) -> Bool, beside rival: @escaping @Sendable () -> Void
     ) async -> Int {
-        let isOver = Locked(false)
+        let isOver = Flag()
         return await withTaskGroup(of: Int.self) { group in
             group.addTask {
-                for _ in 0..<2_000_000 where !isOver.withLock({ $0 }) { rival() }
+                for _ in 0..<2_000_000 where !isOver.value.load(ordering: .relaxed) { rival() }
                 return 0
             }
             group.addTask {
-                defer { isOver.withLock { $0 = true } }
+                defer { isOver.value.store(true, ordering: .relaxed) }
                 return (0..<4_000).count { !step($0) }
             }
             return await group.reduce(0, +)
