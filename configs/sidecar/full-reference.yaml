@@ -274,6 +274,12 @@ storage:
   # Allowed: a size from 1 to 512 MiB.
   max_value_mb: 16
 
+  # Keys that a full node may evict: any (default, allkeys-*), those with a TTL (volatile-*) or none
+  # (noeviction); writes that find no room fail with OOM.
+  # Allowed: one of 'default', 'allkeys-lru', 'allkeys-lfu', 'allkeys-random', 'volatile-lru',
+  # 'volatile-lfu', 'volatile-random', 'volatile-ttl' or 'noeviction'.
+  eviction_policy: default
+
   # Compress values when that saves at least one eighth.
   # Allowed: true or false.
   compression: true

@@ -41,8 +41,8 @@ struct ShortageTests {
         cluster.wire.advance(by: .seconds(1))
         for _ in 0..<3 { cluster.check(from: 0, to: 1) }
 
-        #expect(cluster.held(key, at: 1) == nil && cluster.read(key, at: 1) == long)
         #expect(cluster.replicas[1].statistics.refusedEntryCount == 1)
+        #expect(cluster.held(key, at: 1) == nil && cluster.read(key, at: 1) == long)
         #expect(cluster.replicas[1].slots.incompleteCount == 1)
     }
 

@@ -76,6 +76,12 @@ struct SafetyReportTests {
                 == [
                     "'\(members[1].name)' has synced 4 of its 9 slots", "'\(members[2].name)' is leaving",
                 ])
+        #expect(
+            obstacles([custody(0), custody(1) { $0.lacksCopies = true }, custody(2) { $0.lacksRoom = true }])
+                == [
+                    "'\(members[1].name)' has refused replicas because it is out of memory",
+                    "'\(members[2].name)' may not evict, and has no memory for its share of this node's keys",
+                ])
         for change in [{ $0.placement = 8 }, { $0.expectsChange = true }] as [(inout Custody) -> Void] {
             #expect(
                 obstacles([custody(0), custody(1), custody(2, change)])

@@ -78,6 +78,9 @@ package struct SlotTable: ~Copyable, Sendable {
     /// In how many slots this node lacks copies that it had no memory for.
     package var incompleteCount: Int { incomplete.count }
 
+    /// Whether a slot is settled, or would be if nothing had been refused; anti-entropy goes on for those.
+    func hasReceived(_ slot: KeySlot) -> Bool { serving.contains(slot) || heldBack.contains(slot) }
+
     func isIncomplete(_ slot: KeySlot) -> Bool { incomplete.contains(slot) }
 
     /// Whether this node was ever settled in a slot.

@@ -20,7 +20,7 @@ struct RepairResponder {
         let store = replica.store
         guard let index = ownership.table.index(of: peer) else { return nil }
         let slots = ownership.slots(sharedWith: index)
-        guard slots.allSatisfy(replica.isSettled) else { return nil }
+        guard slots.allSatisfy({ replica.slots.hasReceived($0) }) else { return nil }
         let digest = SharedDigest(
             of: slots, store.digests(asOf: cutoff), asOf: cutoff, placement: ownership.table.fingerprint)
         return (slots, digest)

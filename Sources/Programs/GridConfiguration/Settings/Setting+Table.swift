@@ -274,15 +274,6 @@ extension Setting {
             "Memory limit for entries, their index and replication queues; entries are evicted to stay "
                 + "within it."),
         Setting(
-            "storage.eviction_policy", \.storage.evictionPolicy,
-            .choice([
-                "default": .standard, "allkeys-lru": .allKeysLRU, "allkeys-lfu": .allKeysLFU,
-                "allkeys-random": .allKeysRandom, "volatile-lru": .volatileLRU, "volatile-lfu": .volatileLFU,
-                "volatile-random": .volatileRandom, "volatile-ttl": .volatileTTL, "noeviction": .noEviction,
-            ]),
-            "Keys that a full node may evict: any (default, allkeys-*), those with a TTL (volatile-*) or none "
-                + "(noeviction); writes that find no room fail with OOM."),
-        Setting(
             "storage.shard_count", \.storage.shardCount, .powerOfTwo(in: 1...KeySlot.count),
             derivedDefault:
                 "<\(StoreConfiguration.standardShardCount), or fewer if the largest value would not fit in a shard>",
@@ -292,6 +283,15 @@ extension Setting {
             .mebibytes(in: 1...StoreConfiguration.maximumValueByteCountLimit >> 20),
             "Maximum value size; a value and its key must fit in three quarters of a shard, and the "
                 + "setting must match on all members."),
+        Setting(
+            "storage.eviction_policy", \.storage.evictionPolicy,
+            .choice([
+                "default": .standard, "allkeys-lru": .allKeysLRU, "allkeys-lfu": .allKeysLFU,
+                "allkeys-random": .allKeysRandom, "volatile-lru": .volatileLRU, "volatile-lfu": .volatileLFU,
+                "volatile-random": .volatileRandom, "volatile-ttl": .volatileTTL, "noeviction": .noEviction,
+            ]),
+            "Keys that a full node may evict: any (default, allkeys-*), those with a TTL (volatile-*) or none "
+                + "(noeviction); writes that find no room fail with OOM."),
         Setting(
             "storage.compression", \.storage.compresses, .boolean,
             "Compress values when that saves at least one eighth."),

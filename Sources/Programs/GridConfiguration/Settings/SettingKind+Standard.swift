@@ -159,7 +159,9 @@ extension SettingKind where Value: Equatable & Sendable {
     /// One of a few words, or of other names for them.
     static func choice(_ words: KeyValuePairs<String, Value>, synonyms: [String: Value] = [:]) -> SettingKind
     {
-        SettingKind(words.map(\.key).joined(separator: "|"), .choice(words).accepting(synonyms)) { value in
+        // Many words do not fit into the line of a flag.
+        let placeholder = words.count > 4 ? "NAME" : words.map(\.key).joined(separator: "|")
+        return SettingKind(placeholder, .choice(words).accepting(synonyms)) { value in
             guard let word = words.first(where: { $0.value == value })?.key else {
                 preconditionFailure("\(value) has no word")
             }

@@ -131,7 +131,8 @@ extension Administration {
             guard let current = settings.first(where: { $0.name == change.name }) else {
                 return .refused("ERR Unknown option or number of arguments for CONFIG SET - '\(change.name)'")
             }
-            guard current.value != change.value else { continue }
+            // The default policy reads like one that can be chosen.
+            guard current.value != change.value || isPolicy(change) else { continue }
             do {
                 applications.append(try current.prepare(change.value))
             } catch {
