@@ -97,7 +97,9 @@ struct EvictionPolicyTests {
     @Test("Only values with a TTL make room for others, in whichever shard they are")
     func volatile() throws {
         let store = makeStore(.volatileTTL)
-        for number in 0..<5_000 { try store.put(filler, bytes("cached \(number)"), version(1), expiry: later) }
+        for number in 0..<5_000 {
+            try store.put(filler, bytes("cached \(number)"), version(1), expiry: later)
+        }
 
         let keys = store.fill("{one shard}")
 
