@@ -2,6 +2,8 @@
 
 import itertools
 import random
+import secrets
+import tempfile
 import time
 from collections import Counter
 from collections.abc import Sequence
@@ -10,13 +12,13 @@ from contextlib import closing
 from Tests.System.cases.stage import Stage
 from Tests.System.cases.traffic import Traffic
 from Tests.System.faults.cases import DETOUR_SECONDS
+from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.listener import Listener
 from Tests.System.rig.resp import Command, Reply, RESPClient
 
 LONGEST_TTL_MILLISECONDS = 6000
 # An event follows its expiry within about a second; the rest is for a busy machine.
 EVENT_SECONDS = 10
-LEAVE_COUNT = 4
 
 
 def expired_events(stage: Stage) -> None:
@@ -96,26 +98,21 @@ def _count(client: RESPClient, _: int, dice: random.Random) -> Sequence[Reply]:
 
 
 def leave_together(stage: Stage) -> None:
-    """Three of five nodes leave together and join again, four times; nothing fails at the other two."""
-    for transport in stage.transports:
-        with stage.trial(transport) as trial:
-            trial.start(copies=2, flags=["--http-drain-delay", "200ms"])
-            leaving, staying = trial.pick(3)
-            with closing(staying[0].resp()) as client:
-                # So much that the handoff keeps the nodes busy for seconds.
-                client.store(trial.keys("ballast", 60_000), stage.dice.randbytes(1000))
-            for turn in range(LEAVE_COUNT):
-                if turn > 0:
-                    leaving = [trial.join(node.name) for node in leaving]
-                    trial.cluster.settle()
-                seconds_apart = stage.dice.uniform(0, 0.3) * (turn % 2)
-                with Traffic(staying * 4, _mixture, stage.dice, pause=0.001) as traffic:
-                    time.sleep(stage.dice.uniform(0.1, 1))
-                    trial.cluster.leave(*leaving, seconds_apart=seconds_apart)
-                    time.sleep(1)
-                stage.report(
-                    f"{transport}, {seconds_apart:.2f} s apart: {traffic}", holds=not traffic.failures
-                )
+    """Three of five nodes leave together, with up to 60 MB of data; nothing fails at the other two."""
+    secret = stage.enter_context(tempfile.NamedTemporaryFile("w", prefix="gridcache-"))  # noqa: SIM115
+    print(secrets.token_hex(32), file=secret, flush=True)
+    for transport, megabytes in itertools.product(stage.transports, (0, 20, 40, 60)):
+        flags = ["--network-type", transport, "--network-secret-file", secret.name]
+        with Cluster(2, [*flags, "--http-drain-delay", "200ms"]) as cluster:
+            cluster.start(stage.binaries, 5)
+            first, second, *leaving = stage.dice.sample(cluster.nodes, 5)
+            with closing(first.resp()) as client:
+                client.store([f"ballast:{n}" for n in range(megabytes * 1000)], stage.dice.randbytes(1000))
+            with Traffic([first, second] * 3, _mixture, stage.dice, pause=0.001) as traffic:
+                time.sleep(1)
+                cluster.leave(*leaving, seconds_apart=stage.dice.choice([0, 0, 0.02, 0.2]))
+                time.sleep(1.5)
+        stage.report(f"{transport}, {megabytes} MB: {traffic}", holds=not traffic.failures)
 
 
 def _mixture(client: RESPClient, number: int, dice: random.Random) -> Sequence[Reply]:

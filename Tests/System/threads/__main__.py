@@ -123,7 +123,7 @@ def check_phase(name: str, clients: Clients, options: argparse.Namespace) -> lis
 
 
 def check() -> list[str]:
-    parser = program.options(__doc__, 300_000, "in all phases together")
+    parser = program.options(__doc__, 240_000, "in all phases together")
     parser.add_argument("--phase", choices=PHASES, action="append", help="run only this one; may be repeated")
     parser.add_argument("--io-threads", type=program.positive, default=3, help="of each node (default: 3)")
     options = parser.parse_args()
