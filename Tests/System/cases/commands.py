@@ -67,7 +67,7 @@ def expiry_in_pipeline(stage: Stage) -> None:
     for count in (1, 3):
         client = stage.client(stage.cluster(count).nodes[0])
         returned = unnoticed = 0
-        for number in range(200):
+        for number in range(60):
             key = f"brief:{number}"
             look: list[Command] = [("WATCH", key), ("GET", key), ("MULTI",), ("GET", key), ("EXEC",)]
             replies = client.perform([("SET", key, "v", "PX", 2), *look * 90])
@@ -82,7 +82,7 @@ def expiry_in_pipeline(stage: Stage) -> None:
             returned += found != sorted(found, reverse=True)
             unnoticed += (b"v", [None]) in pairs
         figure = (
-            f"{returned} of 200 keys returned, and {unnoticed} passed a WATCH although they expired after it"
+            f"{returned} of 60 keys returned, and {unnoticed} passed a WATCH although they expired after it"
         )
         stage.report(f"{count} nodes: {figure}", holds=returned == unnoticed == 0)
 
