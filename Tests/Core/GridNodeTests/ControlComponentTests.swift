@@ -68,6 +68,7 @@ struct HandoffTests {
     func quiet() {
         var handoff = joined()
         replica.slots.expectHandOver(at: moment(after: 4).instant)
+        handoff.settle(despite: [], keepsStrays: false, at: moment(after: 5))
 
         let early = handoff.ownersToHear(in: founder(), at: moment(after: 10).instant)
         #expect(early == nil)
@@ -94,6 +95,39 @@ struct HandoffTests {
         #expect(waits == [true, true, false])
         #expect(replica.slots.settledCount == replica.ownership.slots(sharedWith: 2).count)
         #expect(handoff.nextDeadline == moment(after: 129).instant)
+    }
+
+    @Test(
+        "An owner that was unreachable has ten seconds to hand over once it is heard",
+        arguments: [9, 40, 200])
+    func heardLate(second: Int) {
+        var handoff = joined()
+        var syncedAt: Int?
+
+        for now in 1...300 where syncedAt == nil {
+            guard handoff.ownersToHear(in: founder(), at: moment(after: now).instant) != nil else { continue }
+            let silent = now < second ? [identity(1).node] : []
+            handoff.settle(despite: silent, keepsStrays: true, at: moment(after: now))
+            if replica.slots.settledCount == replica.slots.ownedCount { syncedAt = now }
+        }
+
+        // After a minute the node looks only once a minute.
+        #expect(syncedAt == (second < 69 ? second + 10 : 259))
+    }
+
+    @Test("A slot goes on syncing while its former owner is silent, although that owns it no longer")
+    func silentPredecessor() {
+        let ownership = makeOwnership(local: 0, count: 3, replicaCount: 1)
+        var handoff = Handoff(replica: replica, configuration: NodeConfiguration(identity: identity(0)))
+        var effects = NodeEffects()
+        handoff.publish(ownership, hasLeft: false, at: start, into: &effects)
+
+        let asked = handoff.ownersToHear(in: founder(), at: moment(after: 10).instant)
+        handoff.settle(despite: [identity(1).node], keepsStrays: true, at: moment(after: 10))
+
+        #expect(asked == [identity(1).node, identity(2).node])
+        #expect(replica.slots.settledCount > 0)
+        #expect(replica.slots.settledCount < replica.slots.ownedCount)
     }
 }
 

@@ -30,6 +30,7 @@ struct Handoff: Sendable {
     private var phase = Phase.idle
     private var disposal = Disposal()
     private var poll = HandoffPoll(.none, at: .zero)
+    private var rollCall = RollCall(dueAt: .distantFuture)
     /// The slots that this node owned at any time since nothing was left to be handed over.
     private var ownedRecently = SlotSet()
 
@@ -38,7 +39,9 @@ struct Handoff: Sendable {
         self.configuration = configuration
     }
 
-    var nextDeadline: Instant { min(min(phaseEndsAt, poll.dueAt), disposal.continuesAt ?? .distantFuture) }
+    var nextDeadline: Instant {
+        min(phaseEndsAt, rollCall.dueAt, poll.dueAt, disposal.continuesAt ?? .distantFuture)
+    }
 
     var isSettling: Bool { if case .settling = phase { true } else { false } }
 
@@ -95,7 +98,7 @@ struct Handoff: Sendable {
     /// The members to be asked now whether they have handed everything over.
     mutating func membersToAsk(at now: Instant) -> [NodeAddress] {
         guard poll.dueAt <= now else { return [] }
-        if !isSettling || replica.slots.settledCount == replica.slots.ownedCount { poll.stop() }
+        if !isSettling || isSynced { poll.stop() }
         return poll.takeDue(at: now)
     }
 
@@ -113,37 +116,46 @@ struct Handoff: Sendable {
 
     private var knowsEverybody: Bool { !replica.isPlacementDue && replica.completeness.absentees.isEmpty }
 
-    /// The other owners, when it is time to settle the slots of those that have been heard since ``beganAt``.
+    /// The other owners, and the predecessors in slots that are syncing, when it is time to look who was heard since ``beganAt``.
     ///
-    /// That waits while anybody hands something over, or is suspected: it may hold something and be silent only for a while.
+    /// Settling waits while anybody hands something over, or is suspected: it may hold something and be silent only for a while.
     mutating func ownersToHear(in membership: borrowing Membership, at now: Instant) -> [NodeID]? {
-        guard phaseEndsAt <= now else { return nil }
-        if isSettling {
+        if isSettling, phaseEndsAt <= now {
             let isAnySuspected = membership.members.contains { $0.state == .suspect }
             let end = max(quietAt, isAnySuspected ? now + configuration.membership.probeInterval : .zero)
-            guard end <= now else {
-                phase = .settling(until: end)
-                return nil
-            }
+            if end > now { phase = .settling(until: end) }
         }
+        if rollCall.dueAt <= now, isSynced { rollCall.stop() }
+        guard min(phaseEndsAt, rollCall.dueAt) <= now else { return nil }
         let ownership = replica.ownership
-        return ownership.nodes(ownership.others.filter { !ownership.slots(sharedWith: $0).isEmpty })
+        var isNeeded = ownership.addresses.map { _ in false }
+        for slot in syncingSlots {
+            for member in ownership.predecessors(in: slot) { isNeeded[Int(member)] = true }
+        }
+        return ownership.nodes(
+            ownership.others.filter { isNeeded[Int($0)] || !ownership.slots(sharedWith: $0).isEmpty })
     }
 
-    /// Nobody hands anything over any more: what is not held here is held nowhere, unless at a `silent` owner.
+    /// Once nobody hands anything over any more, what is not held here is held nowhere, unless at a `silent` member.
     ///
     /// A node that stays away for a while, or leaves, has use for what it holds, or none for the memory: it `keepsStrays`.
     mutating func settle(despite silent: [NodeID], keepsStrays: Bool, at now: Moment) {
+        let nextCall = now.instant + configuration.membership.probeInterval
+        if rollCall.note(silent: silent, callingAgainAt: nextCall), !isSynced {
+            // Its data connections come back later than its first sign of life.
+            replica.slots.expectHandOver(at: now.instant)
+            phase = .settling(until: quietAt)
+        }
+        guard phaseEndsAt <= now.instant else { return }
         let ownership = replica.ownership
-        let unheard = SlotSet(silent.compactMap(ownership.table.index).flatMap(ownership.slots(sharedWith:)))
+        let unheard = slots(heldBy: silent.compactMap(ownership.table.index))
         // Who has been asked for a sign of life for long, and is not heard, is asked about each key, and may still hand over.
         let isOver =
             !isSettling || unheard.isEmpty
             || now.instant.elapsed(since: max(beganAt, quietAt)) >= Self.longestSettlingTime
         replica.slots.settleEverything(except: unheard, isOver: isOver)
-        guard isOver else {
-            return phase = .settling(until: now.instant + configuration.membership.probeInterval)
-        }
+        guard isOver else { return phase = .settling(until: nextCall) }
+        rollCall.stop()
         defer {
             phase = unheard.isEmpty ? .idle : .listening(againAt: now.instant + Self.longestSettlingTime)
         }
@@ -201,11 +213,29 @@ struct Handoff: Sendable {
         }
     }
 
+    private var isSynced: Bool { replica.slots.settledCount == replica.slots.ownedCount }
+
+    private var syncingSlots: [KeySlot] {
+        replica.slots.owned.intersection(.all).subtracting(replica.slots.settled(among: .all)).sorted
+    }
+
+    /// The slots of this node that these members own too, or owned and may have yet to hand over.
+    private func slots(heldBy members: [UInt16]) -> SlotSet {
+        guard !members.isEmpty else { return SlotSet() }
+        let ownership = replica.ownership
+        let inherited = syncingSlots.filter {
+            ownership.predecessors(in: $0).contains(where: members.contains)
+        }
+        return SlotSet(inherited + members.flatMap(ownership.slots(sharedWith:)))
+    }
+
     /// When nobody will have handed anything over for long enough.
     private var quietAt: Instant { replica.slots.latestHandOverAt + configuration.settlingTime }
 
     private mutating func beginSettling(at now: Instant) {
         (beganAt, phase) = (now, .settling(until: now + configuration.settlingTime))
+        // Early, so that whoever answers the first call has time to hand over.
+        rollCall = RollCall(dueAt: now + configuration.settlingTime / 2)
         replica.awaitOffers(until: now + configuration.settlingTime * 3)
     }
 }

@@ -135,6 +135,15 @@ package final class Ownership: Sendable {
         }
     }
 
+    /// The other members that owned a slot until the latest change, or before this node joined.
+    func predecessors(in slot: KeySlot) -> [UInt16] {
+        let owners =
+            former.table.members.isEmpty
+            ? Array(ownersBeforeJoining(of: slot))
+            : former.table.owners(of: slot).compactMap { former.indexes[Int($0)] }
+        return owners.filter { $0 != localIndex }
+    }
+
     /// - Complexity: that of placing the slots, for the first call.
     private func ownersBeforeJoining(of slot: KeySlot) -> OwnerList {
         tableBeforeJoining.withLock { known in
