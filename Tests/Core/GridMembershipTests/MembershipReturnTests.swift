@@ -260,6 +260,20 @@ struct MembershipReturnTests {
         #expect(node.membership.condition.isHeldDown)
     }
 
+    @Test("Two suspicions after one outage count once")
+    func suspectedTwice() {
+        let node = started(knowing: 3)
+        for round in 1...6 {
+            let now = Double(round) * 4
+            for (start, end) in [(now - 3.5, now), (now, now + 0.5)] {
+                _ = runAnswering(node, from: start, to: end)
+                _ = node.receive(verdict(.suspect, on: node, accuserCount: 2), at: seconds(end))
+            }
+        }
+
+        #expect(node.membership.local == member("a", 1, incarnation: 12))
+    }
+
     @Test("A node that was held up knows why it is suspected, and contradicts each time")
     func pausesOften() {
         let node = started(knowing: 3)

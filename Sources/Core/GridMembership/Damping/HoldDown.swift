@@ -14,6 +14,8 @@ struct HoldDown: Sendable {
     /// So many suspicions within ``refutationWindow``, each confirmed by several members, and the node stops contradicting.
     private static let maximumRefutationCount = 6
     private static let refutationWindow = Duration.seconds(30)
+    /// Suspicions that follow each other so closely come of one outage, after which connections resume one by one.
+    private static let recoveryTime = Duration.milliseconds(1_500)
     /// So many deaths are forgiven at once, each within ``deathMemory`` of the last return.
     private static let forgivenDeathCount = 2
     private static let deathMemory = Duration.seconds(600)
@@ -47,6 +49,7 @@ struct HoldDown: Sendable {
     /// Whether the node may contradict one more suspicion that several members share.
     mutating func mayRefute(at now: Instant) -> Bool {
         refutations.removeAll { now.elapsed(since: $0) > Self.refutationWindow }
+        if let last = refutations.last, now.elapsed(since: last) < Self.recoveryTime { return true }
         guard refutations.count < Self.maximumRefutationCount else { return false }
         refutations.append(now)
         return true
