@@ -115,7 +115,8 @@ extension Inspector {
         else { return nil }
         // Who was given the key during the read may have settled before that, and have said rightly that there is none.
         let before = operation.context.membersWithoutKey ?? []
-        guard !holdings.contains(where: { $0.isSettled && before.contains($0.member) }) else { return nil }
+        let wasGiven = holdings.contains { $0.isSettled && $0.version != nil && before.contains($0.member) }
+        guard !wasGiven else { return nil }
         // Nor is it wrong who had to drop the entry for lack of room, or who is told of one that is being given up. The dropped
         // version may be the oldest: others may hold a newer one that has yet to arrive.
         let versions = holdings.compactMap(\.version)
@@ -127,9 +128,13 @@ extension Inspector {
         guard let newest = versions.max(), let oldest = versions.min(), !mayBeGivenUp(newest, in: world),
             !hasEvicted(oldest, of: operation.key, among: holdings, in: world)
         else { return nil }
-        // On a healthy cluster every owner has an entry after the replication delay, or asks for it.
+        // On a healthy cluster every owner has an entry after the replication delay, or asks for it. Under faults that holds
+        // for what all owners once had, while one of them is left and nobody has given it up: a new owner must wait for it.
+        let isInherited =
+            returns[operation.key] == newest && splits.isWhole(since: oldest.timestamp.wall)
+            && holdings.contains { $0.isOwner && $0.version != nil }
         let mayLag =
-            !isHealthy
+            !(isHealthy || isInherited)
             || oldest.timestamp.wall + ModelChecker.replicationDelay + world.scenario.clockSpread > wall
         let isSurelyPresent = MissChecker().isSurelyPresent(holdings, mayLag: mayLag) { index in
             guard let id = world.members[index].life?.id, table.index(of: id) != nil else { return false }

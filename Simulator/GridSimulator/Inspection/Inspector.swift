@@ -29,6 +29,7 @@ final class Inspector {
     var recency: RecencyChecker
     var staleness: StalenessChecker
     var returns: ReturnChecker
+    var splits = SplitWatch()
     /// The writes of members that nobody knew of yet: for their sake nobody kept a deletion.
     private var writesOfStrangers: Set<Version> = []
     /// The copies that were seen last.
@@ -268,6 +269,7 @@ final class Inspector {
         inspectionCount += 1
         noteStability(of: world)
         noteDivision(of: world)
+        splits.look(at: world)
         noteArrivals(in: world)
         for member in world.members {
             guard let life = member.life else { continue }

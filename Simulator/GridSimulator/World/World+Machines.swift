@@ -100,6 +100,7 @@ extension World {
             life.ownedSlots = ownership.localSlots
             epochOfViews += 1
             noteOwnership(ownership, of: life)
+            inspector.splits.look(at: self)
             for number in life.planes.indices { post(.ownership(ownership), to: number, of: life) }
         }
         if !effects.overdueSlots.isEmpty {
