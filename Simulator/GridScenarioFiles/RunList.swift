@@ -37,4 +37,16 @@ package struct RunList: Sendable {
         try problems.throwIfNotEmpty()
         self.entries = entries
     }
+
+    /// The listed runs, and then those of each listed scenario with the seeds from 1 to `last`; no run is added twice.
+    package func entries(withSeedsUpTo last: Int) -> [Entry] {
+        var all = entries
+        for entry in entries {
+            let seeds = Set(all.filter { $0.scenario == entry.scenario }.map(\.seed))
+            all += (0..<UInt64(last)).map { $0 + 1 }.filter { !seeds.contains($0) }.map {
+                Entry(scenario: entry.scenario, seed: $0, cause: "", position: entry.position)
+            }
+        }
+        return all
+    }
 }

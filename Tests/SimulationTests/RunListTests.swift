@@ -19,6 +19,16 @@ struct RunListTests {
         #expect(list.entries.map(\.cause) == ["a lost hint", ""])
     }
 
+    @Test("Further seeds are run once for each listed scenario")
+    func furtherSeeds() throws {
+        let list = try read("runs: [{scenario: a, seed: 2}, {scenario: b, seed: 9}, {scenario: a, seed: 7}]")
+
+        let runs = list.entries(withSeedsUpTo: 2).map { "\($0.scenario)\($0.seed)" }
+
+        #expect(runs == ["a2", "b9", "a7", "a1", "b1", "b2"])
+        #expect(list.entries(withSeedsUpTo: 0).count == 3)
+    }
+
     @Test(
         "What is wrong is named with its line",
         arguments: [

@@ -11,6 +11,8 @@ extension CommandOption {
             + "addresses, seed nodes and logging are ignored.", completedBy: .file)
     static let key = CommandOption("--key", "N", "Trace all replicas of workload key N, numbered from 0.")
     static let jobs = CommandOption("--jobs", "N", "Number of parallel runs, 1 to 256 (default: 1).")
+    static let furtherSeeds = CommandOption(
+        "--seeds", "N", "Also run each listed scenario with the seeds 1 to N.")
     static let collect = CommandOption(
         "--collect", "", "Continue after a failure and list all failing seeds.")
     static let junit = CommandOption(

@@ -56,7 +56,7 @@ extension CommandName {
                     + "recordings.")
         case .repeat:
             described(
-                .file, [.jobs, .junit],
+                .file, [.furtherSeeds, .jobs, .junit],
                 "Run a regression list and report every failure. FILE has a list 'runs' whose entries name a "
                     + "'scenario' and a 'seed'.")
         case .shrink:

@@ -20,12 +20,12 @@ struct RepeatCommand {
         jobCount = try arguments.number("--jobs", in: 1...256) ?? 1
         let junitPath = arguments["--junit"]
         let path = arguments.requiredOperand
-        runs = try Self.read(path)
+        runs = try Self.read(path, seedCount: arguments.number("--seeds", in: 1...10_000) ?? 0)
         self.path = path
         junitFile = try junitPath.map(OutputFile.init)
     }
 
-    private static func read(_ path: String) throws(CommandProblem) -> [ListedRun] {
+    private static func read(_ path: String, seedCount: Int) throws(CommandProblem) -> [ListedRun] {
         let bytes: [UInt8]
         do throws(FileProblem) {
             bytes = try readWholeFile(path)
@@ -38,7 +38,7 @@ struct RepeatCommand {
         } catch {
             throw CommandProblem(message: error.description)
         }
-        return try list.entries.map { entry throws(CommandProblem) in
+        return try list.entries(withSeedsUpTo: seedCount).map { entry throws(CommandProblem) in
             do throws(CommandProblem) {
                 return ListedRun(
                     entry: entry, source: try ScenarioSource(named: entry.scenario, configuration: nil))
