@@ -1,5 +1,5 @@
 # The runs that `gridsim repeat` makes after every change: each scenario in configs/simulator, and every run of one that once
-# broke a promise, with the cause that was mended.
+# broke a promise, with the cause that was mended. With `--seeds 20` it also runs each scenario with the seeds 1 to 20.
 runs:
   - { scenario: back-to-back, seed: 42 }
   - { scenario: bounded-reads, seed: 42 }
@@ -31,6 +31,9 @@ runs:
   - { scenario: flapping-switch, seed: 42 }
   - { scenario: healthy, seed: 42 }
   - { scenario: hot-key, seed: 42 }
+  - scenario: large-collections
+    seed: 1
+    cause: during a join every change of a large collection fetched whole copies of it, and requests timed out
   - scenario: lonely-survivor
     seed: 42
     cause: two sides that met again after a long time both gave up what they had, because each counted a crashed member to the other one
@@ -38,6 +41,9 @@ runs:
   - { scenario: loose-plug, seed: 42 }
   - { scenario: lossy-network, seed: 42 }
   - { scenario: mass-expiry, seed: 42 }
+  - scenario: member-churn
+    seed: 1
+    cause: the records of removed members were kept for the whole grace period, and filled the key
   - { scenario: memory-pressure, seed: 42 }
   - { scenario: one-way-partition, seed: 42 }
   - { scenario: recurring-split, seed: 42 }
@@ -59,6 +65,12 @@ runs:
   - scenario: small-outbox
     seed: 10
     cause: a slot was placed again before those who were to receive it had it from its only owner
+  - scenario: unheard-predecessor
+    seed: 1
+    cause: a new owner took its slots for synced as soon as it heard the former one, which had yet to hand them over
+  - scenario: flapping-switch
+    seed: 6
+    cause: two suspicions after one outage counted twice, so a node that answered stopped refuting
   - scenario: crash-loop
     seed: 102
     cause: the reset of a connection to a former process counted against the present one

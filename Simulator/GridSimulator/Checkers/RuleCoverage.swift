@@ -98,7 +98,9 @@ extension Violation.Rule {
         // Only scenarios with loaders have these.
         case .singleFlight, .overtakenLoad, .changes: 0
         // Only scenarios with collections have these.
-        case .collectionOrder, .collectionMerge, .collectionTraffic, .transfers, .locks: 0
+        case .collectionOrder, .collectionMerge, .collectionTraffic, .collectionChanges, .removalRecords,
+            .transfers, .locks:
+            0
         }
     }
 }

@@ -32,8 +32,8 @@ extension Violation.Rule {
         case .standIn: "one unresponsive owner does not fail a write that another owner can take"
         case .value, .expiry, .monotony, .deadline, .incarnation, .drained, .bounded, .order, .conditional,
             .ownWrites, .olderValue, .presence, .content, .flush, .primaryRead, .service, .singleFlight,
-            .overtakenLoad, .changes, .collectionOrder, .collectionMerge, .collectionTraffic, .transfers,
-            .locks:
+            .overtakenLoad, .changes, .collectionOrder, .collectionMerge, .collectionTraffic,
+            .collectionChanges, .removalRecords, .transfers, .locks:
             rawValue
         }
     }

@@ -52,6 +52,8 @@ package struct Violation: Hashable, Sendable {
         case collectionOrder = "the replies about a collection are those of one order of its changes"
         case collectionMerge = "the latest change of each member of a collection wins"
         case collectionTraffic = "a change of a large collection is sent without the collection"
+        case collectionChanges = "no change of a large or churning collection is lost or undone"
+        case removalRecords = "records of removed members neither refuse a write nor pile up"
         case transfers = "transfers between keys of different primaries keep their sum"
         case locks = "a coordinator that has ended blocks no key for longer than the write timeout"
     }

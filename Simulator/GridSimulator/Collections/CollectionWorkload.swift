@@ -9,6 +9,8 @@ package struct CollectionWorkload: Hashable, Sendable {
     package var accountCount = 4
     /// How long a client waits between two calls, on average.
     package var pause: Duration = .milliseconds(40)
+    package var large: LargeCollections?
+    package var churn: Churn?
 
     package init() {}
 
@@ -22,17 +24,31 @@ package struct CollectionWorkload: Hashable, Sendable {
         Field(
             "pause", \.pause, .duration(in: .milliseconds(1) ... .seconds(3_600)),
             "Average pause of a client between two calls."),
+        Field(
+            optionalMap: "large", \.large, LargeCollections.fields, standard: LargeCollections(),
+            "Further clients that increment members of large hashes and sorted sets."),
+        Field(
+            optionalMap: "churn", \.churn, Churn.fields, standard: Churn(),
+            "Further clients that add ever new members to small collections and remove the oldest."),
     ]
 
     var accountLines: [String] {
         [
             "\(clientCount) clients change and read \(keyCount) hashes, sets, sorted sets and lists",
             "\(transferClientCount) clients transfer between \(accountCount) accounts",
-        ]
+        ] + [large?.accountLine, churn?.accountLine].compactMap(\.self)
     }
 
-    /// The name of a collection or an account; accounts are numbered after the collections.
-    func name(of key: Int) -> String { key < keyCount ? "collection-\(key)" : "account-\(key)" }
+    // Keys are numbered in this order, after the first collections.
+    var accountKeys: Range<Int> { keyCount..<keyCount + accountCount }
+    private var largeKeys: Range<Int> { accountKeys.endIndex..<accountKeys.endIndex + (large?.keyCount ?? 0) }
+    private var churnKeys: Range<Int> { largeKeys.endIndex..<largeKeys.endIndex + (churn?.keyCount ?? 0) }
+
+    /// How many keys all of these clients use.
+    package var totalKeyCount: Int { churnKeys.endIndex }
+
+    /// The name of a collection or an account.
+    func name(of key: Int) -> String { accountKeys.contains(key) ? "account-\(key)" : "collection-\(key)" }
 
     /// The clients live in the events of the world from now on.
     func start(in world: World) {
@@ -46,14 +62,16 @@ package struct CollectionWorkload: Hashable, Sendable {
         }
         watch.start(in: world, looking: history.look)
         world.model.finalChecks += [history.judge, ledger.judge]
+        large?.start(on: largeKeys, watch, in: world)
+        churn?.start(on: churnKeys, watch, in: world)
     }
 
     /// Plans the next call of a client, unless the clients have stopped by then.
     func schedule(
-        after least: Duration, _ chance: inout RandomStream, in world: World,
+        after least: Duration, pausing mean: Duration? = nil, _ chance: inout RandomStream, in world: World,
         _ call: @escaping (World) -> Void
     ) {
-        let time = world.now + least + chance.exponential(mean: pause)
+        let time = world.now + least + chance.exponential(mean: mean ?? pause)
         guard time < .zero + (world.scenario.workload.end ?? world.scenario.duration) else { return }
         world.queue.schedule(.step(call), at: time)
     }

@@ -20,7 +20,7 @@ final class KeyWatch {
 
     init(_ workload: CollectionWorkload) {
         self.workload = workload
-        keys = (0..<workload.keyCount + workload.accountCount).map { key in
+        keys = (0..<workload.totalKeyCount).map { key in
             let bytes = Array(workload.name(of: key).utf8)
             return (bytes, KeySlot(of: bytes.span))
         }

@@ -68,6 +68,8 @@ final class MemberLife {
     /// When each machine wants to be woken, and when it will be, a little later.
     @safe @exclusivity(unchecked) var deadlines: [Instant?]
     @safe @exclusivity(unchecked) var wakes: [Instant?]
+    /// When each machine has done with the bytes that it has written and read.
+    lazy var threadsFreeAt = [Instant](repeating: .zero, count: planes.count + 1)
     /// Whether the life is over.
     @safe @exclusivity(unchecked) var isOver = false
     /// Whether anybody has used the store since it was looked at.

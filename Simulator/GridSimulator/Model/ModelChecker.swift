@@ -73,7 +73,7 @@ final class ModelChecker {
 
     /// The client has its reply, or will never get one.
     func end(_ ticket: Ticket, with reply: ClientCall.Reply, in world: World) {
-        checkService(ticket, reply, in: world)
+        checkService(of: ticket.call, at: ticket.life, since: ticket.begin.time, reply, in: world)
         let (end, latestWall) = (nextPoint(at: world.now), health.walls(in: world).upperBound)
         let node = world.inspector.index(of: ticket.life) ?? 0
         var listed: Set<[UInt8]> = []
@@ -118,16 +118,19 @@ final class ModelChecker {
         models[key].suspend(at: now)
     }
 
-    private func checkService(_ ticket: Ticket, _ reply: ClientCall.Reply, in world: World) {
+    /// Checks that a call has not failed where the contract promises an answer.
+    func checkService(
+        of call: ClientCall, at life: MemberLife, since start: Instant, _ reply: ClientCall.Reply,
+        in world: World
+    ) {
         if case .lost = reply { return }
-        let (life, start) = (ticket.life, ticket.begin.time)
         var circumstances = ServiceChecker.Circumstances(
             isHealthy: windows.isHealthy(since: start),
             isJoining: start < life.startedAt + FaultWindows.joiningTime,
             isLeaving: life.isLeaving, isReshaping: start < windows.reshapingUntil,
             hasTinyOutboxes: world.scenario.outboxByteCount != nil)
         if let silent = windows.soleSilentMember(since: start), silent != life.member,
-            world.members[silent].isSilent(in: world), case .request(let request, _) = ticket.call
+            world.members[silent].isSilent(in: world), case .request(let request, _) = call
         {
             let table = life.replica.ownership.table
             let owners = table.owners(of: KeySlot(of: request.key.span)).map {
@@ -135,7 +138,7 @@ final class ModelChecker {
             }
             circumstances.isOneOwnerSilent = owners.count > 1 && owners.contains(world.members[silent].name)
         }
-        guard let verdict = ServiceChecker().check(ticket.call, failure: reply.failure, circumstances) else {
+        guard let verdict = ServiceChecker().check(call, failure: reply.failure, circumstances) else {
             return
         }
         world.inspector.report(verdict, about: "at \(world.members[life.member].name)", in: world)

@@ -20,6 +20,7 @@ extension Scenario {
         scenario.randomFaults?.interval = .seconds(1)
         scenario.workload.operationsPerSecond = min(scenario.workload.operationsPerSecond, 100)
         scenario.workload.beginning = .zero
+        scenario.workload.collections = nil
         scenario.lateNodes = []
         scenario.timeline = []
         scenario.duration = .seconds(6)

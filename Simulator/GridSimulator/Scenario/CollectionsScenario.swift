@@ -3,7 +3,8 @@ import GridDeterminism
 
 /// A random scenario whose clients use collections and make transfers, in the cluster of a ``HealthyScenario``.
 ///
-/// Half of them get random faults after a few healthy seconds.
+/// Half of them get random faults after a few healthy seconds. Two in three of those with enough memory have large
+/// collections or churn.
 package enum CollectionsScenario {
     /// The name by which a person asks for such a scenario.
     package static let name = "collections"
@@ -35,6 +36,7 @@ package enum CollectionsScenario {
         }
         scenario.workload.collections = workload
         if hasFaults { chooseFaults(for: &scenario, &chance, random) }
+        if chance.next(below: 3) > 0 { scenario.chooseHeavyCollections(random.stream(.scenario, 11)) }
         return scenario
     }
 

@@ -15,6 +15,7 @@ extension Scenario {
         scenario.name = loadingName
         scenario.summary = "Loaders, tags and watchers in a cluster chosen by the seed."
         scenario.workload.sequences = nil
+        scenario.workload.collections = nil
         // The other clients are there to fill the memory.
         scenario.workload.operationsPerSecond = min(scenario.workload.operationsPerSecond, 60)
         var loaders = Loaders()

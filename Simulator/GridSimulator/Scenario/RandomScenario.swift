@@ -22,7 +22,9 @@ extension Scenario {
         let random = KeyedRandom(seed: seed)
         var kind = random.stream(.scenario, 8)
         guard kind.next(below: 5) >= 2 else {
-            return HealthyScenario(random.stream(.scenario, 9), hasLimits: hasLimits).scenario
+            var scenario = HealthyScenario(random.stream(.scenario, 9), hasLimits: hasLimits).scenario
+            if kind.next(below: 2) == 0 { scenario.chooseHeavyCollections(random.stream(.scenario, 11)) }
+            return scenario
         }
         var shape = random.stream(.scenario, 0)
         var scenario = Scenario(name: randomName)

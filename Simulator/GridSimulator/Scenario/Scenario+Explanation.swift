@@ -28,6 +28,9 @@ extension Scenario {
             "\(nodeCount) nodes, \(names), that start \(startInterval.spelling) apart; each has \(planeCount) data planes.",
             "Their wall clocks are up to \(clockSpread.spelling) apart.",
         ]
+        if let rate = threadBytesPerSecond {
+            lines.append("Each thread sends or receives \(ScalarSpelling.byteCount(rate))/s at most.")
+        }
         if !lateNodes.isEmpty {
             lines.append(
                 "Only the timeline starts \(lateNodes.map(Self.memberName).joined(separator: ", ")).")

@@ -74,7 +74,7 @@ final class Ledger {
 
     init(_ watch: KeyWatch) {
         self.watch = watch
-        accounts = Array(watch.workload.keyCount..<watch.keys.count)
+        accounts = Array(watch.workload.accountKeys)
     }
 
     func makeWriter() -> Int {

@@ -50,8 +50,9 @@ extension World {
         let stream = connection.outgoing(side)
         recorder?.written(bytes, on: connection, from: side, at: now)
         let (writer, reader) = (connection[side].member, connection[side.other].member)
+        let departure = spend(byteCount: bytes.count, at: connection[side])
         let isSent = connection.streams[stream].send(
-            bytes, on: &network[writer, reader], at: now, network.conditions)
+            bytes, on: &network[writer, reader], at: departure, network.conditions)
         noteBacklog(from: writer, to: reader)
         guard isSent else {
             marks.reach(.connectionGivenUp)
@@ -145,9 +146,10 @@ extension World {
         let reader = members[connection[side].member]
         let way = network[connection[side.other].member, reader.index]
         guard !way.isBlocked else { return stall(connection, stream: index) }
-        guard way.cloggedUntil <= now else {
+        let readableAt = max(way.cloggedUntil, freeAt(connection[side]))
+        guard readableAt <= now else {
             connection.streams[index].isScheduled = true
-            return queue.schedule(.arrival(connection, stream: index), at: way.cloggedUntil)
+            return queue.schedule(.arrival(connection, stream: index), at: readableAt)
         }
         if reader.life == nil, reader.isHostDown {
             // Nobody answers; the sender goes on trying until it gives up or somebody is there.
@@ -159,11 +161,12 @@ extension World {
             connection.streams[index].isScheduled = true
             return
         }
-        while let item = connection.streams[index].takeArrived(at: now) {
+        while freeAt(connection[side]) <= now, let item = connection.streams[index].takeArrived(at: now) {
             switch item {
             case .bytes(let bytes):
                 recorder?.arrived(byteCount: bytes.count, on: connection, stream: index, at: now)
                 network.tap?(bytes)
+                spend(byteCount: bytes.count, at: connection[side])
                 // A byte counts as sent when it is received, as if there were no buffers on the way.
                 let writer = connection[side.other]
                 if let life = writer.life, let link = writer.link {

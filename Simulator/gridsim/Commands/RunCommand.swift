@@ -16,8 +16,7 @@ struct RunCommand {
     func run() throws(CommandProblem) -> ExitStatus {
         let scenario = source.scenario
         let keyCount =
-            scenario.workload.firstCollectionKey
-            + (scenario.workload.collections.map { $0.keyCount + $0.accountCount } ?? 0)
+            scenario.workload.firstCollectionKey + (scenario.workload.collections?.totalKeyCount ?? 0)
         if let followedKey, followedKey >= keyCount {
             throw CommandProblem(
                 message:

@@ -76,6 +76,11 @@ extension Scenario {
         Field(
             "clock_spread", \.clockSpread, .duration(in: .zero ... .seconds(60)),
             "Maximum skew between wall clocks."),
+        Field(
+            "throughput", \.threadBytesPerSecond, .optional(.byteRate(in: 1_000...1 << 40)),
+            "Bytes of messages that each thread sends or receives per second; other messages wait meanwhile. "
+                + "Unlike `network.bandwidth` it is not a fault (default: unlimited)."
+        ),
     ]
 }
 
