@@ -219,12 +219,13 @@ struct Handoff: Sendable {
         replica.slots.owned.intersection(.all).subtracting(replica.slots.settled(among: .all)).sorted
     }
 
-    /// The slots of this node that these members own too, or owned and may have yet to hand over.
+    /// The slots of this node that these members own too, or that only they can hand over.
     private func slots(heldBy members: [UInt16]) -> SlotSet {
         guard !members.isEmpty else { return SlotSet() }
         let ownership = replica.ownership
-        let inherited = syncingSlots.filter {
-            ownership.predecessors(in: $0).contains(where: members.contains)
+        let inherited = syncingSlots.filter { slot in
+            let predecessors = ownership.predecessors(in: slot)
+            return !predecessors.isEmpty && predecessors.allSatisfy(members.contains)
         }
         return SlotSet(inherited + members.flatMap(ownership.slots(sharedWith:)))
     }
