@@ -1,11 +1,11 @@
 # Clients increment members of large hashes and sorted sets while one node joins and another leaves. Sending one
-# collection whole keeps a thread busy for 80 ms at each end, so a cluster that does it for every change times out.
+# collection whole keeps a thread busy for 40 ms at each end, so a cluster that does it for every change times out.
 name: large-collections
 description: Changes of large collections neither fail nor get lost during a join and a leave.
 nodes:
   count: 5
   late: [e]
-  throughput: 25MiB/s
+  throughput: 50MiB/s
 duration: 24s
 settle: 35s
 config:
@@ -18,7 +18,7 @@ workload:
   collections:
     clients: 0
     transfer_clients: 0
-    large: {keys: 6, size: 2MiB, clients: 8, pause: 20ms}
+    large: {keys: 6, size: 2MiB, clients: 32, pause: 80ms}
 timeline:
   - {at: 11s, restart: e}
   - {at: 17s, leave: d}
