@@ -144,7 +144,7 @@ struct ConcurrencyTests {
                     var mixtureCount = 0
                     for _ in 0..<2_000 {
                         var stamps: Set<UInt64> = []
-                        _ = store.updateTogether(updates, at: start) { _, held, _ in
+                        _ = JointUpdate(of: store).make(updates, at: start) { _, held, _ in
                             let next = (held?.version.timestamp.packed ?? 0) + 1
                             stamps.insert(next)
                             return .store(
@@ -167,8 +167,8 @@ struct ConcurrencyTests {
     func lockLimit() {
         let store = makeStore(memoryLimitInBytes: 1 << 31, shardCount: 2_048)
 
-        #expect(store.canLock(slotCount: 1_024))
-        #expect(!store.canLock(slotCount: 1_025))
+        #expect(JointUpdate(of: store).canLock(slotCount: 1_024))
+        #expect(!JointUpdate(of: store).canLock(slotCount: 1_025))
         #expect(makeStore(shardCount: 64).canLock(slotCount: 16_384))
     }
 }

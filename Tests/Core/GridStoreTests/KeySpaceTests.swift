@@ -70,7 +70,7 @@ struct KeySpaceTests {
         }
         let keys = (100..<105).map { key($0, in: space) }
 
-        _ = store.updateTogether(keys.map { .init(key: $0, newValue: value) }, at: start) { _, _, _ in
+        _ = JointUpdate(of: store).make(keys.map { .init(key: $0, newValue: value) }, at: start) { _, _, _ in
             .store(version: version(1), expiry: nil)
         }
 

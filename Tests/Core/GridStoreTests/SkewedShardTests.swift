@@ -55,7 +55,8 @@ struct SkewedShardTests {
                 _, _ in change
             }
         case .updateTogether:
-            let failures = store.updateTogether([.init(key: key, newValue: value)], at: start) { _, _, _ in
+            let failures = JointUpdate(of: store).make([.init(key: key, newValue: value)], at: start) {
+                _, _, _ in
                 change
             }
             #expect(failures == [nil])

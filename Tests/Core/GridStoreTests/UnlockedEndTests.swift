@@ -21,7 +21,8 @@ struct UnlockedEndTests {
         case .read: _ = store.get(key, at: after)
         case .peerRead: store.visitStoredEntry(forKey: key.span, in: slot(of: key), readAt: after) { _, _ in }
         case .update: try update(at: after) { _ in .none }
-        case .transaction: _ = store.updateTogether([PlannedUpdate(key: key)], at: after) { _, _, _ in .none }
+        case .transaction:
+            _ = JointUpdate(of: store).make([PlannedUpdate(key: key)], at: after) { _, _, _ in .none }
         case .operation: try store.operate(.listing(.set), key, at: after)
         }
         try update(at: before) { $0 ? .changeExpiry(version: version(2), expiry: nil) : .none }
@@ -49,7 +50,7 @@ struct UnlockedEndTests {
         }
 
         if isTogether {
-            _ = store.updateTogether([PlannedUpdate(key: key)], at: start) { _, _, _ in increment() }
+            _ = JointUpdate(of: store).make([PlannedUpdate(key: key)], at: start) { _, _, _ in increment() }
         } else {
             try update(at: start) { _ in increment() }
         }

@@ -213,7 +213,7 @@ package final class Replica: Sendable {
 
     /// Whether this node decides every change of keys in these slots, and so can make changes of all of them together.
     package func decidesTogether(_ slots: [KeySlot], under ownership: Ownership) -> Bool {
-        store.canLock(slotCount: slots.count) && slots.allSatisfy(ownership.isPrimary)
+        JointUpdate(of: store).canLock(slotCount: slots.count) && slots.allSatisfy(ownership.isPrimary)
     }
 
     /// Whether peers may take this node for an owner of the slot.

@@ -37,7 +37,7 @@ struct ReplicationReceiver: ~Copyable {
         let lateBound = now.wall - relayLimit
         let isOverdue = isOverdue(message, at: now)
         let (marks, byteCount) = (try reader.readMarks(), reader.remainingByteCount)
-        var missing: [MissingBase] = []
+        var missing: [RefusedDelta] = []
         if message.kind == DataKind.replicateWithDeltas {
             missing = try mergeDeltas(&reader, relay, if: isClockAcceptable, at: now.wall, waking: &relayed)
         }
@@ -60,7 +60,7 @@ struct ReplicationReceiver: ~Copyable {
             }
             let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
             let outcome = replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)
-            guard outcome != .lacksBase else { return missing.append(Self.missingBase(of: key, at: replica)) }
+            guard outcome != .lacksBase else { return missing.append(Self.refusal(of: key, at: replica)) }
             if outcome.rawValue > receipt.rawValue { receipt = outcome }
             if metadata.version.timestamp.wall < lateBound, replica.isSettled(slot) { late.append(slot) }
             if outcome == .merged, replica.copyHolders.mayHaveAny {
@@ -106,8 +106,8 @@ struct ReplicationReceiver: ~Copyable {
         message.header.clock.wall + configuration.batchTimeout < now.wall
     }
 
-    private static func missingBase(of key: Span<UInt8>, at replica: Replica) -> MissingBase {
-        MissingBase(
+    private static func refusal(of key: Span<UInt8>, at replica: Replica) -> RefusedDelta {
+        RefusedDelta(
             key: [UInt8](copying: key),
             held: replica.store.metadata(forKey: key, in: KeySlot(of: key))?.version)
     }
@@ -116,8 +116,8 @@ struct ReplicationReceiver: ~Copyable {
     private func mergeDeltas(
         _ reader: inout WireReader, _ relay: Relay, if isWelcome: Bool, at wall: WallTime,
         waking woken: inout [Outbox]
-    ) throws(WireError) -> [MissingBase] {
-        var missing: [MissingBase] = []
+    ) throws(WireError) -> [RefusedDelta] {
+        var missing: [RefusedDelta] = []
         for _ in 0..<(try reader.readCount(of: "deltas", maximum: WireReader.maximumBatchCount)) {
             let key = try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
             let slot = KeySlot(of: key)
@@ -128,7 +128,7 @@ struct ReplicationReceiver: ~Copyable {
                 let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
                 guard DeltaMerger(replica: replica).merge(delta, metadata, bytes, forKey: key, at: wall)
                 else {
-                    return missing.append(Self.missingBase(of: key, at: replica))
+                    return missing.append(Self.refusal(of: key, at: replica))
                 }
                 woken += replica.tellCopyHolders(ofKey: key, version: metadata.version)
                 guard isRelayed, held.map({ $0 < metadata.version }) ?? true else { return }
@@ -189,7 +189,7 @@ struct ReplicationReceiver: ~Copyable {
         BatchAnswer(
             receipt: ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries,
             isOwner: try reader.readOwnerMark() || replica.isLeaving, pause: try reader.readPause(),
-            missing: try reader.readMissingBases())
+            missing: try reader.readRefusedDeltas())
     }
 
     /// Keys have changed of which this node keeps copies.
@@ -210,5 +210,5 @@ struct BatchAnswer: Hashable, Sendable {
     /// After how long further slots are wanted.
     var pause = Duration.zero
     /// The only keys that have to be sent again, if the receiver names them.
-    var missing: [MissingBase] = []
+    var missing: [RefusedDelta] = []
 }

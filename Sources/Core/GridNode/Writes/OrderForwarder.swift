@@ -181,7 +181,8 @@ struct OrderForwarder: ~Copyable {
                 order.terms.wantsCopies
                 ? sent.isLegacy
                     || order.isForUser
-                        && !replica.mergeDifferences(among: copies, of: order, at: now.wall)
+                        && !AnswerAdoption(replica: replica).mergeDifferences(
+                            among: copies, of: order, at: now.wall)
                 : replica.owns(order.slot)
             guard lacksCopies, order.decision.isUpdate, order.isForUser else {
                 return .answer(order, answer)

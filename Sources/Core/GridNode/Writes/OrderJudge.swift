@@ -278,7 +278,7 @@ struct OrderJudge: Sendable {
             PlannedUpdate(key: $0, readsValue: false)
         }
         var isAllowed: Bool?
-        let failures = store.updateTogether(looks + course.plannedUpdates, at: wall) {
+        let failures = JointUpdate(of: store).make(looks + course.plannedUpdates, at: wall) {
             course.conclude($0)
         } decide: { index, held, value in
             if isAllowed != false, index < looks.count {

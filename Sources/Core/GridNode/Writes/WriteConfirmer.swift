@@ -85,7 +85,7 @@ struct WriteConfirmer: ~Copyable {
 
     /// An owner has answered; `receipt` is `nil` when it cannot, and `isOwner` tells whether it takes itself for one.
     mutating func receive(
-        _ receipt: ReplicationReceipt?, isOwner: Bool = true, missing: MissingBase? = nil, from node: UInt16,
+        _ receipt: ReplicationReceipt?, isOwner: Bool = true, missing: RefusedDelta? = nil, from node: UInt16,
         about index: Int,
         for key: Key, over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {

@@ -187,7 +187,7 @@ struct WriteCoordinator: ~Copyable {
         case (.confirmation(let key, let node, let index), DataKind.replicated):
             let receipt = ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries
             let isOwner = try reader.readOwnerMark() || replica.isLeaving
-            let (_, missing) = (try reader.readPause(), try reader.readMissingBases())
+            let (_, missing) = (try reader.readPause(), try reader.readRefusedDeltas())
             step = confirmer.receive(
                 receipt, isOwner: isOwner, missing: missing.first, from: node, about: index, for: key,
                 over: &rpc, at: now)
@@ -341,7 +341,8 @@ struct WriteCoordinator: ~Copyable {
         forwarder.forget(order.history, over: &rpc)
         switch order.client {
         case .user(let id):
-            var told = replica.adopt(answer, of: order, isDecidedHere: isDecidedHere, at: now.wall)
+            var told = AnswerAdoption(replica: replica).adopt(
+                answer, of: order, isDecidedHere: isDecidedHere, at: now.wall)
             if case .failed = told, order.decision.isPlainRead, now.instant < order.endsAt { told = nil }
             guard let told else {
                 if case .read = order.decision { return degradedReads.append(order) }

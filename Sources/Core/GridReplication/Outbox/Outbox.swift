@@ -312,7 +312,7 @@ package final class Outbox: Sendable {
     /// A batch may not have arrived: its entries wait again.
     ///
     /// If the owner has named the keys whose bases are `missing`, it has merged the others.
-    package func retry(_ batch: UInt64, only missing: [MissingBase] = []) {
+    package func retry(_ batch: UInt64, only missing: [RefusedDelta] = []) {
         state.withLock { $0.retry(batch, only: missing) }
     }
 

@@ -510,11 +510,11 @@ struct OutboxState: Sendable {
         if let oldest = flight.oldestChange { lag.add(wall.elapsed(since: oldest.wall)) }
     }
 
-    mutating func retry(_ batch: UInt64, only missing: [MissingBase]) {
+    mutating func retry(_ batch: UInt64, only missing: [RefusedDelta]) {
         guard let index = flights.firstIndex(where: { $0.batch == batch }) else { return }
         let items = flights.remove(at: index).items
         if PlantedDefect.lostHint.isPlanted { return }
-        var bases = OrderedKeyMap<MissingBase>()
+        var bases = OrderedKeyMap<RefusedDelta>()
         for base in missing { _ = bases.insert(base, forKey: base.key) }
         for item in items {
             guard !missing.isEmpty,

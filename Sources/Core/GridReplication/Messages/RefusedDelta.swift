@@ -4,7 +4,7 @@ package import GridVersioning
 package import GridWire
 
 /// A key of a batch whose patch or delta did not apply at the receiver.
-package struct MissingBase: Hashable, Sendable {
+package struct RefusedDelta: Hashable, Sendable {
     package let key: [UInt8]
     /// The version that the receiver holds.
     package let held: Version?
@@ -23,7 +23,7 @@ package struct MissingBase: Hashable, Sendable {
 
 extension WireWriter {
     /// Ends the answer to a batch, behind the pause.
-    package mutating func write(_ missing: [MissingBase]) {
+    package mutating func write(_ missing: [RefusedDelta]) {
         writeCount(missing.count)
         for base in missing {
             writeCountedBytes(base.key.span)
@@ -36,12 +36,12 @@ extension WireWriter {
 extension WireReader {
     /// None when the receiver of the batch does not name them.
     @_lifetime(self: copy self)
-    package mutating func readMissingBases() throws(WireError) -> [MissingBase] {
+    package mutating func readRefusedDeltas() throws(WireError) -> [RefusedDelta] {
         guard remainingByteCount > 0 else { return [] }
-        var missing: [MissingBase] = []
+        var missing: [RefusedDelta] = []
         for _ in 0..<(try readCount(of: "missing bases", maximum: Self.maximumBatchCount)) {
             let key = try readKey()
-            missing.append(MissingBase(key: key, held: try readUInt8() == 1 ? try readVersion() : nil))
+            missing.append(RefusedDelta(key: key, held: try readUInt8() == 1 ? try readVersion() : nil))
         }
         return missing
     }

@@ -3,12 +3,16 @@ package import GridDeterminism
 import GridIdentity
 
 /// Changes of several entries, with no other write in between.
-extension ShardedStore {
+package struct JointUpdate {
     /// How many shards one caller may lock at a time: each takes room on the stack.
     private static let maximumLockCount = 1_024
 
+    private let store: ShardedStore
+
+    package init(of store: ShardedStore) { self.store = store }
+
     /// Whether entries of so many slots can be changed together.
-    package func canLock(slotCount: Int) -> Bool { min(slotCount, shardCount) <= Self.maximumLockCount }
+    package func canLock(slotCount: Int) -> Bool { min(slotCount, store.shardCount) <= Self.maximumLockCount }
 
     /// Changes entries one after the other, with no other write in between.
     ///
@@ -18,41 +22,42 @@ extension ShardedStore {
     ///
     /// - Returns: why updates could not be made; `nil` for those that could.
     /// - Precondition: ``canLock(slotCount:)`` says so for the slots of the keys.
-    package func updateTogether(
+    package func make(
         _ updates: [PlannedUpdate], at now: WallTime, hearing report: (CollectionReport) -> Void = { _ in },
         decide: (_ index: Int, _ held: EntryMetadata?, _ liveValue: Span<UInt8>?) -> EntryChange
     ) -> [StoreError?] {
         // Others do not wait for the compression.
         let prepared = updates.map { update in
-            let fingerprint = settings.fingerprint(of: update.key.span, in: update.slot)
+            let fingerprint = store.settings.fingerprint(of: update.key.span, in: update.slot)
             guard update.labelUse != .operates else {
                 return (fingerprint, update.newValue, EntryMetadata.Encoding.raw)
             }
             let (bytes, start) = (update.newValue.span, update.labelByteCount ?? 0)
-            return compressor.withStoredForm(
+            return store.compressor.withStoredForm(
                 of: bytes.extracting(droppingFirst: start), behind: bytes.extracting(first: start)
             ) { stored, encoding in
                 (fingerprint, encoding == .raw ? update.newValue : [UInt8](copying: stored), encoding)
             }
         }
         var failures: [StoreError?] = Array(repeating: nil, count: updates.count)
-        var isNeeded = [Bool](repeating: false, count: shards.count)
-        for update in updates { isNeeded[shard(of: update.slot).number] = true }
-        var lockedShards = LockedShards(count: shards.count)
+        var isNeeded = [Bool](repeating: false, count: store.shards.count)
+        for update in updates { isNeeded[store.shard(of: update.slot).number] = true }
+        var lockedShards = LockedShards(count: store.shards.count)
         var saved: [SavedEntry?]?
-        lockedShards.lock(shards.filter { isNeeded[$0.number] }[...]) { lockedShards in
+        lockedShards.lock(store.shards.filter { isNeeded[$0.number] }[...]) { lockedShards in
             for (index, update) in updates.enumerated() {
                 let (fingerprint, stored, encoding) = prepared[index]
                 let key = update.key.span
                 do throws(StoreError) {
-                    try check(key: key, valueByteCount: update.newValue.count)
+                    try store.check(key: key, valueByteCount: update.newValue.count)
                     guard update.labelByteCount != nil else {
                         throw .corruptCompression(claimedByteCount: update.newValue.count)
                     }
-                    if saved?.isEmpty == false, let entry = saved?[index], heldEntry(key, fingerprint) == nil
+                    if saved?.isEmpty == false, let entry = saved?[index],
+                        store.heldEntry(key, fingerprint) == nil
                     {
                         let bytes = entry.stored
-                        try lockedShards.withShard(shard(of: update.slot).number) {
+                        try lockedShards.withShard(store.shard(of: update.slot).number) {
                             (shard) throws(StoreError) in
                             guard entry.metadata.isCollection else {
                                 _ = try shard.merge(
@@ -62,12 +67,12 @@ extension ShardedStore {
                             _ = shard.put(bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
                         }
                     }
-                    try lockedShards.withShard(shard(of: update.slot).number) {
+                    try lockedShards.withShard(store.shard(of: update.slot).number) {
                         $0.endExpired(key, fingerprint, at: now)
                     }
-                    let held = heldEntry(key, fingerprint)
+                    let held = store.heldEntry(key, fingerprint)
                     var isLive = false
-                    let change = LabelledEntries(of: self).change(
+                    let change = LabelledEntries(of: store).change(
                         of: held, showsLabel: update.labelUse == .reads && held?.isLive(at: now) == true,
                         readsValue: update.readsValue, at: now
                     ) { metadata, value in
@@ -75,11 +80,12 @@ extension ShardedStore {
                         return decide(index, metadata, value)
                     }
                     if saved == nil, change != .none {
-                        saved = SavedEntry.copies(for: updates, after: index, in: self, at: now) {
+                        saved = SavedEntry.copies(for: updates, after: index, in: store, at: now) {
                             prepared[$0].0
                         }
                     }
-                    try lockedShards.withShard(shard(of: update.slot).number) { (shard) throws(StoreError) in
+                    try lockedShards.withShard(store.shard(of: update.slot).number) {
+                        (shard) throws(StoreError) in
                         if case .operate(let terms) = change {
                             return report(
                                 try shard.operate(stored.span, terms, forKey: key, fingerprint, at: now))
@@ -92,15 +98,15 @@ extension ShardedStore {
                             encoding, at: now)
                     }
                     // What is read or written together does not make room for itself.
-                    if updates.count > 1 || shared.keySpaces.isLimited(spaceOf: key) {
-                        heldEntry(key, fingerprint)?.noteUse()
+                    if updates.count > 1 || store.shared.keySpaces.isLimited(spaceOf: key) {
+                        store.heldEntry(key, fingerprint)?.noteUse()
                     }
                 } catch {
                     failures[index] = error
                 }
             }
         }
-        for update in updates { trim(afterWriting: update.key.span, at: now) }
+        for update in updates { store.trim(afterWriting: update.key.span, at: now) }
         return failures
     }
 }
