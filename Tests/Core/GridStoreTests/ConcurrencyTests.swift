@@ -169,6 +169,6 @@ struct ConcurrencyTests {
 
         #expect(JointUpdate(of: store).canLock(slotCount: 1_024))
         #expect(!JointUpdate(of: store).canLock(slotCount: 1_025))
-        #expect(makeStore(shardCount: 64).canLock(slotCount: 16_384))
+        #expect(JointUpdate(of: makeStore(shardCount: 64)).canLock(slotCount: 16_384))
     }
 }

@@ -340,7 +340,9 @@ struct OrderForwarder: ~Copyable {
         let mayGoElsewhere =
             rpc.isSilent(address, at: now)
             && (sent.order.decision.isPlainRead || route.choose(over: rpc, at: now) != nil)
-        if mayGoElsewhere, let link = rpc[sent.request]?.link, !rpc.links.isEstablished(link) {
+        if mayGoElsewhere, let link = rpc[sent.request]?.link, rpc.links.contains(link),
+            !rpc.links.isEstablished(link)
+        {
             // The attempt has not left this node, so taking it back leaves no doubt.
             rpc.set(.withdraw(link), at: now.instant)
         } else if mayGoElsewhere, sent.dispatch.deadlineAt <= now.instant, var order = doubting(sent) {

@@ -42,14 +42,11 @@ package struct CollectionEntries {
         try store.check(key: key, valueByteCount: 0)
         defer { store.trim(afterWriting: key, at: now) }
         return try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
-            var location = shard.location(of: key, fingerprint)
+            let found = shard.location(of: key, fingerprint)
             if countsAsRead {
-                _ = shard.count(ReadOutcome(reading: location?.entry, shard.table.shared.tags) { $0 <= now })
+                _ = shard.count(ReadOutcome(reading: found?.entry, shard.table.shared.tags) { $0 <= now })
             }
-            if _slowPath(location?.entry.isExpired(at: now) == true) {
-                shard.endExpired(key, fingerprint, at: now)
-                location = shard.location(of: key, fingerprint)
-            }
+            let location = shard.unexpired(found, of: key, fingerprint, at: now)
             let (entry, head) = (location?.entry, OperationHead(operand))
             var (metadata, isLive) = (entry?.metadata, entry?.isLive(at: now) == true)
             if let entry, entry.isInvalidated(by: shard.table.shared.tags) {
@@ -133,6 +130,16 @@ extension Shard {
     @inline(__always)
     func location(of key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> HashIndex.Location? {
         table.directory.find(key, fingerprint).flatMap { table.isFlushed($0.entry) ? nil : $0 }
+    }
+
+    /// What is left of an entry once it has been removed if it has expired.
+    @inline(__always)
+    fileprivate mutating func unexpired(
+        _ found: HashIndex.Location?, of key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime
+    ) -> HashIndex.Location? {
+        guard let held = found, _slowPath(held.entry.isExpired(at: now)) else { return found }
+        endExpired(key, fingerprint, at: now)
+        return location(of: key, fingerprint)
     }
 
     /// Lends the entry of `key`, and `bytes` as a view.
