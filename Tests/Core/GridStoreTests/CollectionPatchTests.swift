@@ -48,6 +48,20 @@ struct CollectionPatchTests {
         other.checkInvariants()
     }
 
+    @Test(
+        "A collection that is made after a flush takes in nothing from before it, at an owner that has not heard of the flush",
+        arguments: [CollectionKind.hash, .set, .sortedSet])
+    func afterFlush(kind: CollectionKind) throws {
+        try fill(kind)
+        _ = primary.raise(FlushFences(flushing: nil, upTo: version(2).timestamp))
+        try primary.operate(.adding(members([500]), to: kind), key, version(3))
+        let sent = try #require(primary.sent(key))
+
+        try other.merge(sent.stored, key, sent.metadata)
+
+        #expect(try other.elements(key, of: kind).count == 1)
+    }
+
     @Test("A patch has the size of its change, and applies once", arguments: CollectionKind.allCases)
     func small(kind: CollectionKind) throws {
         try fill(kind)

@@ -44,7 +44,8 @@ struct HeldCollection {
         let version = change.version.map { $0.following(held) }
         let stamp = version?.timestamp.packed ?? 0
         var editor = CollectionEditor(
-            run.head.code == .replace ? fresh(run.head.kind, stamp) : body(run.head.kind, stamp: stamp),
+            run.head.code == .replace
+                ? fresh(run.head.kind, stamp, in: shard) : body(run.head.kind, stamp: stamp, in: shard),
             stamp: stamp,
             notesEffects: false)
         let isInPlace = editor.body.memory.isBorrowed
@@ -83,10 +84,10 @@ struct HeldCollection {
 
     /// What an operation works on: the live collection, what is remembered of an emptied one, or a new one.
     @inline(__always)
-    private func body(_ kind: CollectionKind, stamp: UInt64) -> CollectionBody {
+    private func body(_ kind: CollectionKind, stamp: UInt64, in shard: borrowing Shard) -> CollectionBody {
         guard let entry = location?.entry, entry.collectionKind == kind, !entry.isExpired(at: now),
             stamp > 0 || !entry.isTombstone, let body = entry.collectionBody()
-        else { return fresh(kind, stamp) }
+        else { return fresh(kind, stamp, in: shard) }
         return body
     }
 
@@ -127,9 +128,11 @@ struct HeldCollection {
         shard.table.shared.horizon.noteRemovals()
     }
 
-    /// Nothing that the key held before comes back into a new collection.
-    private func fresh(_ kind: CollectionKind, _ stamp: UInt64) -> CollectionBody {
-        CollectionBody(kind, base: stamp, floor: location?.entry.timestamp ?? 0)
+    /// Nothing that the key held before comes back into a new collection, not even at an owner that has yet to hear of a flush.
+    private func fresh(_ kind: CollectionKind, _ stamp: UInt64, in shard: borrowing Shard) -> CollectionBody {
+        let fence = shard.table.shared.fences.stamp(of: key.withSpan { KeySpace(of: $0) })
+        return CollectionBody(
+            kind, base: stamp, floor: location?.entry.timestamp ?? (fence < stamp ? fence : 0))
     }
 
     // MARK: Merging

@@ -16,10 +16,14 @@ final class FenceLedger: Sendable {
     /// How often a fence has risen.
     var revision: UInt64 { changeCount.load(ordering: .acquiring) }
 
+    /// The packed stamp up to which the entries of `space` are flushed, or 0.
+    @inline(__always)
+    func stamp(of space: KeySpace) -> UInt64 { stamps[Int(space.number)].load(ordering: .acquiring) }
+
     /// Whether an entry of `space` with this packed stamp is flushed.
     @inline(__always)
     func covers(_ stamp: UInt64, in space: KeySpace) -> Bool {
-        let fence = stamps[Int(space.number)].load(ordering: .acquiring)
+        let fence = self.stamp(of: space)
         return stamp <= fence && fence != 0
     }
 
