@@ -90,7 +90,10 @@ struct RemovalHorizon: ~Copyable {
         watermarks.receive(watermark, from: member)
         guard let candidate, watermarks.missing(upTo: candidate.asOf).isEmpty else { return }
         self.candidate = nil
-        guard candidate.delivered >= watermarks.placedAt, watermarks.ownership === replica.ownership,
+        // A former owner gets no more writes, so its copies may have diverged from what the owners have compared.
+        let mayHoldDiverged = watermarks.needsComparison && replica.slots.isDrainingAny
+        guard !mayHoldDiverged, candidate.delivered >= watermarks.placedAt,
+            watermarks.ownership === replica.ownership,
             !replica.isPlacementDue, replica.completeness.absentees.isEmpty
         else { return }
         reached = max(reached, candidate.delivered)
