@@ -44,6 +44,29 @@ struct WatchedAbsenceTests {
         #expect(holds(later, in: cluster, at: entry))
     }
 
+    @Test("A key that expires while the primary's answer travels is watched by its version")
+    func expiresOnTheWay() {
+        let cluster = PlaneCluster()
+        let key = cluster.key(ownedBy: [0, 1])
+        let update = EntryUpdate(
+            key: key, value: .store(bytes("1")),
+            expiry: .at(cluster.wire.moment(of: 0).wall + .milliseconds(50)))
+        cluster.wait(for: .update(update, concern: .one), at: 2)
+
+        cluster.wire.stations[2].isDeaf = true
+        let operation = cluster.begin(.orderedRead(key: key, watches: true), at: 2)
+        cluster.wire.advance(by: .milliseconds(60))
+        cluster.wire.undeafen(2)
+        cluster.wire.advance(by: .milliseconds(5))
+
+        guard case .found(let entry) = cluster.answer(to: operation, at: 2) else {
+            Issue.record("the key counts as absent")
+            return
+        }
+        #expect(!entry.isRemoved)
+        #expect(!holds(.init(key: key, version: entry.version), in: cluster, at: 2))
+    }
+
     @Test("Another watcher, a delete that finds nothing and a write to the same slot change nothing")
     func untouched() {
         let cluster = PlaneCluster()

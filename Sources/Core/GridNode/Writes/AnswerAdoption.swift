@@ -40,7 +40,10 @@ struct AnswerAdoption {
             if !isDecidedHere, !order.decision.isPlainRead, replica.owns(order.slot) {
                 _ = replica.merge(key: key.span, metadata: form.metadata, stored: form.bytes.span, at: wall)
             }
-            let found = replica.answer(from: form, ofKey: key.span, at: wall)
+            // What the primary found live is watched by its version: a later read may still see it there.
+            let isWatchedLive = order.terms.watches && absentSince == nil
+            let found = replica.answer(
+                from: form, ofKey: key.span, at: isWatchedLive ? WallTime(milliseconds: 0) : wall)
             if let revision = order.copyRevision {
                 replica.keepCopy(of: found, forKey: key, readAsOf: revision, at: wall)
             }
