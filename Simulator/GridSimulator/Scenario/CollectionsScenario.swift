@@ -36,7 +36,7 @@ package enum CollectionsScenario {
         }
         scenario.workload.collections = workload
         if hasFaults { chooseFaults(for: &scenario, &chance, random) }
-        if chance.next(below: 3) > 0 { scenario.chooseHeavyCollections(random.stream(.scenario, 11)) }
+        if chance.next(below: 3) > 0 { HeavyCollections.add(to: &scenario, random.stream(.scenario, 11)) }
         return scenario
     }
 

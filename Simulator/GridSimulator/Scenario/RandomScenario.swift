@@ -23,7 +23,7 @@ extension Scenario {
         var kind = random.stream(.scenario, 8)
         guard kind.next(below: 5) >= 2 else {
             var scenario = HealthyScenario(random.stream(.scenario, 9), hasLimits: hasLimits).scenario
-            if kind.next(below: 2) == 0 { scenario.chooseHeavyCollections(random.stream(.scenario, 11)) }
+            if kind.next(below: 2) == 0 { HeavyCollections.add(to: &scenario, random.stream(.scenario, 11)) }
             return scenario
         }
         var shape = random.stream(.scenario, 0)

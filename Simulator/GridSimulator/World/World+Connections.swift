@@ -50,7 +50,8 @@ extension World {
         let stream = connection.outgoing(side)
         recorder?.written(bytes, on: connection, from: side, at: now)
         let (writer, reader) = (connection[side].member, connection[side.other].member)
-        let departure = spend(byteCount: bytes.count, at: connection[side])
+        let departure = connection[side].spend(
+            byteCount: bytes.count, perSecond: scenario.threadBytesPerSecond, at: now)
         let isSent = connection.streams[stream].send(
             bytes, on: &network[writer, reader], at: departure, network.conditions)
         noteBacklog(from: writer, to: reader)
@@ -146,7 +147,7 @@ extension World {
         let reader = members[connection[side].member]
         let way = network[connection[side.other].member, reader.index]
         guard !way.isBlocked else { return stall(connection, stream: index) }
-        let readableAt = max(way.cloggedUntil, freeAt(connection[side]))
+        let readableAt = max(way.cloggedUntil, connection[side].freeAt(now))
         guard readableAt <= now else {
             connection.streams[index].isScheduled = true
             return queue.schedule(.arrival(connection, stream: index), at: readableAt)
@@ -161,12 +162,13 @@ extension World {
             connection.streams[index].isScheduled = true
             return
         }
-        while freeAt(connection[side]) <= now, let item = connection.streams[index].takeArrived(at: now) {
+        while connection[side].freeAt(now) <= now, let item = connection.streams[index].takeArrived(at: now) {
             switch item {
             case .bytes(let bytes):
                 recorder?.arrived(byteCount: bytes.count, on: connection, stream: index, at: now)
                 network.tap?(bytes)
-                spend(byteCount: bytes.count, at: connection[side])
+                connection[side].spend(
+                    byteCount: bytes.count, perSecond: scenario.threadBytesPerSecond, at: now)
                 // A byte counts as sent when it is received, as if there were no buffers on the way.
                 let writer = connection[side.other]
                 if let life = writer.life, let link = writer.link {

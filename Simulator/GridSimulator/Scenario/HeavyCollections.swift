@@ -2,13 +2,15 @@ import GridConfiguration
 import GridDeterminism
 
 /// Large collections and churn in a random scenario.
-extension Scenario {
+enum HeavyCollections {
     /// Adds large collections, churn or both, unless memory is full: they would only be evicted.
-    mutating func chooseHeavyCollections(_ stream: RandomStream) {
-        guard !workload.isCacheAside else { return }
+    static func add(to scenario: inout Scenario, _ stream: RandomStream) {
+        guard !scenario.workload.isCacheAside else { return }
         var chance = stream
-        var collections = workload.collections ?? CollectionWorkload()
-        if workload.collections == nil { (collections.clientCount, collections.transferClientCount) = (0, 0) }
+        var collections = scenario.workload.collections ?? CollectionWorkload()
+        if scenario.workload.collections == nil {
+            (collections.clientCount, collections.transferClientCount) = (0, 0)
+        }
         let roll = chance.next(below: 4)
         if roll != 0 {
             var large = LargeCollections()
@@ -17,7 +19,7 @@ extension Scenario {
             large.clientCount = 4 + chance.next(below: 5)
             large.pause = .milliseconds(4) * large.clientCount
             collections.large = large
-            threadBytesPerSecond = 25 << 20
+            scenario.threadBytesPerSecond = 25 << 20
         }
         if roll <= 1 {
             var churn = Churn()
@@ -26,8 +28,8 @@ extension Scenario {
             churn.pause = chance.duration(in: .milliseconds(20) ... .milliseconds(100))
             collections.churn = churn
         }
-        workload.collections = collections
+        scenario.workload.collections = collections
         // The models of these collections know of no flush.
-        workload.sequences?.flushInterval = nil
+        scenario.workload.sequences?.flushInterval = nil
     }
 }
