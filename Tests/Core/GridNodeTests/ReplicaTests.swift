@@ -71,6 +71,7 @@ struct ReplicaTests {
         #expect(replica.statistics.acceptedWriteCount == 0)
         try set("old", expiry: start + .seconds(1))
         #expect(try !decide(update, at: start + .seconds(1)).isApplied)
+        try set("old", expiry: start + .seconds(1))
         #expect(try decide(update).isApplied)
         #expect(read() == "new")
     }

@@ -103,10 +103,10 @@ struct DeletionMemoryTests {
         let expiry = later(5_000)
 
         #expect(try store.put(bytes("v"), key, version(0), expiry: expiry, at: later(9_000)) == .applied)
-        #expect(store.get(key, at: later(9_000)) == nil)
         #expect(try store.put(bytes("v"), key, version(0), expiry: expiry, at: start) == .alreadyHeld)
 
         #expect(store.get(key, at: start) == bytes("v"))
+        #expect(store.get(key, at: later(9_000)) == nil)
     }
 
     @Test("While offers are awaited, neither a tombstone nor an expired entry below the horizon is forgotten")

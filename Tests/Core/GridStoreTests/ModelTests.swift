@@ -16,10 +16,12 @@ private struct Model {
     let gracePeriod: Duration
     var entries: [[UInt8]: Entry] = [:]
 
-    func live(_ key: [UInt8], at now: WallTime) -> Entry? {
+    /// Whoever finds a value expired removes it.
+    mutating func live(_ key: [UInt8], at now: WallTime) -> Entry? {
         guard let entry = entries[key], entry.value != nil else { return nil }
-        guard let expiry = entry.expiry else { return entry }
-        return expiry > now ? entry : nil
+        guard let expiry = entry.expiry, expiry <= now else { return entry }
+        entries[key] = isPastGrace(entry.version, at: now) ? nil : Entry(version: entry.version)
+        return nil
     }
 
     mutating func merge(_ key: [UInt8], _ incoming: Entry, at now: WallTime) -> MergeOutcome {
@@ -92,7 +94,8 @@ struct ModelTests {
             let key = bytes("key \(number)")
             let expected = model.entries[key]
             #expect(store.metadata(key)?.version == expected?.version, "seed \(seed), key \(number)")
-            #expect(store.get(key, at: now) == model.live(key, at: now)?.value, "seed \(seed), key \(number)")
+            let held = model.live(key, at: now)
+            #expect(store.get(key, at: now) == held?.value, "seed \(seed), key \(number)")
         }
         #expect(store.statistics.liveEntryCount + store.statistics.tombstoneCount == model.entries.count)
         #expect(store.statistics.evictionCount == 0)

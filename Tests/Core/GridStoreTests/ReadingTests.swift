@@ -55,8 +55,9 @@ struct ReadingTests {
 
         #expect(
             store.get(bytes("key"), at: WallTime(milliseconds: start.milliseconds + 99)) == bytes("value"))
-        #expect(store.get(bytes("key"), at: expiry) == nil)
         #expect(store.metadata(bytes("key"))?.expiry == expiry)
+        #expect(store.get(bytes("key"), at: expiry) == nil)
+        #expect(store.metadata(bytes("key"))?.isTombstone == true)
         #expect(store.statistics.hitCount == 1)
         #expect(store.statistics.missCount == 1)
     }

@@ -228,7 +228,7 @@ struct WritingTests {
         try store.put(value, key, version(1))
         #expect(try change(to: expiry, version(2)) == .applied)
         #expect(store.get(key) == value)
-        #expect(store.get(key, at: expiry) == nil)
+        #expect(store.metadata(key)?.expiry == expiry)
         #expect(store.metadata(key)?.version == version(2))
         #expect(try change(to: nil, version(1)) == .superseded)
         #expect(try change(to: start, version(3)) == .applied)
