@@ -94,7 +94,9 @@ struct LargeEntryTests {
         cluster.wire.advance(by: .seconds(1))
 
         #expect([3, 0].map { addedCount(kind, at: $0) } == [48, 48])
-        #expect(byteCount < 4 * Self.byteCount)
+        // A string has no journal, so node 3 is answered with all of it as long as it gets none of the other changes.
+        let roundCount = kind == .string ? (order.firstIndex(of: 0) ?? 0) + 1 : 1
+        #expect(byteCount < (1 + 3 * roundCount) * Self.byteCount)
         #expect(cluster.leftovers == [0, 0, 0, 0])
     }
 
