@@ -125,7 +125,8 @@ struct CrossSlotTests {
     func flushed(changedCount: Int) {
         let versions = keys.enumerated().map { number, key in
             _ = cluster.write("1", key, at: number)
-            return cluster.replicas[number].store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version
+            return cluster.replicas[number].store.metadata(forKey: key.span, in: KeySlot(of: key.span))?
+                .version
         }
         var transaction = CrossSlotTransaction(
             requiring: zip(keys, versions).map { .init(key: $0, version: $1) },
