@@ -321,9 +321,10 @@ struct Rehearsal: Sendable {
                 "BUSY others changed the keys \(next.conflictCount) times meanwhile; nothing was done, try again later"
             )
         }
+        // Writes of concern `local` pass locks, so on a single node only the comparison keeps scripts atomic beside them.
         if holder == nil, next.conflictCount >= Self.optimisticConflictCount,
-            let replica = client.facilities.replica,
-            !replica.slots.isAlone, replica.collections.isOpen
+            let replica = client.facilities.replica, replica.collections.isOpen,
+            !replica.slots.isAlone || client.configuration.writeConcern != .local
         {
             next.holder = replica.locks.makeHolder()
         }
