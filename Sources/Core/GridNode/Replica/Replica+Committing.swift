@@ -161,23 +161,30 @@ extension Replica {
         expiry: WallTime?, at wall: WallTime, if isPermitted: () -> Bool
     ) throws(OperationFailure) -> Version? {
         var version: Version?
-        func stamp() -> Version? {
-            guard isPermitted() else { return nil }
-            endAbsence(ofKey: key, in: fingerprint.slot)
-            version = nextVersion(at: wall)
-            return version
-        }
         do throws(StoreError) {
-            _ =
-                isDeletion
-                ? try store.update(
+            if isDeletion {
+                _ = try store.update(
                     forKey: key, fingerprint, at: wall, newValue: Span(), readsValue: false, compresses: false
-                ) { _, _ in stamp().map { .delete(version: $0) } ?? .none }
-                : try store.store(value, forKey: key, fingerprint, expiry: expiry, at: wall, stamp: stamp)
+                ) { _, _ in
+                    if isPermitted() { version = stampChange(ofKey: key, in: fingerprint.slot, at: wall) }
+                    return version.map { .delete(version: $0) } ?? .none
+                }
+            } else {
+                _ = try store.store(value, forKey: key, fingerprint, expiry: expiry, at: wall) {
+                    if isPermitted() { version = stampChange(ofKey: key, in: fingerprint.slot, at: wall) }
+                    return version
+                }
+            }
         } catch {
             throw OperationFailure(error)
         }
         return version
+    }
+
+    @inline(__always)
+    private func stampChange(ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) -> Version {
+        endAbsence(ofKey: key, in: slot)
+        return nextVersion(at: wall)
     }
 
     /// Called within the lock of the shard: a transaction that takes it next must not find the key untouched, even if it is gone again.

@@ -43,6 +43,7 @@ struct Relay {
     }
 
     /// If the sender is no owner and passes on what another member has stamped, it holds a copy that the next change has to reach, too.
+    @inline(__always)
     func noteArrival(of version: Version, in slot: KeySlot, at replica: Replica) {
         guard version.origin != senderOrigin, let senderIndex, !ownership.table.owns(senderIndex, slot),
             replica.primacy.confirmed.contains(slot)

@@ -106,6 +106,7 @@ struct ReplicationReceiver: ~Copyable {
         message.header.clock.wall + configuration.batchTimeout < now.wall
     }
 
+    @inline(never)
     private static func refusal(of key: Span<UInt8>, at replica: Replica) -> RefusedDelta {
         RefusedDelta(
             key: [UInt8](copying: key),

@@ -13,8 +13,9 @@ struct TagIndexClass {
     /// The class has one in so many bytes.
     let shareDivisor: Int
 
+    @inline(__always)
     init?(of entry: Entry) {
-        guard let kind = entry.collectionKind, !entry.isTombstone else { return nil }
+        guard entry.isCollection, let kind = entry.collectionKind, !entry.isTombstone else { return nil }
         number = 2 * (Int(kind.rawValue) - 1) + (entry.expires ? 1 : 0)
         isLikely = kind == .set || kind == .sortedSet
         shareDivisor = (isLikely ? 4 : 16) * (entry.expires ? 2 : 1)
