@@ -104,14 +104,18 @@ final class NamespaceEntries: Sendable {
     private func localValue(named name: Span<UInt8>) -> [UInt8]? {
         let wall = isClockReal ? nil : cache.wall
         var value: [UInt8]?
+        var isDue = false
         _ = replica.visitLocalLabelledValue(forKey: name) { expiry in
             let time = WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead))
-            return wall.map { time <= $0 } ?? replica.hasPassed(time)
+            guard wall.map({ time <= $0 }) ?? replica.hasPassed(time) else { return false }
+            // The store removes what has expired, so it must not be told that of a value which is only due for renewal.
+            isDue = true
+            return wall.map { expiry <= $0 } ?? replica.hasPassed(expiry)
         } _: {
             // The bytes are copied while the entry stays in place.
             value = unsafe $0.withUnsafeBufferPointer { unsafe [UInt8]($0) }
         }
-        return value
+        return isDue ? nil : value
     }
 
     @usableFromInline
