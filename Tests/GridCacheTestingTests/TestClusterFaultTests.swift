@@ -200,7 +200,9 @@ struct TestClusterFaultTests {
         #expect(try await cluster[0].cache.get("key") != nil)
         #expect(try await cluster[1].cache.get("key") == nil)
         cluster[1].stepClock(by: .seconds(-60))
-        #expect(try await cluster[1].cache.get("key") != nil)
+        // What a read has found expired stays so.
+        #expect(try await cluster[1].cache.get("key") == nil)
+        #expect(try await cluster[2].cache.get("key") != nil)
     }
 
     @Test("A member that leaves hands over what only it held", arguments: [false, true])
