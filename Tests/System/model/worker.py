@@ -20,6 +20,7 @@ from Tests.System.rig.resp import CheckError, ErrorReply, Reply
 PAIR_COUNT = 200
 # The relative frequencies of what a worker does in one turn.
 WEIGHTS = {"one key": 800, "many keys": 70, "one slot": 70, "cas": 40, "counter": 80, "scan": 1, "flush": 1}
+SUFFIXES = [b"", b"", b"", b"-text" * 200]
 
 
 class Worker:
@@ -37,10 +38,13 @@ class Worker:
         ]
         self.keys = [key for pair in self._pairs for key in pair]
         self._serial = 0
+        self._suffixes = SUFFIXES
 
     def run(self, change_count: int, counters: Sequence[SharedCounter], filler: bytes) -> None:
         """Makes at least so many changes; a `filler` is stored under other keys to keep memory full."""
         goal = self.change_count + change_count
+        # Small values outlive the filler, so some have its size.
+        self._suffixes = SUFFIXES + [b"-" + filler] * 3 if filler else SUFFIXES
         for turn in range(10 * change_count):
             if self.change_count >= goal:
                 return
@@ -82,9 +86,9 @@ class Worker:
         return self._pairs[int(PAIR_COUNT * self._dice.random() ** 3)]
 
     def _value(self) -> bytes:
-        """A value that was never used: mostly a number, sometimes text that is long enough to compress."""
+        """A value that was never used: a number, text that is long enough to compress, or a filler."""
         self._serial += 1
-        return b"%d" % (self._serial * 1000) + self._dice.choice([b"", b"", b"", b"-text" * 200])
+        return b"%d" % (self._serial * 1000) + self._dice.choice(self._suffixes)
 
     @contextmanager
     def _request(self, node: Node, changed: Sequence[Key] = ()) -> Iterator[None]:
