@@ -16,8 +16,8 @@ package struct JointUpdate {
 
     /// Changes entries one after the other, with no other write in between.
     ///
-    /// `decide` is asked for each update in turn, by its index, and sees what those before have changed. Who reads meanwhile
-    /// may see some of the changes made. An entry that is evicted for one update is put back for a later one. `report` hears
+    /// `decide` is asked for each update in turn, by its index, and sees what those before have changed. Readers see all
+    /// changes or none. An entry that is evicted for one update is put back for a later one. `report` hears
     /// what came of an operation on a collection before the next decision. The caller asks the ``Admission`` beforehand, once for all.
     ///
     /// - Returns: why updates could not be made; `nil` for those that could.
@@ -44,7 +44,9 @@ package struct JointUpdate {
         for update in updates { isNeeded[store.shard(of: update.slot).number] = true }
         var lockedShards = LockedShards(count: store.shards.count)
         var saved: [SavedEntry?]?
-        lockedShards.lock(store.shards.filter { isNeeded[$0.number] }[...]) { lockedShards in
+        let shards = store.shards.filter { isNeeded[$0.number] }
+        lockedShards.lock(shards[...]) { lockedShards in
+            defer { for shard in shards { shard.directory.endJointUpdate() } }
             for (index, update) in updates.enumerated() {
                 let (fingerprint, stored, encoding) = prepared[index]
                 let key = update.key.span
@@ -80,6 +82,7 @@ package struct JointUpdate {
                         return decide(index, metadata, value)
                     }
                     if saved == nil, change != .none {
+                        for shard in shards { shard.directory.beginJointUpdate() }
                         saved = SavedEntry.copies(for: updates, after: index, in: store, at: now) {
                             prepared[$0].0
                         }

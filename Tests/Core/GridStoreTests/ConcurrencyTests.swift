@@ -163,6 +163,41 @@ struct ConcurrencyTests {
         store.checkInvariants()
     }
 
+    @Test("A reader sees neither an intermediate value of a joint update, nor one of its keys ahead of another")
+    func readsBesideJointUpdates() async {
+        let store = makeStore(shardCount: 64)
+        let (first, second) = (bytes("first"), bytes("second"))
+        let clock = HybridLogicalClock(maximumOffset: .zero)
+        let isDone = Locked(false)
+        await withTaskGroup(of: Int.self) { group in
+            group.addTask {
+                defer { isDone.withLock { $0 = true } }
+                for round in 1...20_000 {
+                    let updates = [(first, "draft"), (first, "\(round)"), (second, "\(round)")].map {
+                        PlannedUpdate(key: $0, newValue: bytes($1), isBlind: true)
+                    }
+                    _ = JointUpdate(of: store).make(updates, at: start) { _, _, _ in
+                        let stamp = clock.stamp(at: start)
+                        return .store(
+                            version: Version(timestamp: stamp, origin: OriginTag(rawValue: 1)), expiry: nil)
+                    }
+                }
+                return 0
+            }
+            group.addTask {
+                var wrongCount = 0
+                for _ in 0..<1_000_000 where !isDone.withLock({ $0 }) {
+                    let rounds = [first, second].map { key in
+                        store.get(key).map { Int(String(decoding: $0, as: UTF8.self)) ?? .max } ?? 0
+                    }
+                    if rounds[0] > rounds[1] { wrongCount += 1 }
+                }
+                return wrongCount
+            }
+            for await wrongCount in group { #expect(wrongCount == 0) }
+        }
+    }
+
     @Test("So many shards as the stack has no room for are not locked at a time")
     func lockLimit() {
         let store = makeStore(memoryLimitInBytes: 1 << 31, shardCount: 2_048)

@@ -12,9 +12,9 @@ struct DirectoryParts: ~Copyable, Sendable {
     let granuleMask: UInt32
     /// The packed stamp up to which entries may be flushed and still in the index; zero when none is.
     let unsweptFence = Atomic<UInt64>(0)
+    /// Grows by two when a reference is about to leave a lane that readers may count on, and is odd during a ``JointUpdate``.
+    let sequence = Atomic<UInt64>(0)
     let overflows: BucketPages
-    /// How often a reference was about to leave a lane that readers may count on.
-    let moveCount = Atomic<UInt64>(0)
     /// The hash, made odd, of the key whose entry is out of the index while it is replaced; zero when there is none.
     let hiddenHash = Atomic<UInt64>(0)
     /// Whether an entry was ever evicted, or refused for lack of room.

@@ -22,7 +22,8 @@ import Synchronization
     enum SecondLook {
         /// Its entry, or that there is none.
         case settled(Entry?)
-        /// Its entry is huge and being replaced, or a writer has been faster many times; whoever holds the lock knows.
+        /// Its entry is huge and being replaced, a ``JointUpdate`` is under way, or a writer has been faster many times; whoever
+        /// holds the lock knows.
         case unsettled
     }
 
@@ -110,13 +111,23 @@ import Synchronization
     @inline(__always)
     func lookAgain(for key: Span<UInt8>, _ fingerprint: KeyFingerprint) -> SecondLook {
         for _ in 0..<Self.maximumLookCount {
-            let before = unsafe parts.pointee.moveCount.load(ordering: .acquiring)
-            if let location = find(key, fingerprint) { return .settled(location.entry) }
-            if unsafe parts.pointee.hiddenHash.load(ordering: .acquiring) == fingerprint.hash | 1 { break }
-            if unsafe parts.pointee.moveCount.load(ordering: .acquiring) == before { return .settled(nil) }
+            let before = sequence
+            let entry = find(key, fingerprint)?.entry
+            let isHidden = unsafe parts.pointee.hiddenHash.load(ordering: .acquiring) == fingerprint.hash | 1
+            if isHidden && entry == nil || before & 1 == 1 { break }
+            if isSteady(since: before) { return .settled(entry) }
         }
         return .unsettled
     }
+
+    /// What a reader notes before it looks for a key.
+    var sequence: UInt64 {
+        @inline(__always) get { unsafe parts.pointee.sequence.load(ordering: .acquiring) }
+    }
+
+    /// Whether no reference has moved since the ``sequence`` was `before`, and no ``JointUpdate`` has been under way.
+    @inline(__always)
+    func isSteady(since before: UInt64) -> Bool { sequence == before & ~1 }
 
     /// Where the entry of `key` is.
     @inline(__always)
@@ -181,10 +192,12 @@ import Synchronization
     }
 
     /// Tells readers that references are in new lanes, and about to leave the old ones.
-    func countMove() {
-        unsafe parts.pointee.moveCount.store(
-            parts.pointee.moveCount.load(ordering: .relaxed) + 1, ordering: .releasing)
-    }
+    func countMove() { unsafe parts.pointee.sequence.store(sequence + 2, ordering: .releasing) }
+
+    /// Lets all readers ask under the lock, until ``endJointUpdate()``.
+    func beginJointUpdate() { unsafe parts.pointee.sequence.store(sequence | 1, ordering: .releasing) }
+
+    func endJointUpdate() { unsafe parts.pointee.sequence.store((sequence + 1) & ~1, ordering: .releasing) }
 
     /// Lets readers who miss this key ask under the lock, until ``endHiding()``.
     func beginHiding(_ fingerprint: KeyFingerprint) {

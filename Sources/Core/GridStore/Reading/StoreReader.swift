@@ -85,7 +85,7 @@ final class StoreReader: Sendable {
         let number = settings.shardNumber(ofSlot: fingerprint.slotIndex)
         guard let registration = readers.enterAgain(shard: number) else { return false }
         defer { registration.leave() }
-        let unsweptFence = directory.unsweptFence
+        let (sequence, unsweptFence) = (directory.sequence, directory.unsweptFence)
         guard let bucket = directory.firstBucket(of: fingerprint),
             let entry = directory.likelyEntry(of: fingerprint, in: bucket)
         else { return false }
@@ -93,7 +93,8 @@ final class StoreReader: Sendable {
         guard
             _fastPath(
                 (expectsLabel ? entry.isLabelledRawValue : entry.isRawValue)
-                    && entry.timestamp > unsweptFence && entry.hasKey(key) && !entry.hasExpired(hasPassed)
+                    && entry.timestamp > unsweptFence && entry.hasKey(key)
+                    && directory.isSteady(since: sequence) && !entry.hasExpired(hasPassed)
                     && !(expectsLabel && entry.isInvalidated(by: tags))
             )
         else { return false }
