@@ -163,7 +163,8 @@ struct ConcurrencyTests {
         store.checkInvariants()
     }
 
-    @Test("A reader sees neither an intermediate value of a joint update, nor one of its keys ahead of another")
+    @Test(
+        "A reader sees neither an intermediate value of a joint update, nor one of its keys ahead of another")
     func readsBesideJointUpdates() async {
         let store = makeStore(shardCount: 64)
         let (first, second) = (bytes("first"), bytes("second"))
