@@ -246,6 +246,15 @@ struct ReadOperationTests {
         #expect(read.progress.silent == [6, 4])
     }
 
+    @Test("A timeout while former owners are asked counts them as required")
+    func progressAmongFormerOwners() {
+        var read = ReadOperation(required: 1, owners: [4], others: [7])
+        _ = read.start()
+        _ = read.receive(.nothing(isSettled: false), from: 4)
+
+        #expect(read.progress == (answered: 1, required: 2, silent: [7]))
+    }
+
     @Test(
         "Each level requires its share of the owners",
         arguments: [(1, 1, 1, 1), (2, 1, 2, 2), (3, 1, 2, 3), (4, 1, 3, 4), (5, 1, 3, 5)])

@@ -113,7 +113,9 @@ package struct ReadOperation: Sendable {
 
     /// How many owners answered, and whom the read still waits for: what a timeout reports.
     package var progress: (answered: Int, required: Int, silent: [UInt16]) {
-        (answered.count, required, waitingFor + unreachable + strangers)
+        // Answers that prove nothing make further ones necessary.
+        let needed = answered.count < required ? required : answered.count + waitingFor.count
+        return (answered.count, needed, waitingFor + unreachable + strangers)
     }
 
     private mutating func record(_ answer: ReplicaAnswer, from node: UInt16, isOwner: Bool) {
