@@ -127,7 +127,7 @@ final class CommandSpecification: Sendable {
 
 /// Properties of a command that client libraries and operators ask for.
 struct CommandFlags: OptionSet, Sendable {
-    let rawValue: UInt16
+    let rawValue: UInt32
 
     static let writes = CommandFlags(rawValue: 1 << 0)
     static let readsOnly = CommandFlags(rawValue: 1 << 1)
@@ -149,6 +149,8 @@ struct CommandFlags: OptionSet, Sendable {
     static let isForListeners = CommandFlags(rawValue: 1 << 14)
     /// Between `MULTI` and `EXEC` it is carried out at once; the protocol has no name for that.
     static let isNeverQueued = CommandFlags(rawValue: 1 << 15)
+    /// It names no key and may change any; a flush does, too, but Redis guards that by the command alone.
+    static let writesAnyKey = CommandFlags(rawValue: 1 << 16)
 
     /// What a command has that is about the connection alone.
     static let ofConnection: CommandFlags = [.notInScripts, .whileLoading, .whileStale]

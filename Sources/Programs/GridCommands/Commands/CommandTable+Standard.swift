@@ -91,7 +91,9 @@ extension CommandTable {
         .init("setex", arity: 4, [.writes, .needsMemory], .string, keys: .one, keyed: setWithSeconds),
         .init("setnx", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, keyed: setIfAbsent),
         .init("strlen", arity: 2, [.readsOnly, .isFast], .string, keys: .one, keyed: countValueBytes),
-        .init("tag.invalidate", arity: -2, [.writes, .notInScripts], .keyspace, TagCommands.invalidate),
+        .init(
+            "tag.invalidate", arity: -2, [.writes, .writesAnyKey, .notInScripts], .keyspace,
+            TagCommands.invalidate),
         .init(
             "tag.set", arity: -5, [.writes, .needsMemory], .string, keys: .one, TagCommands.set
         ),

@@ -18,7 +18,8 @@ extension ClientState {
             let hasKeys = command.keys.indices(in: request).allSatisfy {
                 permissions.cover(key: request.bytes(at: $0), for: KeyAccess(of: request, as: command))
             }
-            guard hasKeys, !command.writesAnyKey || permissions.coverAllKeys(for: .write) else { continue }
+            guard hasKeys, !command.flags.contains(.writesAnyKey) || permissions.coverAllKeys(for: .write)
+            else { continue }
             coversKeys = true
             if request.channels(of: command).allSatisfy(permissions.cover(channel:)) { return }
         }
@@ -39,11 +40,6 @@ extension ClientState {
         attemptDueAt = end.flatMap { now < $0 ? $0 : nil }
         return attemptDueAt
     }
-}
-
-extension CommandSpecification {
-    /// Whether it names no key and may change any; a flush does, too, but Redis guards that by the command alone.
-    fileprivate var writesAnyKey: Bool { name == "tag.invalidate" }
 }
 
 extension RESPRequest {

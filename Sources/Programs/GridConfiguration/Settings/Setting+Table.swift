@@ -284,12 +284,7 @@ extension Setting {
             "Maximum value size; a value and its key must fit in three quarters of a shard, and the "
                 + "setting must match on all members."),
         Setting(
-            "storage.eviction_policy", \.storage.evictionPolicy,
-            .choice([
-                "default": .standard, "allkeys-lru": .allKeysLRU, "allkeys-lfu": .allKeysLFU,
-                "allkeys-random": .allKeysRandom, "volatile-lru": .volatileLRU, "volatile-lfu": .volatileLFU,
-                "volatile-random": .volatileRandom, "volatile-ttl": .volatileTTL, "noeviction": .noEviction,
-            ]),
+            "storage.eviction_policy", \.storage.evictionPolicy, .name,
             "Keys that a full node may evict: any (default, allkeys-*), those with a TTL (volatile-*) or none "
                 + "(noeviction); writes that find no room fail with OOM."),
         Setting(

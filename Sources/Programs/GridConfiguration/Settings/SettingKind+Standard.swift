@@ -170,6 +170,11 @@ extension SettingKind where Value: Equatable & Sendable {
     }
 }
 
+extension SettingKind where Value: CaseIterable & RawRepresentable & Sendable, Value.RawValue == String {
+    /// One of the cases, by its raw value.
+    static var name: SettingKind { SettingKind("NAME", .word) { $0.rawValue } }
+}
+
 // MARK: Scalars
 
 extension ScalarKind {
