@@ -60,47 +60,64 @@ extension ShardedStore {
         _ value: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, version: Version,
         expiry: WallTime? = nil, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
-        try store(value, forKey: key, settings.fingerprint(of: key, in: slot), expiry: expiry, at: now) {
-            version
-        } ?? .superseded
+        let fingerprint = settings.fingerprint(of: key, in: slot)
+        let write = try store(value, forKey: key, fingerprint, expiry: expiry, at: now) { _, _, _ in version }
+        return write?.outcome ?? .superseded
     }
 
-    /// The same for a write that begins here; `stamp` gives its version within the lock of the shard, and must not call the store.
+    /// Gives a write its version, or declines it; it runs within the lock of the shard and must not call the store.
+    package typealias Stamping = (_ key: Span<UInt8>, KeySlot, _ now: WallTime) -> Version?
+    package typealias StampedWrite = (version: Version, outcome: MergeOutcome)
+
+    /// The same for a write that begins here.
     ///
     /// - Returns: `nil`, having done nothing, when `stamp` does.
     package func store(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
-        at now: WallTime, stamp: () -> Version?
-    ) throws(StoreError) -> MergeOutcome? {
+        at now: WallTime, stamp: Stamping
+    ) throws(StoreError) -> StampedWrite? {
         try check(key: key, valueByteCount: value.count)
         guard compressor.isWorthTrying(byteCount: value.count) || shared.keySpaces.isLimited(spaceOf: key)
         else {
             // Apart from the other merges, so that the compiler leaves out what a raw value does not need.
             @inline(always)
-            func mergeRaw(into shard: inout sending Shard) throws(StoreError) -> sending MergeOutcome? {
-                guard let version = stamp() else { return nil }
-                return try shard.merge(
-                    value, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint, at: now)
+            func mergeRaw(into shard: inout sending Shard) throws(StoreError) -> sending StampedWrite? {
+                guard let version = stamp(key, fingerprint.slot, now) else { return nil }
+                let metadata = EntryMetadata(version: version, expiry: expiry)
+                return (version, try shard.merge(value, metadata, forKey: key, fingerprint, at: now))
             }
             defer { memory.repayOverdraft(at: now) }
             return try shard(of: fingerprint.slot).withLock(mergeRaw)
         }
-        return try storeWithinLimit(value, forKey: key, fingerprint, expiry: expiry, at: now, stamp: stamp)
-    }
-
-    @inline(never)
-    private func storeWithinLimit(
-        _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
-        at now: WallTime, stamp: () -> Version?
-    ) throws(StoreError) -> MergeOutcome? {
         // A refusal within the shard would count as an eviction, of what no other store has.
         let maximum = maximumValueByteCount(forKey: key)
         guard value.count <= maximum else {
             throw .valueTooLarge(byteCount: value.count, maximumByteCount: maximum)
         }
-        return try update(forKey: key, fingerprint, at: now, newValue: value, readsValue: false) { _, _ in
-            stamp().map { .store(version: $0, expiry: expiry) } ?? .none
+        return try write(value, forKey: key, fingerprint, at: now, stamp: stamp) {
+            .store(version: $0, expiry: expiry)
         }
+    }
+
+    /// The same for a deletion.
+    package func delete(
+        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, stamp: Stamping
+    ) throws(StoreError) -> StampedWrite? {
+        try write(Span(), forKey: key, fingerprint, at: now, stamp: stamp, EntryChange.delete)
+    }
+
+    @inline(never)
+    private func write(
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime,
+        stamp: Stamping, _ change: (Version) -> EntryChange
+    ) throws(StoreError) -> StampedWrite? {
+        var version: Version?
+        let outcome = try update(forKey: key, fingerprint, at: now, newValue: value, readsValue: false) {
+            _, _ in
+            version = stamp(key, fingerprint.slot, now)
+            return version.map(change) ?? .none
+        }
+        return version.map { ($0, outcome ?? .superseded) }
     }
 
     @inline(never)

@@ -74,8 +74,7 @@ extension Replica {
         guard mayStamp(in: slot, concern), servesUsers, Self.isValid(keyByteCount: key.count),
             !backPressure.isPossible(at: wall),
             let version = try stampAndStore(
-                value, isDeletion: isDeletion, forKey: key, fingerprint, expiry: expiry, at: wall,
-                if: { concern == .local || mayStamp(in: slot, concern) && !locks.mayHold(key) })
+                value, isDeletion: isDeletion, forKey: key, fingerprint, expiry: expiry, concern, at: wall)
         else { return nil }
         if isDeletion { recentWrites.noteRemoval() }
         commit(version, ofKey: key, in: slot, as: isDeletion ? .deleted : .stored)
@@ -124,7 +123,7 @@ extension Replica {
         if ownership.owns(slot) {
             stored = try stampAndStore(
                 bytes.span, isDeletion: value == nil, forKey: key.span, store.fingerprint(of: key.span),
-                expiry: expiry, at: wall, if: { true })
+                expiry: expiry, .local, at: wall)
         }
         let version = stored ?? nextVersion(at: wall)
         var carried: StoredForm?
@@ -158,33 +157,21 @@ extension Replica {
     @inline(__always)
     private func stampAndStore(
         _ value: Span<UInt8>, isDeletion: Bool, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
-        expiry: WallTime?, at wall: WallTime, if isPermitted: () -> Bool
+        expiry: WallTime?, _ concern: WriteConcern, at wall: WallTime
     ) throws(OperationFailure) -> Version? {
-        var version: Version?
+        func stamp(_ key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) -> Version? {
+            if case .one = concern, !mayStamp(in: slot, .one) || locks.mayHold(key) { return nil }
+            endAbsence(ofKey: key, in: slot)
+            return nextVersion(at: wall)
+        }
         do throws(StoreError) {
-            if isDeletion {
-                _ = try store.update(
-                    forKey: key, fingerprint, at: wall, newValue: Span(), readsValue: false, compresses: false
-                ) { _, _ in
-                    if isPermitted() { version = stampChange(ofKey: key, in: fingerprint.slot, at: wall) }
-                    return version.map { .delete(version: $0) } ?? .none
-                }
-            } else {
-                _ = try store.store(value, forKey: key, fingerprint, expiry: expiry, at: wall) {
-                    if isPermitted() { version = stampChange(ofKey: key, in: fingerprint.slot, at: wall) }
-                    return version
-                }
-            }
+            return isDeletion
+                ? try store.delete(key, fingerprint, at: wall, stamp: stamp)?.version
+                : try store.store(value, forKey: key, fingerprint, expiry: expiry, at: wall, stamp: stamp)?
+                    .version
         } catch {
             throw OperationFailure(error)
         }
-        return version
-    }
-
-    @inline(__always)
-    private func stampChange(ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) -> Version {
-        endAbsence(ofKey: key, in: slot)
-        return nextVersion(at: wall)
     }
 
     /// Called within the lock of the shard: a transaction that takes it next must not find the key untouched, even if it is gone again.

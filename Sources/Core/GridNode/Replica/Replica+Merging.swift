@@ -48,30 +48,50 @@ extension Replica {
         guard observe(metadata.version.timestamp, at: wall) else { return .clockTooFarAhead }
         let slot = slot ?? KeySlot(of: key)
         if _slowPath(metadata.isCollection) { collections.noteUse() }
-        let scope = store.evictionScope
-        let isIncomplete = _slowPath(scope != .allKeys) && slots.isIncomplete(slot)
-        // The eviction of other keys must not cost one that is never evicted.
-        let isPinned = scope == .expiringKeys && metadata.expiry == nil && !metadata.isTombstone
         do throws(StoreError) {
-            let outcome = try store.merge(
-                stored, forKey: key, in: slot, metadata: metadata,
-                refillsEvicted: refillsEvicted || isPinned && !isIncomplete, at: wall)
-            guard outcome != .lacksBase else { return .lacksBase }
-            // It may be older than one that was refused, so it is not taken either; its sender has to know.
-            if isIncomplete, outcome == .superseded, metadata.isLive(at: wall),
-                store.metadata(forKey: key, in: slot) == nil, !store.isFlushed(metadata.version, ofKey: key)
-            {
-                throw .outOfMemory
+            let outcome =
+                _slowPath(Admission(of: store).isSelective)
+                ? try mergeSelectively(
+                    key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, at: wall)
+                : try store.merge(
+                    stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,
+                    at: wall)
+            switch outcome {
+            case .lacksBase: return .lacksBase
+            case .alreadyHeld, .superseded: counters.count(.superseded)
+            case .applied, .joined:
+                if case .joined = outcome {
+                    CollectionCopies(self).spreadJoin(ofKey: key, in: slot, at: wall)
+                }
+                counters.count(.applied)
+                noteChange(ofKey: key, in: slot, to: metadata.version)
             }
-            if outcome == .joined { CollectionCopies(self).spreadJoin(ofKey: key, in: slot, at: wall) }
-            let isNews = outcome == .applied || outcome == .joined
-            counters.count(isNews ? .applied : .superseded)
-            if isNews { noteChange(ofKey: key, in: slot, to: metadata.version) }
             return .merged
         } catch {
             if error == .outOfMemory { shortage.noteRefusal(in: slot, of: self) }
             counters.count(.entryRefused)
             return .refusedEntries
         }
+    }
+
+    /// Merges into a store that cannot evict everything.
+    @inline(never)
+    private func mergeSelectively(
+        _ key: Span<UInt8>, in slot: KeySlot, _ metadata: EntryMetadata, _ stored: Span<UInt8>,
+        refillsEvicted: Bool, at wall: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        let isIncomplete = slots.isIncomplete(slot)
+        // The eviction of other keys must not cost one that is never evicted.
+        let isPinned = store.evictionScope == .expiringKeys && metadata.expiry == nil && !metadata.isTombstone
+        let outcome = try store.merge(
+            stored, forKey: key, in: slot, metadata: metadata,
+            refillsEvicted: refillsEvicted || isPinned && !isIncomplete, at: wall)
+        // It may be older than one that was refused, so it is not taken either; its sender has to know.
+        if isIncomplete, outcome == .superseded, metadata.isLive(at: wall),
+            store.metadata(forKey: key, in: slot) == nil, !store.isFlushed(metadata.version, ofKey: key)
+        {
+            throw .outOfMemory
+        }
+        return outcome
     }
 }

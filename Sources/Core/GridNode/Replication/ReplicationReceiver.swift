@@ -60,13 +60,14 @@ struct ReplicationReceiver: ~Copyable {
             }
             let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
             let outcome = replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)
-            guard outcome != .lacksBase else { return missing.append(Self.refusal(of: key, at: replica)) }
+            if case .lacksBase = outcome { return missing.append(Self.refusal(of: key, at: replica)) }
             if outcome.rawValue > receipt.rawValue { receipt = outcome }
             if metadata.version.timestamp.wall < lateBound, replica.isSettled(slot) { late.append(slot) }
-            if outcome == .merged, replica.copyHolders.mayHaveAny {
+            guard case .merged = outcome else { return }
+            if replica.copyHolders.mayHaveAny {
                 relayed += replica.tellCopyHolders(ofKey: key, version: metadata.version)
             }
-            guard outcome == .merged, isRelayed else { return }
+            guard isRelayed else { return }
             if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
             // What is not kept would be news every time that it comes by, so only its age ends its way.
             let isKept = replica.store.metadata(forKey: key, in: slot) != nil

@@ -36,10 +36,17 @@ struct ValueCompressor: Sendable {
     }
 
     /// Calls `body` with `value` as it is to be stored: compressed when that saves at least an eighth.
+    @inline(__always)
     func withStoredForm<R, E: Error>(
         of value: Span<UInt8>, _ body: (Span<UInt8>, EntryMetadata.Encoding) throws(E) -> R
     ) throws(E) -> R {
-        guard isWorthTrying(byteCount: value.count) else { return try body(value, .raw) }
+        isWorthTrying(byteCount: value.count) ? try compress(value, body) : try body(value, .raw)
+    }
+
+    @inline(never)
+    private func compress<R, E: Error>(
+        _ value: Span<UInt8>, _ body: (Span<UInt8>, EntryMetadata.Encoding) throws(E) -> R
+    ) throws(E) -> R {
         // A block that does not fit into seven eighths is not worth expanding on every read.
         let capacity = value.count - value.count / 8
         return unsafe try withUnsafeTemporaryAllocation(of: UInt8.self, capacity: capacity) {

@@ -55,15 +55,21 @@ struct DigestLedger {
 
     /// Adds an entry to the sum of its slot and period, or subtracts it, wrapping around.
     mutating func add(_ entry: Entry, by sign: Int) {
-        if usedCount * 4 >= sums.count * 3 { rebuild() }
         let key = UInt64(entry.slotIndex) << Self.slotShift | DigestPeriod(of: entry).rawValue
-        let position = place(of: key)
-        if sums[position].key == 0 {
-            sums[position].key = key
-            usedCount += 1
-        }
+        var position = place(of: key)
+        if sums[position].key == 0 { position = open(key) }
         let hash = entry.keyVersion.hash
         sums[position].value &+= sign > 0 ? hash : 0 &- hash
+    }
+
+    /// Begins a sum, and returns its place.
+    @inline(never)
+    private mutating func open(_ key: UInt64) -> Int {
+        if usedCount * 4 >= sums.count * 3 { rebuild() }
+        let position = place(of: key)
+        sums[position].key = key
+        usedCount += 1
+        return position
     }
 
     @inline(__always)

@@ -21,23 +21,19 @@ struct EntryTable: ~Copyable {
         var expiring = ExpiringCounts()
 
         @inline(__always)
-        mutating func add(
-            _ entry: Entry, at place: EntryReference, in arena: borrowing EntryArena, by sign: Int
-        ) {
+        mutating func add(_ entry: Entry, placeByteCount: Int, by sign: Int) {
             if entry.isTombstone {
                 tombstoneCount += sign
-                tombstoneByteCount += sign * arena.placeByteCount(of: place)
+                tombstoneByteCount += sign * placeByteCount
             } else if entry.isCompressed {
                 compressionSavedByteCount +=
                     sign * (entry.uncompressedByteCount + entry.labelByteCount - entry.storedByteCount)
                 if entry.isLabelled { labelledCount += sign }
             } else if let indexClass = TagIndexClass(of: entry) {
-                tagIndexByteCounts[indexClass.number] += sign * arena.placeByteCount(of: place)
+                tagIndexByteCounts[indexClass.number] += sign * placeByteCount
             }
             if entry.expires { expiring.add(sign, to: entry.keySpace) }
-            if entry.marks.contains(.newcomer) {
-                probationByteCount += sign * arena.placeByteCount(of: place)
-            }
+            if entry.marks.contains(.newcomer) { probationByteCount += sign * placeByteCount }
         }
     }
 
@@ -396,6 +392,7 @@ struct EntryTable: ~Copyable {
         }
     }
 
+    @inline(never)
     private mutating func adjustPins(at reference: EntryReference, by sign: Int) {
         let byteCount = sign * arena.grossByteCount(of: reference)
         pinnedByteCount += byteCount
@@ -423,35 +420,41 @@ struct EntryTable: ~Copyable {
     /// Adds the entry's share to the counters.
     @inline(__always)
     private mutating func count(_ entry: Entry, at reference: EntryReference) {
-        if countsEveryEntry || !entry.isOrdinary {
-            adjustCounters(for: entry, at: reference, by: 1)
-        } else if entry.expires {
-            sums.expiring.add(1, to: .zero)
-        }
+        adjustCounters(for: entry, at: reference, by: 1)
         arena.noteEnd(of: entry, at: reference)
     }
 
     /// Takes the entry's share from the counters, before it changes or goes.
     @inline(__always)
     private mutating func uncount(_ entry: Entry, at reference: EntryReference) {
-        if countsEveryEntry || !entry.isOrdinary {
-            adjustCounters(for: entry, at: reference, by: -1)
-        } else if entry.expires {
-            sums.expiring.add(-1, to: .zero)
-        }
+        adjustCounters(for: entry, at: reference, by: -1)
+    }
+
+    @inline(__always)
+    private mutating func adjustCounters(for entry: Entry, at reference: EntryReference, by sign: Int) {
+        guard entry.isOrdinary else { return adjustSums(for: entry, at: reference, by: sign) }
+        if countsEveryEntry { adjustLedgers(for: entry, at: reference, by: sign) }
+        if entry.expires { sums.expiring.add(sign, to: .zero) }
     }
 
     @inline(never)
-    private mutating func adjustCounters(for entry: Entry, at reference: EntryReference, by sign: Int) {
+    private mutating func adjustLedgers(for entry: Entry, at reference: EntryReference, by sign: Int) {
         if digests.isKept { digests.add(entry, by: sign) }
         if slotCounts.isKept { slotCounts.add(entry, by: sign) }
-        adjustKeySpace(of: entry, at: reference, by: sign)
+        if isAccountedFor(entry) { adjustKeySpace(of: entry, at: reference, by: sign) }
         if scope.pins(entry) { adjustPins(at: reference, by: sign) }
         if sign < 0, isFlushed(entry), !entry.isTombstone { shared.fences.noteRemoval(from: entry.keySpace) }
+    }
+
+    /// Counts an entry that is not a plain value.
+    @inline(never)
+    private mutating func adjustSums(for entry: Entry, at reference: EntryReference, by sign: Int) {
+        if countsEveryEntry || isAccountedFor(entry) { adjustLedgers(for: entry, at: reference, by: sign) }
         if entry.isTombstone { hasHeldTombstone = true }
-        sums.add(entry, at: reference, in: arena, by: sign)
+        let byteCount = arena.placeByteCount(of: reference)
+        sums.add(entry, placeByteCount: byteCount, by: sign)
         if let indexClass = TagIndexClass(of: entry) {
-            shared.tagIndexes.add(sign * arena.placeByteCount(of: reference), to: indexClass)
+            shared.tagIndexes.add(sign * byteCount, to: indexClass)
         }
         if sign > 0, entry.isLabelled { noteLabel(of: entry) }
     }
@@ -462,7 +465,7 @@ struct EntryTable: ~Copyable {
     }
 
     /// Adds a value to the account of its key space, or takes it away.
-    @inline(__always)
+    @inline(never)
     private mutating func adjustKeySpace(of entry: Entry, at reference: EntryReference, by sign: Int) {
         let space = entry.keySpace
         guard isAccountedFor(entry) else { return }
@@ -507,7 +510,7 @@ struct EntryTable: ~Copyable {
             precondition(location(of: reference, fingerprint(of: entry)).reference == reference)
             precondition(entry.byteCount <= placeByteCount)
             entryCount += 1
-            expected.add(entry, at: reference, in: arena, by: 1)
+            expected.add(entry, placeByteCount: placeByteCount, by: 1)
             if scope.pins(entry) { pinned += arena.grossByteCount(of: reference) }
             guard isAccountedFor(entry) else { continue }
             precondition(
