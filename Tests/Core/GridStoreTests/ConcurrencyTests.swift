@@ -169,10 +169,8 @@ struct ConcurrencyTests {
         let store = makeStore(shardCount: 64)
         let (first, second) = (bytes("first"), bytes("second"))
         let clock = HybridLogicalClock(maximumOffset: .zero)
-        let isDone = Locked(false)
         await withTaskGroup(of: Int.self) { group in
             group.addTask {
-                defer { isDone.withLock { $0 = true } }
                 for round in 1...20_000 {
                     let updates = [(first, "draft"), (first, "\(round)"), (second, "\(round)")].map {
                         PlannedUpdate(key: $0, newValue: bytes($1), isBlind: true)
@@ -187,11 +185,12 @@ struct ConcurrencyTests {
             }
             group.addTask {
                 var wrongCount = 0
-                for _ in 0..<1_000_000 where !isDone.withLock({ $0 }) {
+                for _ in 0..<1_000_000 {
                     let rounds = [first, second].map { key in
                         store.get(key).map { Int(String(decoding: $0, as: UTF8.self)) ?? .max } ?? 0
                     }
                     if rounds[0] > rounds[1] { wrongCount += 1 }
+                    if rounds[1] == 20_000 { break }
                 }
                 return wrongCount
             }
