@@ -47,6 +47,27 @@ struct DataPlaneReadTests {
         #expect(cluster.leftovers == [0, 0, 0])
     }
 
+    @Test(
+        "A value that expires while the primary's answer travels is asked for again, and may have been renewed",
+        arguments: [true, false], [true, false])
+    func expiresOnTheWay(isBundled: Bool, isRenewed: Bool) {
+        let cluster = PlaneCluster(readsFromPrimary: true) { $0.bundlesRequests = isBundled }
+        let key = cluster.key(ownedBy: [0, 1])
+        let expiry = cluster.wire.moment(of: 0).wall + .milliseconds(10)
+        let brief = EntryUpdate(key: key, value: .store(bytes("v")), expiry: .at(expiry))
+        cluster.wait(for: .update(brief, concern: .one), at: 2)
+
+        cluster.wire.stations[2].isDeaf = true
+        let operation = cluster.begin(.read(key: key, level: .one), at: 2)
+        let renewal = EntryUpdate(key: key, condition: .ifPresent, value: .keep, expiry: .never)
+        if isRenewed { cluster.wait(for: .update(renewal, concern: .one), at: 0) }
+        cluster.wire.advance(by: .milliseconds(20))
+        cluster.wire.undeafen(2)
+        cluster.wire.advance(by: .milliseconds(20))
+
+        #expect(cluster.text(cluster.answer(to: operation, at: 2)) == (isRenewed ? "v" : "missing"))
+    }
+
     @Test("An expired entry is missing everywhere")
     func expired() {
         let cluster = PlaneCluster()

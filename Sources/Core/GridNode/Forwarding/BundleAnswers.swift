@@ -21,10 +21,14 @@ struct BundleAnswers {
     static let groupCount = 16
 
     private let replica: Replica
+    private let askedAt: WallTime
     /// Whether the member may tell of old entries.
     private var isTrusted = true
 
-    init(replica: Replica) { self.replica = replica }
+    init(replica: Replica, askedAt: WallTime) {
+        self.replica = replica
+        self.askedAt = askedAt
+    }
 
     /// Has the entries fetched from memory that the copies in the next answers replace.
     func prefetch(for errands: Span<Errand>) {
@@ -58,7 +62,7 @@ struct BundleAnswers {
             return isWanted ? .told(.missing) : .unfinished(.read(nil, marks: []))
         case .held where !errand.isUpdate:
             let form = try reader.readStoredForm()
-            guard isTrusted else { return .declined }
+            guard isUsable(form, at: wall) else { return .declined }
             guard isWanted else { return .unfinished(.read(form, marks: [])) }
             // What follows such a read must not see less.
             if errand.task == .readThoroughly, replica.owns(errand.slot) {
@@ -69,8 +73,9 @@ struct BundleAnswers {
             return .told(replica.answer(from: form, ofKey: errand.key.span, at: wall))
         case .part where !errand.isUpdate:
             let byteCount = try reader.readCount(of: "value", maximum: Int(UInt32.max))
-            let answer = replica.answer(from: try reader.readStoredForm(), ofKey: errand.key.span, at: wall)
-            guard isTrusted else { return .declined }
+            let form = try reader.readStoredForm()
+            guard isUsable(form, at: wall) else { return .declined }
+            let answer = replica.answer(from: form, ofKey: errand.key.span, at: wall)
             guard case .found(var entry) = answer else { return .told(answer) }
             entry.wholeByteCount = byteCount
             return .told(.found(entry))
@@ -79,6 +84,10 @@ struct BundleAnswers {
         case .nothing, .held, .part, .decided, .marks:
             throw .invalidValue(field: "errand answer", value: UInt64(tag.rawValue))
         }
+    }
+
+    private func isUsable(_ form: borrowing StoredForm, at wall: WallTime) -> Bool {
+        isTrusted && !form.metadata.hasLapsed(since: askedAt, at: wall)
     }
 
     private func readDecision(

@@ -161,7 +161,7 @@ struct Courier: ~Copyable {
         guard var bundle = sent.remove(key) else { return }
         timetable.skip { [sent] in !sent.contains($0.key) }
         reads.noteAnswer(of: bundle.node, in: bundle.ownership, after: now.instant.elapsed(since: sentAt))
-        var answers = BundleAnswers(replica: replica)
+        var answers = BundleAnswers(replica: replica, askedAt: bundle.attempt.stamp.wall)
         let errands = bundle.errands
         for index in errands.indices {
             if index.isMultiple(of: BundleAnswers.groupCount) {

@@ -4,6 +4,7 @@ import GridIdentity
 import GridLink
 import GridPlacement
 import GridReplication
+import GridStore
 import GridVersioning
 
 /// Brings orders to the member that decides them, and tries again until their time is over.
@@ -188,8 +189,12 @@ struct OrderForwarder: ~Copyable {
                 return .answer(order, answer)
             }
             return .fetchCopies(order, decided, from: sent.ownership.table.members[Int(sent.node)].id)
-        case .read(_, let marks, _):
+        case .read(let form, let marks, _):
             guard case .read = order.decision else { return timeOut(order) }
+            let askedAt = sent.dispatch.stamp.wall
+            if !order.terms.watches, form?.metadata.hasLapsed(since: askedAt, at: now.wall) == true {
+                return .retry(order, after: .again)
+            }
             return .answer(order, marks.isEmpty || replica.kinship.trusts(marks) ? answer : .notPrimary)
         case .unsettled:
             return order.decision.isPlainRead ? .answer(order, answer) : timeOut(order)
