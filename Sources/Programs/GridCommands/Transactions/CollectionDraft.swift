@@ -16,7 +16,7 @@ struct CollectionDraft: Sendable {
     private let source: (key: [UInt8], version: Version)?
     private var copy: CollectionCopy?
     /// Whether it takes the place of what the key held; otherwise its effects are added to that.
-    let isReplacement: Bool
+    private(set) var isReplacement: Bool
     private var effects: [UInt8] = []
     private var events: [String] = []
     private var trialCount = 0
@@ -62,6 +62,9 @@ struct CollectionDraft: Sendable {
     mutating func flatForm(knowing findings: inout RehearsalFindings) -> [UInt8]? {
         copy != nil || fetchCopy(knowing: &findings) ? copy?.flatForm : nil
     }
+
+    /// Makes the draft independent of what the key holds, if it is a copy.
+    mutating func detach() { if copy != nil { isReplacement = true } }
 
     /// What makes the key hold the draft.
     var operation: CollectionOperation {

@@ -8,6 +8,7 @@ import GridVersioning
 struct EntryCopy: Sendable {
     /// The version of the entry at the owner.
     let original: Version?
+    private let originalExpiry: WallTime?
     private let wasLabelled: Bool
     /// What the commands made of it; of a collection that they have worked on, the elements are in the ``draft``.
     var current: FoundEntry?
@@ -18,6 +19,7 @@ struct EntryCopy: Sendable {
 
     init(_ entry: FoundEntry?) {
         original = entry?.version
+        originalExpiry = entry?.expiry
         wasLabelled = entry?.label != nil
         current = entry
     }
@@ -57,6 +59,15 @@ struct EntryCopy: Sendable {
         } else {
             draft = CollectionDraft(CollectionCopy(kind), isReplacement: isChanged)
         }
+    }
+
+    /// Has a collection stored whole if it outlives an original that expires by `time`: changes alone would find nothing to apply to.
+    mutating func detach(ofKey key: [UInt8], ifOriginalExpiresBy time: WallTime) {
+        guard let originalExpiry, originalExpiry <= time, let current, let kind = current.kind,
+            current.expiry.map({ $0 > originalExpiry }) ?? true
+        else { return }
+        prepareDraft(of: kind, key: key)
+        draft?.detach()
     }
 
     /// The update that makes the original what the copy is now.

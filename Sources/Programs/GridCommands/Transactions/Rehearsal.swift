@@ -178,6 +178,7 @@ struct Rehearsal: Sendable {
             if let failure { throw failure }
             return Self.end(with: replies, or: withoutReply, &client)
         }
+        if keys.count > 1, !client.canDecideTogether(keys) { workspace.prepareForSeveralPrimaries() }
         let steps = failure == nil && !isOfOneKey ? workspace.changes : []
         guard !steps.isEmpty || !isSnapshot else {
             return holder == nil ? try ending(&client) : try unlock(&client, then: ending)

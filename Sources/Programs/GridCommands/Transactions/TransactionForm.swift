@@ -37,6 +37,8 @@ enum TransactionForm: Sendable {
                 return
             }
         }
+        // At one of several primaries a watched key can expire between its check and the steps, which would then find it absent.
+        if !transaction.watchedKeys.isEmpty, !client.canDecideTogether(allKeys) { isSimple = false }
         self = isSimple && plan.hasSteps ? .steps(plan) : .rehearsal(of: keys)
     }
 }

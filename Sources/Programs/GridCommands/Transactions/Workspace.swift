@@ -189,6 +189,13 @@ struct Workspace: Sendable {
         return update
     }
 
+    /// Prepares for a commit at several primaries, none of which can decline when a key expires while it is locked.
+    mutating func prepareForSeveralPrimaries() {
+        // Locks last less than that, with the default write timeout.
+        let end = now + .seconds(1)
+        for index in copies.indices { copies[index].detach(ofKey: keys[index], ifOriginalExpiresBy: end) }
+    }
+
     /// What the owners have to do so that everything is as it is here.
     var changes: [SlotTransaction.Step] {
         zip(keys, copies).compactMap { key, copy in copy.change(ofKey: key).map { .update($0) } }

@@ -36,6 +36,17 @@ final class LoneNode {
         return harness
     }
 
+    /// A new client of another node, which owns nothing and so locks the keys of a transaction slot by slot.
+    func connectElsewhere() throws -> SessionHarness {
+        let (other, ownership) = (try makeLoneReplica(maximumValueByteCount: 65_536), replica.ownership)
+        other.publish(
+            Ownership(
+                table: ownership.table, localIndex: nil, addresses: ownership.addresses, outboxes: [nil]))
+        let harness = SessionHarness(facilities: ClientFacilities(replica: other))
+        harness.node = self
+        return harness
+    }
+
     func answer(_ request: CacheRequest, at now: WallTime) -> CacheAnswer {
         var effects = DataPlaneEffects()
         let answer: CacheAnswer =
