@@ -223,6 +223,9 @@ runs:
   - scenario: Simulator/regressions/collections-127.json
     seed: 127
     cause: both owners of one side of a partition dropped their older copies of a collection unmerged
+  - scenario: Simulator/regressions/collections-14.json
+    seed: 14
+    cause: a former owner forgot its removals while its copy had diverged, and members of the other copy were lost
   - scenario: Simulator/regressions/collections-19.json
     seed: 19
     cause: a primary that left took its locks with it, and an audit saw half of a transfer

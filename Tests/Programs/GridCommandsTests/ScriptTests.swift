@@ -95,6 +95,19 @@ struct ScriptTests {
         #expect(harness.requests.count == 2)
     }
 
+    @Test("A script that keeps conflicting on a single node locks its keys, and then succeeds")
+    func locksAfterConflicts() throws {
+        let node = try LoneNode()
+        let (client, rival) = (node.connect(), node.connect())
+        var isLocked = false
+        client.interference = { request in
+            if case .transaction(let transaction, _) = request, transaction.locking != nil { isLocked = true }
+            if request.isUpdate, !isLocked { rival.command("INCR a") }
+        }
+
+        #expect(client.command("EVAL return·redis.call('incrby',KEYS[1],100) 1 a") == ":102\r\n")
+    }
+
     @Test("A script whose keys others always change gives up and has done nothing")
     func constantConflict() {
         harness.interference = { [harness] _ in
