@@ -42,6 +42,27 @@ struct KeyLockTests {
         #expect(locks.isEmpty)
     }
 
+    @Test("The waiters of a crashed coordinator do not hold a key one after the other")
+    func orphanedWaiters() throws {
+        let replica = makeReplica(0)
+        replica.publish(makeOwnership(local: 0, count: 1))
+        let judge = OrderJudge(replica: replica, writeTimeout: .milliseconds(900))
+        let findings = WitnessPoll.Findings(ownership: replica.ownership)
+
+        for (holder, now) in [(1, 1), (2, 601)] as [(UInt64, UInt64)] {
+            let locking = SlotTransaction.Locking(.wait, holder: holder, keys: [])
+            let order = Order(
+                .transaction(SlotTransaction(requiring: [], steps: [.read(key: a)], locking: locking)), .one,
+                for: .user(OperationID(rawValue: holder)), tracedBy: nil, timeout: .milliseconds(900),
+                at: time(holder))
+            _ = try judge.judge(
+                order, after: findings, at: Moment(instant: time(now), wall: WallTime(milliseconds: 1)))
+            #expect(replica.locks.holdsAll(of: [a], for: holder, at: time(now)))
+        }
+
+        #expect(!replica.locks.holdsAny(of: [a], at: time(602)))
+    }
+
     @Test("The oldest waiter that has claimed a key goes first")
     func claim() {
         #expect(take([a], for: 1, at: 1))

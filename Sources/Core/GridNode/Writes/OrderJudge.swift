@@ -65,10 +65,10 @@ struct OrderJudge: Sendable {
         var verdict = Verdict.made(
             Ruling(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
         let takesLocks = locking.act == .attempt || locking.act == .wait
+        // A waiter renews its lock with its next attempt. Those of a crashed coordinator must not add up their times.
+        let end = (locking.act == .wait ? order.beganAt : now.instant) + lockTime
         if takesLocks,
-            !locks.take(
-                keys, for: locking.holder, waitingSince: order.beganAt, until: now.instant + lockTime,
-                at: now.instant)
+            !locks.take(keys, for: locking.holder, waitingSince: order.beganAt, until: end, at: now.instant)
         {
             return locking.act == .wait
                 ? .locked : .made(Ruling(answer: SlotTransaction.busyAnswer, writes: []))

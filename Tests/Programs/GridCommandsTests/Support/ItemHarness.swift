@@ -55,7 +55,7 @@ final class ItemHarness {
         session.receive(bytes.span)
         var output: [UInt8] = []
         while true {
-            let step = session.next(at: now)
+            let step = nextStep()
             if case .performAll(let requests) = step {
                 session.resume(with: requests.map(answerAfterInterference))
             } else if case .administer(let request) = step {
@@ -77,6 +77,10 @@ final class ItemHarness {
         return LocalJudge(replica).answer(request, at: now, waking: &woken)
             ?? .failed(.valueTooLarge(byteCount: request.byteCount, maximum: 1_024))
     }
+
+    /// Inlined into the loop of `send`, the optimiser leaves this access to `session` open, and the next one traps.
+    @inline(never)
+    private func nextStep() -> SessionStep { session.next(at: now) }
 
     private func answerAfterInterference(_ request: CacheRequest) -> CacheAnswer {
         interference?(request)
