@@ -46,8 +46,13 @@ extension LinkTable {
         else {
             return
         }
+        probeLinks(to: address, since: now, at: now)
+    }
+
+    /// Asks on every connection to `address` that has no open question; the member counts as silent from `start` until it answers.
+    mutating func probeLinks(to address: NodeAddress, since start: Instant, at now: Instant) {
         for link in routes.links(to: address) where links.read(link.key, { $0.probedAt == nil }) == true {
-            _ = links.update(link.key) { $0.probedAt = now }
+            _ = links.update(link.key) { $0.probedAt = start }
             guard isEstablished(link) else { continue }
             _ = append(kind: HandshakeKind.ping, on: link, .signOfLife, unansweredSince: now) { _ in }
         }

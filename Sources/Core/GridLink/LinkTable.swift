@@ -199,6 +199,8 @@ package struct LinkTable: ~Copyable, Sendable {
         } else {
             routes.remove(link, to: lost.address)
         }
+        // What has arrived on another connection meanwhile does not show that the peer hears this node.
+        if let start = lost.probedAt { probeLinks(to: lost.address, since: start, at: now) }
         return LostLink(
             link: link, address: lost.address, reason: reason, wasEstablished: lost.phase.isEstablished,
             isDialled: lost.isDialled)

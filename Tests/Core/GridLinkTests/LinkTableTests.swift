@@ -427,4 +427,22 @@ struct LinkTableTests {
 
         #expect(endpoint.table.probeStart(at: address(2)) == instant(1))
     }
+
+    @Test(
+        "A peer that does not hear this node stays silent, although it has spoken on the connection that remains"
+    )
+    func deafPeer() {
+        let endpoint = Endpoint()
+        let first = endpoint.accept(from: 2, at: 0)
+        let second = endpoint.accept(from: 2, at: 0)
+        let ping = Frame(kind: HandshakeKind.ping, payload: []).bytes
+        endpoint.table.probe(address(2), at: instant(1), into: &endpoint.effects)
+        endpoint.receive(ping, on: second, at: 2_500)
+
+        _ = endpoint.table.closed(first, reason: .silent, at: instant(5_001))
+        #expect(endpoint.table.probeStart(at: address(2)) == instant(1))
+
+        endpoint.receive(ping, on: second, at: 5_002)
+        #expect(endpoint.table.probeStart(at: address(2)) == nil)
+    }
 }
