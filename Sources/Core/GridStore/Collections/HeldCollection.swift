@@ -44,10 +44,7 @@ struct HeldCollection {
         let version = change.version.map { $0.following(held) }
         let stamp = version?.timestamp.packed ?? 0
         var editor = CollectionEditor(
-            run.head.code == .replace
-                ? fresh(run.head.kind, stamp, in: shard) : body(run.head.kind, stamp: stamp, in: shard),
-            stamp: stamp,
-            notesEffects: false)
+            body(for: head, stamp: stamp, in: &shard), stamp: stamp, notesEffects: false)
         let isInPlace = editor.body.memory.isBorrowed
         if hasJournal, editor.body.header.journal.capacity > 0, !run.head.isRead { editor.effects = [] }
         let result = run.carryOut(with: &editor)
@@ -59,7 +56,7 @@ struct HeldCollection {
             }
             return CollectionReport(result: result)
         }
-        concludeWrite(to: &editor.body, in: shard)
+        concludeWrite(to: &editor.body, in: &shard)
         if let held, let effects = editor.effects {
             ByteView.lend(effects.span) { note($0, from: held, to: version, in: &editor.body) }
         }
@@ -84,19 +81,19 @@ struct HeldCollection {
 
     /// What an operation works on: the live collection, what is remembered of an emptied one, or a new one.
     @inline(__always)
-    private func body(_ kind: CollectionKind, stamp: UInt64, in shard: borrowing Shard) -> CollectionBody {
-        guard let entry = location?.entry, entry.collectionKind == kind, !entry.isExpired(at: now),
-            stamp > 0 || !entry.isTombstone, let body = entry.collectionBody()
-        else { return fresh(kind, stamp, in: shard) }
+    private func body(for head: OperationHead, stamp: UInt64, in shard: inout Shard) -> CollectionBody {
+        guard head.code != .replace, let entry = location?.entry, entry.collectionKind == head.kind,
+            !entry.isExpired(at: now), stamp > 0 || !entry.isTombstone, let body = entry.collectionBody()
+        else { return CollectionBody(head.kind, base: stamp, floor: floor(below: stamp, in: &shard)) }
         return body
     }
 
     /// Drops what a write outdates; emptying and refilling copy a collection, so then it keeps fewer removals.
     @inline(__always)
-    private func concludeWrite(to body: inout CollectionBody, in shard: borrowing Shard) {
+    private func concludeWrite(to body: inout CollectionBody, in shard: inout Shard) {
         body.header.inheritedExpiry = InheritedExpiry()
         guard body.header.removalCount > 0 else { return }
-        prune(&body, in: shard)
+        prune(&body, in: &shard)
         guard body.header.removalCount > 0, body.count > 0, location?.entry.isTombstone == true else {
             return
         }
@@ -106,7 +103,7 @@ struct HeldCollection {
     }
 
     /// Forgets the removals that no other copy needs if there are many, and all of them rather than exceed the limit.
-    private func prune(_ body: inout CollectionBody, in shard: borrowing Shard) {
+    private func prune(_ body: inout CollectionBody, in shard: inout Shard) {
         body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenRemovalStamp(at: now))
         if body.header.removalCount > 0, body.byteCount > limit(in: shard) { body.forgetRemovals(upTo: .max) }
     }
@@ -129,10 +126,12 @@ struct HeldCollection {
     }
 
     /// Nothing that the key held before comes back into a new collection, not even at an owner that has yet to hear of a flush.
-    private func fresh(_ kind: CollectionKind, _ stamp: UInt64, in shard: borrowing Shard) -> CollectionBody {
+    ///
+    /// The shard is `inout` here and above because borrowing it for a call that is not inlined copies all of it.
+    @inline(never)
+    private func floor(below stamp: UInt64, in shard: inout Shard) -> UInt64 {
         let fence = shard.table.shared.fences.stamp(of: key.withSpan { KeySpace(of: $0) })
-        return CollectionBody(
-            kind, base: stamp, floor: location?.entry.timestamp ?? (fence < stamp ? fence : 0))
+        return location?.entry.timestamp ?? (fence < stamp ? fence : 0)
     }
 
     // MARK: Merging
@@ -170,7 +169,7 @@ struct HeldCollection {
         } else {
             join.mergeStamp(into: &body)
         }
-        prune(&body, in: shard)
+        prune(&body, in: &shard)
         try store(&body, join.version, join.expiry, in: &shard)
         return join.version == metadata.version ? .applied : .joined
     }
@@ -197,7 +196,7 @@ struct HeldCollection {
         }
         // Dropping a mere removal has changed the pages, too.
         if join.hasChanged || isInPlace {
-            prune(&body, in: shard)
+            prune(&body, in: &shard)
             try store(&body, join.version, join.expiry, in: &shard)
         }
         return join.version == version ? .superseded : .joined
@@ -227,7 +226,7 @@ struct HeldCollection {
         guard version == metadata.version, offset == changes.count else {
             throw .corruptCompression(claimedByteCount: changes.count)
         }
-        concludeWrite(to: &editor.body, in: shard)
+        concludeWrite(to: &editor.body, in: &shard)
         try store(&editor.body, version, metadata.expiry, in: &shard)
         return .applied
     }
