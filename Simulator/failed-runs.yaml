@@ -247,3 +247,6 @@ runs:
   - scenario: Simulator/regressions/random-312523.json
     seed: 312523
     cause: the checker counted on an owner that the reader had declared dead, because it was back when the read ended
+  - scenario: Simulator/regressions/collections-221.json
+    seed: 221
+    cause: a node that started after a partition forgot the removals of a diverged copy that it did not own, and members were lost

@@ -90,9 +90,9 @@ struct RemovalHorizon: ~Copyable {
         watermarks.receive(watermark, from: member)
         guard let candidate, watermarks.missing(upTo: candidate.asOf).isEmpty else { return }
         self.candidate = nil
-        // A former owner gets no more writes, so its copies may have diverged from what the owners have compared.
-        let mayHoldDiverged = watermarks.needsComparison && replica.slots.isDrainingAny
-        guard !mayHoldDiverged, candidate.delivered >= watermarks.placedAt,
+        // A former owner gets no more writes, so its copies may have diverged from what the owners have compared. It cannot
+        // tell: the partition may have ended before it started.
+        guard !replica.slots.isDrainingAny, candidate.delivered >= watermarks.placedAt,
             watermarks.ownership === replica.ownership,
             !replica.isPlacementDue, replica.completeness.absentees.isEmpty
         else { return }
