@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridNode
 import GridReplication
 import GridVersioning
 
@@ -111,8 +112,8 @@ private struct KnownMoment {
 
 /// How many reads miss a write according to the delays alone.
 ///
-/// The write goes to all owners at once and is acknowledged as soon as one holds it; the read asks the first owner, unless
-/// the reader owns the key itself. Nothing else is known of the cluster here.
+/// The primary acknowledges the write, and sends it to the other owners after the batch window. Only they can miss it: a reader that
+/// is no owner asks the primary, and the writer gets its copy with the acknowledgement. Nothing else is known of the cluster here.
 ///
 /// Source: Bailis, Venkataraman, Franklin, Hellerstein, Stoica, "Probabilistically Bounded Staleness for Practical Partial
 /// Quorums" (VLDB 2012), section 5.1, for the method.
@@ -141,13 +142,11 @@ private struct ExpectedStaleness {
         return missedCount * 1_000 / Self.trialCount
     }
 
-    /// The owners are the first members.
+    /// The owners are the first members, and time counts from when the primary stores the write.
     private func missesWrite(after age: Duration, _ chance: inout RandomStream) -> Bool {
         let (writer, reader) = (chance.next(below: memberCount), chance.next(below: memberCount))
-        let arrivals = (0..<ownerCount).map { $0 == writer ? .zero : network.delay(&chance) }
-        let acknowledgement =
-            writer < ownerCount ? .zero : arrivals.map { $0 + network.delay(&chance) }.min() ?? .zero
-        let begin = acknowledgement + age
-        return reader < ownerCount ? arrivals[reader] > begin : arrivals[0] > begin + network.delay(&chance)
+        guard 1..<ownerCount ~= reader, reader != writer else { return false }
+        let acknowledgement = writer == 0 ? .zero : network.delay(&chance)
+        return DataPlaneConfiguration().batchWindow + network.delay(&chance) > acknowledgement + age
     }
 }
