@@ -250,3 +250,6 @@ runs:
   - scenario: Simulator/regressions/collections-221.json
     seed: 221
     cause: a node that started after a partition forgot the removals of a diverged copy that it did not own, and members were lost
+  - scenario: Simulator/regressions/collections-300.json
+    seed: 300
+    cause: a transaction's read waited at a new primary for its own lock at the former one, until all its locks had ended

@@ -18,8 +18,8 @@ struct Inquiry: Hashable, Sendable {
     var wantsWatermark = false
     /// Whether the asker decides in place of a silent primary.
     var isOfStandIn = false
-    /// Whether the asker commits a transaction that may have locked the key at the witness.
-    var isOfCommit = false
+    /// Whether the asker reads or commits for a transaction that may have locked the key at the witness.
+    var isOfLockHolder = false
     /// Whether the version will do in place of a large entry.
     var isBrief = false
 }
@@ -130,7 +130,7 @@ private enum InquiryFlags {
     static let hasKnown: UInt8 = 2
     static let wantsWatermark: UInt8 = 4
     static let isOfStandIn: UInt8 = 8
-    static let isOfCommit: UInt8 = 16
+    static let isOfLockHolder: UInt8 = 16
     static let isBrief: UInt8 = 32
 
     static let holdsKey: UInt8 = 1
@@ -153,7 +153,7 @@ extension WireWriter {
                 (InquiryFlags.wantsEntry, inquiry.wantsEntry), (InquiryFlags.hasKnown, inquiry.known != nil),
                 (InquiryFlags.wantsWatermark, inquiry.wantsWatermark),
                 (InquiryFlags.isOfStandIn, inquiry.isOfStandIn),
-                (InquiryFlags.isOfCommit, inquiry.isOfCommit),
+                (InquiryFlags.isOfLockHolder, inquiry.isOfLockHolder),
                 (InquiryFlags.isBrief, inquiry.isBrief)
             ))
         if let known = inquiry.known { write(known) }
@@ -200,7 +200,8 @@ extension WireReader {
             known: flags & InquiryFlags.hasKnown != 0 ? try readVersion() : nil,
             wantsWatermark: flags & InquiryFlags.wantsWatermark != 0,
             isOfStandIn: flags & InquiryFlags.isOfStandIn != 0,
-            isOfCommit: flags & InquiryFlags.isOfCommit != 0, isBrief: flags & InquiryFlags.isBrief != 0)
+            isOfLockHolder: flags & InquiryFlags.isOfLockHolder != 0,
+            isBrief: flags & InquiryFlags.isBrief != 0)
     }
 
     @_lifetime(self: copy self)

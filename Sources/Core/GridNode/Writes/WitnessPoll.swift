@@ -187,7 +187,8 @@ struct WitnessPoll: ~Copyable {
             return Inquiry(
                 key: key, wantsEntry: wantsEntries,
                 known: replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version,
-                wantsWatermark: reason == .takeover, isOfCommit: order.decision.locking?.act == .commit,
+                wantsWatermark: reason == .takeover,
+                isOfLockHolder: order.decision.locking?.takesSteps == true,
                 isBrief: isBrief && wantsEntries)
         }
     }

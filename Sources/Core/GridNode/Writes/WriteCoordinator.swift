@@ -147,8 +147,8 @@ struct WriteCoordinator: ~Copyable {
         let inquiry = try reader.readInquiry()
         var testimony = Testimony.answering(
             inquiry, of: rpc.links.peer(of: message.link), by: replica, at: now.wall)
-        // A lock from the time when this node was the primary holds up everybody but those who commit.
-        if !inquiry.isOfCommit, testimony.primary != .witness(isConfirmed: true),
+        // A lock from the time when this node was the primary holds up everybody but its holder.
+        if !inquiry.isOfLockHolder, testimony.primary != .witness(isConfirmed: true),
             replica.locks.holdsAny(of: [inquiry.key], at: now.instant)
         {
             testimony.primary = .witness(isConfirmed: false)
