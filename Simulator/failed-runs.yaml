@@ -253,3 +253,6 @@ runs:
   - scenario: Simulator/regressions/collections-300.json
     seed: 300
     cause: a transaction's read waited at a new primary for its own lock at the former one, until all its locks had ended
+  - scenario: Simulator/regressions/collections-355.json
+    seed: 355
+    cause: a new primary granted a lock that the former one had granted too, and the first holder's commit waited until its lock had ended

@@ -65,6 +65,8 @@ struct OrderJudge: Sendable {
         var verdict = Verdict.made(
             Ruling(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
         let takesLocks = locking.act == .attempt || locking.act == .wait
+        // The former primary may have granted the lock, and a second one here would hold up the commit of its holder.
+        if takesLocks, findings == nil, !primacy.confirmed.contains(order.slot) { return .needs(.takeover) }
         // A waiter renews its lock with its next attempt. Those of a crashed coordinator must not add up their times.
         let end = (locking.act == .wait ? order.beganAt : now.instant) + lockTime
         if takesLocks,
