@@ -191,4 +191,76 @@ struct CrossSlotTests {
         #expect(finish(&transaction, from: commit, at: 2) == .torn(nil))
         #expect(cluster.held(keys[0], at: 0) == "other")
     }
+
+    private func reading(_ keys: [[UInt8]], _ aim: CrossSlotTransaction.Aim) -> CrossSlotTransaction {
+        CrossSlotTransaction(
+            requiring: [], steps: keys.map { .read(key: $0) }, holder: cluster.replicas[1].locks.makeHolder(),
+            concern: .one, aim: aim)
+    }
+
+    private func values(_ outcome: CrossSlotTransaction.Outcome?) -> [String?] {
+        guard case .decided(let answers?) = outcome else { return [] }
+        return answers.map(cluster.text)
+    }
+
+    @Test(
+        "A reader whose locks end between its reads begins again",
+        arguments: [CrossSlotTransaction.Aim.read, .commit])
+    func lateRead(aim: CrossSlotTransaction.Aim) {
+        var (reader, writer) = (reading(keys, aim), storing("1", at: 2))
+        guard case .ask(let reads) = reader.receive(answers(to: reader.begin(), at: 1)) else {
+            Issue.record("the reader has not locked its keys")
+            return
+        }
+        let early = answers(to: .ask([reads[0]]), at: 1)
+        cluster.wire.advance(by: .seconds(1))
+        _ = finish(&writer, from: writer.begin(), at: 2)
+
+        let next = reader.receive(early + answers(to: .ask([reads[1]]), at: 1))
+
+        #expect(values(finish(&reader, from: next, at: 1)) == ["1", "1"])
+    }
+
+    /// Has node 0 lock a key, whose primary node 2 then becomes; node 0 stays an owner.
+    private func lockAndJoin(_ transaction: inout CrossSlotTransaction) -> CrossSlotTransaction.Progress {
+        for number in 0..<2 { cluster.place(number, on: 2) }
+        let next = transaction.receive(answers(to: transaction.begin(), at: 1))
+        #expect(!cluster.replicas[0].locks.isEmpty)
+        cluster.replicas[2].primacy.doubt(nil, at: .zero)
+        for number in 0..<3 { cluster.place(number, on: 3) }
+        for replica in cluster.replicas { replica.slots.disposed(of: .all) }
+        cluster.wire.advance(by: .milliseconds(10))
+        return next
+    }
+
+    @Test("A transaction that ends at a new primary releases its lock at the former one, without waiting")
+    func releaseAfterJoin() {
+        let key = cluster.key(ownedBy: [2, 0])
+        var reader = reading([key], .commit)
+        let (next, start) = (lockAndJoin(&reader), cluster.wire.moment(of: 0).instant)
+
+        #expect(values(finish(&reader, from: next, at: 1)) == ["missing"])
+        #expect(cluster.wait(for: incrementing(key), at: 1)?.answer == applied)
+
+        #expect(cluster.wire.moment(of: 0).instant < start + .milliseconds(100))
+        #expect(cluster.replicas.allSatisfy { $0.locks.isEmpty })
+    }
+
+    @Test("A lock at a former primary holds although other keys change at the new one")
+    func lockAfterJoin() {
+        let key = cluster.key(ownedBy: [2, 0])
+        var reader = reading([key], .commit)
+        _ = lockAndJoin(&reader)
+        for other in [cluster.key(ownedBy: [2, 1]), bytes("{") + key + bytes("}")] {
+            for _ in 0..<3 {
+                #expect(cluster.wait(for: incrementing(other), at: 2)?.answer == applied)
+                cluster.wire.advance(by: .milliseconds(10))
+            }
+        }
+
+        let increment = cluster.begin(incrementing(key), at: 2)
+        cluster.wire.advance(by: .milliseconds(100))
+
+        #expect(cluster.answer(to: increment, at: 2) == nil)
+    }
 }

@@ -84,7 +84,7 @@ struct OrderMessageTests {
     func inquiry(primary: Testimony.Primary) {
         let inquiry = Inquiry(
             key: [1], wantsEntry: true, known: Self.version, wantsWatermark: true, isOfStandIn: true,
-            isOfLockHolder: true)
+            isOfLockHolder: true, lockHolder: 7, releasesLock: true)
         let testimony = Testimony(
             primary: primary, holdsKey: true, entry: Self.form, marks: [3], isSettled: true,
             leftovers: .elsewhere, watermark: Watermark.none)

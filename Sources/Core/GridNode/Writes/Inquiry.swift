@@ -22,6 +22,10 @@ struct Inquiry: Hashable, Sendable {
     var isOfLockHolder = false
     /// Whether the version will do in place of a large entry.
     var isBrief = false
+    /// The transaction on whose behalf it asks.
+    var lockHolder: UInt64?
+    /// Whether that transaction has ended.
+    var releasesLock = false
 }
 
 /// What a witness answers to an ``Inquiry``.
@@ -35,7 +39,7 @@ struct Testimony: Hashable, Sendable {
         case other(NodeID)
     }
 
-    /// Where the witness may hold entries of slots that it does not own.
+    /// Where the witness may hold entries of slots that it does not own, or locks.
     enum Leftovers: UInt8, Hashable, Sendable {
         case nowhere
         case elsewhere
@@ -68,10 +72,11 @@ extension Testimony {
     }
 
     /// Answers an inquiry of `asker`.
-    static func answering(_ inquiry: Inquiry, of asker: NodeID?, by replica: Replica, at wall: WallTime)
+    static func answering(_ inquiry: Inquiry, of asker: NodeID?, by replica: Replica, at now: Moment)
         -> Testimony
     {
         let (slot, ownership) = (KeySlot(of: inquiry.key.span), replica.ownership)
+        let (locks, wall) = (replica.locks, now.wall)
         var testimony = Testimony(isSettled: replica.isSettled(slot))
         // All of this before the store: see ``Primacy``.
         if ownership.isPrimary(of: slot) {
@@ -84,14 +89,23 @@ extension Testimony {
         {
             testimony.primary = .other(ownership.table.members[Int(index)].id)
         }
+        if inquiry.releasesLock, let holder = inquiry.lockHolder, !ownership.isPrimary(of: slot) {
+            locks.release([inquiry.key], of: holder, at: now.instant)
+        }
+        // A lock from the time when this node was the primary holds up everybody but its holder, which 0.2.0 does not name.
+        if !inquiry.isOfLockHolder, testimony.primary != .witness(isConfirmed: true),
+            locks.holdsAny(of: [inquiry.key], against: inquiry.lockHolder ?? 0, at: now.instant)
+        {
+            testimony.primary = .witness(isConfirmed: false)
+        }
         if inquiry.wantsWatermark {
             testimony.watermark =
                 asker.flatMap(ownership.outbox).map {
                     Watermarks(replica: replica).watermark(for: $0, at: wall)
                 } ?? Watermark.none
             testimony.leftovers =
-                replica.slots.state(of: slot) == .draining
-                ? .inThisSlot : replica.slots.isDrainingAny ? .elsewhere : .nowhere
+                replica.slots.state(of: slot) == .draining || locks.mayHoldAny(in: slot, at: now.instant)
+                ? .inThisSlot : replica.slots.isDrainingAny || !locks.isEmpty ? .elsewhere : .nowhere
         }
         let marks = replica.kinship.marks
         let held = replica.store.metadata(forKey: inquiry.key.span, in: slot)
@@ -132,6 +146,8 @@ private enum InquiryFlags {
     static let isOfStandIn: UInt8 = 8
     static let isOfLockHolder: UInt8 = 16
     static let isBrief: UInt8 = 32
+    static let hasLockHolder: UInt8 = 64
+    static let releasesLock: UInt8 = 128
 
     static let holdsKey: UInt8 = 1
     static let hasEntry: UInt8 = 2
@@ -154,9 +170,12 @@ extension WireWriter {
                 (InquiryFlags.wantsWatermark, inquiry.wantsWatermark),
                 (InquiryFlags.isOfStandIn, inquiry.isOfStandIn),
                 (InquiryFlags.isOfLockHolder, inquiry.isOfLockHolder),
-                (InquiryFlags.isBrief, inquiry.isBrief)
+                (InquiryFlags.isBrief, inquiry.isBrief),
+                (InquiryFlags.hasLockHolder, inquiry.lockHolder != nil),
+                (InquiryFlags.releasesLock, inquiry.releasesLock)
             ))
         if let known = inquiry.known { write(known) }
+        if let holder = inquiry.lockHolder { write(holder) }
     }
 
     mutating func write(_ testimony: Testimony) {
@@ -201,7 +220,9 @@ extension WireReader {
             wantsWatermark: flags & InquiryFlags.wantsWatermark != 0,
             isOfStandIn: flags & InquiryFlags.isOfStandIn != 0,
             isOfLockHolder: flags & InquiryFlags.isOfLockHolder != 0,
-            isBrief: flags & InquiryFlags.isBrief != 0)
+            isBrief: flags & InquiryFlags.isBrief != 0,
+            lockHolder: flags & InquiryFlags.hasLockHolder != 0 ? try readUInt64() : nil,
+            releasesLock: flags & InquiryFlags.releasesLock != 0)
     }
 
     @_lifetime(self: copy self)

@@ -21,12 +21,19 @@ package final class KeyLocks: Sendable {
         func isObsolete(at now: Instant) -> Bool { end <= now && claim.end <= now }
     }
 
+    private struct Grants: Sendable {
+        /// Whether the node is about to resign.
+        var isClosed = false
+        /// For each slot, when its last lock times out; empty until there is one.
+        var slotEnds: [Instant] = []
+    }
+
     /// How long a waiter waits before it claims its keys, and how long a claim lasts unless it is renewed.
     private static var patience: Duration { .milliseconds(10) }
 
     private let locks = FilteredTable<Lock>()
-    /// Whether the node is about to resign; it also makes taking several locks one step.
-    private let isClosed = Locked(false)
+    /// Its lock also makes taking several keys one step.
+    private let grants = Locked(Grants())
     private let origin: OriginTag
     private let holderCount = Atomic<UInt32>(0)
 
@@ -45,6 +52,10 @@ package final class KeyLocks: Sendable {
 
     var isEmpty: Bool { locks.count == 0 }
 
+    func mayHoldAny(in slot: KeySlot, at now: Instant) -> Bool {
+        !isEmpty && grants.withLock { !$0.slotEnds.isEmpty && now < $0.slotEnds[Int(slot.index)] }
+    }
+
     /// Whether somebody else than `holder` has one of the keys.
     func holdsAny(of keys: [[UInt8]], against holder: UInt64 = 0, at now: Instant) -> Bool {
         keys.contains { locks[HotCache.hash(of: $0.span)]?.isHeld(against: holder, at: now) == true }
@@ -62,14 +73,18 @@ package final class KeyLocks: Sendable {
         at now: Instant
     ) -> Bool {
         let hashes = keys.map { HotCache.hash(of: $0.span) }
-        return isClosed.withLock { isClosed in
-            guard !isClosed || locks.values.contains(where: { $0.holder == holder && now < $0.end }) else {
+        return grants.withLock { grants in
+            guard !grants.isClosed || locks.values.contains(where: { $0.holder == holder && now < $0.end })
+            else {
                 return false
             }
             for case let lock? in hashes.map({ locks[$0] }) where lock.holder != holder || lock.end <= now {
                 if now < lock.end || now < lock.claim.end && lock.claim.since < start { return false }
             }
-            for hash in hashes {
+            if grants.slotEnds.isEmpty { grants.slotEnds = Array(repeating: .zero, count: KeySlot.count) }
+            for (key, hash) in zip(keys, hashes) {
+                let slot = Int(KeySlot(of: key.span).index)
+                grants.slotEnds[slot] = max(grants.slotEnds[slot], end)
                 locks.update(hash) { lock in
                     let claim = lock.flatMap { $0.claim.since == start ? nil : $0.claim }
                     lock = Lock(holder: holder, end: end, claim: claim ?? (.zero, .zero))
@@ -81,8 +96,8 @@ package final class KeyLocks: Sendable {
 
     /// Admits no further holders, and returns whether the last one is done: locks do not move to the next primary.
     func close(at now: Instant) -> Bool {
-        isClosed.withLock { isClosed in
-            isClosed = true
+        grants.withLock { grants in
+            grants.isClosed = true
             return locks.values.allSatisfy { $0.end <= now }
         }
     }

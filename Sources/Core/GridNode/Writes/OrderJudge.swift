@@ -37,6 +37,8 @@ struct OrderJudge: Sendable {
         case refused(OrderAnswer)
         /// Nothing was done, because a transaction over several primaries has locked a key.
         case locked
+
+        fileprivate static var busy: Verdict { .made(Ruling(answer: SlotTransaction.busyAnswer, writes: [])) }
     }
 
     private let replica: Replica
@@ -66,18 +68,23 @@ struct OrderJudge: Sendable {
             Ruling(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
         let takesLocks = locking.act == .attempt || locking.act == .wait
         // The former primary may have granted the lock, and a second one here would hold up the commit of its holder.
-        if takesLocks, findings == nil, !primacy.confirmed.contains(order.slot) { return .needs(.takeover) }
+        if takesLocks, findings == nil, !isConfirmed(order) { return .needs(.takeover) }
         // A waiter renews its lock with its next attempt. Those of a crashed coordinator must not add up their times.
         let end = (locking.act == .wait ? order.beganAt : now.instant) + lockTime
         if takesLocks,
             !locks.take(keys, for: locking.holder, waitingSince: order.beganAt, until: end, at: now.instant)
         {
-            return locking.act == .wait
-                ? .locked : .made(Ruling(answer: SlotTransaction.busyAnswer, writes: []))
+            return locking.act == .wait ? .locked : .busy
         }
         if locking.act != .release { verdict = try judgeUnlessLocked(order, after: findings, at: now) }
         guard case .made(let ruling) = verdict else { return verdict }
-        if locking.act == .commit || locking.act == .release || takesLocks && ruling.answer == .decided(nil) {
+        // Without its locks a read may have seen a later transaction than those at the other primaries.
+        if locking.mayDecline, !transaction.isUpdate,
+            !locks.holdsAll(of: transaction.keys, for: locking.holder, at: now.instant)
+        {
+            verdict = .busy
+        }
+        if locking.releasesKeys || takesLocks && ruling.answer == .decided(nil) {
             locks.release(keys, of: locking.holder, at: now.instant)
         }
         return verdict
@@ -182,14 +189,18 @@ struct OrderJudge: Sendable {
             return .locked
         }
         if let findings { return primacy.goes(by: findings.ownership) ? nil : .refused(.again) }
-        let isConfirmed =
-            if case .transaction(let transaction) = order.decision {
-                transaction.slots.allSatisfy(primacy.confirmed.contains)
-            } else { primacy.confirmed.contains(order.slot) }
-        guard isConfirmed || PlantedDefect.hastyTakeover.isPlanted else { return .needs(.takeover) }
+        guard isConfirmed(order) else { return .needs(.takeover) }
         guard lacksEntry, !replica.slots.isAlone, !PlantedDefect.trustedMiss.isPlanted else { return nil }
         if PlantedDefect.skippedTombstone.isPlanted, order.decision.isRepeatable { return nil }
         return .needs(.eviction)
+    }
+
+    private func isConfirmed(_ order: borrowing Order) -> Bool {
+        guard !PlantedDefect.hastyTakeover.isPlanted else { return true }
+        guard case .transaction(let transaction) = order.decision else {
+            return primacy.confirmed.contains(order.slot)
+        }
+        return transaction.slots.allSatisfy(primacy.confirmed.contains)
     }
 
     /// The key is about to be changed; what another member has just written may be the first attempt of an order that is yet to come.

@@ -160,6 +160,23 @@ struct WitnessPoll: ~Copyable {
         return isOver == true ? conclude(key, over: &rpc, at: now) : nil
     }
 
+    /// Tells the witnesses when a transaction has ended here: one of them may have granted its locks.
+    func releaseFormerLocks(of order: Order, over rpc: inout PeerRPC, at now: Moment) {
+        guard let locking = order.decision.locking, locking.releasesKeys,
+            !replica.primacy.confirmed.contains(order.slot)
+        else { return }
+        let ownership = replica.ownership
+        let keys = locking.act == .commit ? locking.keys.filter { !$0.isEmpty } : order.decision.keys
+        for node in witnesses(of: order, .takeover, ownership)
+        where rpc.member(node, of: ownership, supports: .ordering) {
+            for key in keys {
+                rpc.tell(ownership.addresses[Int(node)], kind: DataKind.inquiry, at: now) {
+                    $0.write(Inquiry(key: key, lockHolder: locking.holder, releasesLock: true))
+                }
+            }
+        }
+    }
+
     /// Does one thing that is due; returns `false` when there is none.
     mutating func takeDue(into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         guard let key = timetable.takeDue(at: now.instant) else {
@@ -189,7 +206,7 @@ struct WitnessPoll: ~Copyable {
                 known: replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version,
                 wantsWatermark: reason == .takeover,
                 isOfLockHolder: order.decision.locking?.takesSteps == true,
-                isBrief: isBrief && wantsEntries)
+                isBrief: isBrief && wantsEntries, lockHolder: order.decision.locking?.holder)
         }
     }
 

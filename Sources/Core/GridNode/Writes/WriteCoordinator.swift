@@ -145,14 +145,8 @@ struct WriteCoordinator: ~Copyable {
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         let inquiry = try reader.readInquiry()
-        var testimony = Testimony.answering(
-            inquiry, of: rpc.links.peer(of: message.link), by: replica, at: now.wall)
-        // A lock from the time when this node was the primary holds up everybody but its holder.
-        if !inquiry.isOfLockHolder, testimony.primary != .witness(isConfirmed: true),
-            replica.locks.holdsAny(of: [inquiry.key], at: now.instant)
-        {
-            testimony.primary = .witness(isConfirmed: false)
-        }
+        let testimony = Testimony.answering(
+            inquiry, of: rpc.links.peer(of: message.link), by: replica, at: now)
         guard message.header.request != 0 else { return }
         rpc.reply(kind: DataKind.testimony, to: message.header.request, on: message.link, at: now) {
             $0.write(testimony)
@@ -271,6 +265,7 @@ struct WriteCoordinator: ~Copyable {
         do throws(OperationFailure) {
             switch try judge.judge(order, after: findings, at: now) {
             case .made(let ruling):
+                poll.releaseFormerLocks(of: order, over: &rpc, at: now)
                 return try spread(ruling, of: order, after: findings, over: &rpc, at: now)
             case .read(let answer):
                 return .pace(order, answer)

@@ -106,14 +106,18 @@ package struct CrossSlotTransaction: Sendable {
         }
         guard let busy = answers.firstIndex(of: SlotTransaction.busyAnswer) else {
             phase = .finishing
-            let mayDecline = changingParts.count == 1
+            let changingCount = changingParts.count
             return .ask(
                 parts.map {
                     request(
                         aim == .read ? .use : $0.stepIndices.isEmpty ? .release : .commit, $0,
-                        mayDecline: mayDecline)
+                        mayDecline: changingCount == (isChanging($0) ? 1 : 0))
                 })
         }
+        return wait(for: busy, after: answers)
+    }
+
+    private mutating func wait(for busy: Int, after answers: [CacheAnswer]) -> Progress {
         waitCount += 1
         guard waitCount <= 64 + parts.count else {
             return release(then: .refused(.overloaded(pending: waitCount, maximum: waitCount - 1)))
@@ -130,6 +134,9 @@ package struct CrossSlotTransaction: Sendable {
     }
 
     private mutating func receiveResults(_ answers: [CacheAnswer]) -> Progress {
+        if let lost = answers.firstIndex(of: SlotTransaction.busyAnswer), changingParts.isEmpty {
+            return wait(for: lost, after: answers)
+        }
         var results = [CacheAnswer](repeating: .missing, count: steps.count)
         for (part, answer) in zip(parts, answers) where !part.stepIndices.isEmpty {
             guard case .decided(let made?) = answer else {
@@ -147,7 +154,9 @@ package struct CrossSlotTransaction: Sendable {
         return .ended(.decided(results))
     }
 
-    private var changingParts: [Part] { parts.filter { $0.stepIndices.contains { steps[$0].isUpdate } } }
+    private var changingParts: [Part] { parts.filter(isChanging) }
+
+    private func isChanging(_ part: Part) -> Bool { part.stepIndices.contains { steps[$0].isUpdate } }
 
     private mutating func release(then outcome: Outcome) -> Progress {
         guard !parts.isEmpty else { return .ended(outcome) }

@@ -105,9 +105,14 @@ package struct SlotTransaction: Hashable, Sendable {
 
         /// Whether the steps are carried out.
         package var takesSteps: Bool { act == .use || act == .commit }
+
+        package var releasesKeys: Bool { act == .commit || act == .release }
+
+        /// Whether no other primary changes anything with this act; a commit says so by naming the empty key last.
+        package var mayDecline: Bool { act == .use || act == .commit && keys.last?.isEmpty == true }
     }
 
-    /// The answer to an attempt to lock keys that another transaction has.
+    /// The answer to an attempt to lock keys that another transaction has, and to reads whose locks have ended.
     package static var busyAnswer: CacheAnswer { .failed(.overloaded(pending: 1, maximum: 0)) }
 
     package let locking: Locking?
