@@ -121,12 +121,14 @@ private struct ExpectedStaleness {
     private static let trialCount = 100_000
 
     private let network: NetworkConditions
+    private let batchWindow: Duration
     private let memberCount: Int
     private let ownerCount: Int
     private let random: KeyedRandom
 
     init(_ scenario: Scenario, seed: UInt64) {
         network = scenario.network
+        batchWindow = scenario.dataPlane.batchWindow
         memberCount = scenario.nodeCount
         ownerCount = scenario.replicaCount
         random = KeyedRandom(seed: seed)
@@ -147,6 +149,6 @@ private struct ExpectedStaleness {
         let (writer, reader) = (chance.next(below: memberCount), chance.next(below: memberCount))
         guard 1..<ownerCount ~= reader, reader != writer else { return false }
         let acknowledgement = writer == 0 ? .zero : network.delay(&chance)
-        return DataPlaneConfiguration().batchWindow + network.delay(&chance) > acknowledgement + age
+        return batchWindow + network.delay(&chance) > acknowledgement + age
     }
 }
