@@ -96,4 +96,14 @@ struct RemovalHorizonTests {
 
         #expect(byteCount == 0)
     }
+
+    @Test("They go although the node still holds a slot of others")
+    func draining() {
+        let foreign = cluster.key(ownedBy: [1, 2])
+        cluster.replicas[0].slots.noteStray(in: KeySlot(of: foreign.span))
+
+        slide(0..<200)
+
+        #expect(byteCounts.allSatisfy { $0 < 900 }, "\(byteCounts)")
+    }
 }

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridIdentity
 import GridStore
 import GridVersioning
 import Testing
@@ -37,10 +38,12 @@ struct RemovalRecordTests {
         try primary.operate(.adding(members(0..<400), to: kind), key, version(1), expiry: start + .seconds(9))
         try primary.operate(.removing(members(10..<400), from: kind), key, version(2))
         let before = (try primary.elements(key, of: kind), primary.metadata(key))
+        let otherSlots = SlotSet.all.subtracting(SlotSet([KeySlot(of: key.span)]))
+        CollectionEntries(of: primary).forgetRemovals(upTo: version(3).timestamp, in: otherSlots)
         _ = primary.sweep(budget: .max, at: start)
         #expect(primary.isPaged(key))
 
-        CollectionEntries(of: primary).forgetRemovals(upTo: version(3).timestamp)
+        CollectionEntries(of: primary).forgetRemovals(upTo: version(3).timestamp, in: .all)
         _ = primary.sweep(budget: .max, at: start)
 
         #expect(!primary.isPaged(key))
@@ -53,7 +56,7 @@ struct RemovalRecordTests {
         try primary.operate(.adding(members(0..<100), to: kind), key, version(1))
         let older = try #require(primary.sent(key))
         try primary.operate(.removing(members(1..<100), from: kind), key, version(2))
-        CollectionEntries(of: primary).forgetRemovals(upTo: version(3).timestamp)
+        CollectionEntries(of: primary).forgetRemovals(upTo: version(3).timestamp, in: .all)
         _ = primary.sweep(budget: .max, at: start)
 
         try primary.merge(older.stored, key, older.metadata)

@@ -90,14 +90,12 @@ struct RemovalHorizon: ~Copyable {
         watermarks.receive(watermark, from: member)
         guard let candidate, watermarks.missing(upTo: candidate.asOf).isEmpty else { return }
         self.candidate = nil
-        // A former owner gets no more writes, so its copies may have diverged from what the owners have compared. It cannot
-        // tell: the partition may have ended before it started.
-        guard !replica.slots.isDrainingAny, candidate.delivered >= watermarks.placedAt,
-            watermarks.ownership === replica.ownership,
+        guard candidate.delivered >= watermarks.placedAt, watermarks.ownership === replica.ownership,
             !replica.isPlacementDue, replica.completeness.absentees.isEmpty
         else { return }
         reached = max(reached, candidate.delivered)
-        collections.forgetRemovals(upTo: reached)
+        // Copies in other slots get no writes, so they may have diverged from what the owners have compared.
+        collections.forgetRemovals(upTo: reached, in: watermarks.ownership.localSlots)
     }
 
     private mutating func restart(under ownership: Ownership, over rpc: inout PeerRPC) {

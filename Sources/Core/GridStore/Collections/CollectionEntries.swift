@@ -1,5 +1,5 @@
 package import GridDeterminism
-import GridIdentity
+package import GridIdentity
 package import GridVersioning
 private import Synchronization
 
@@ -21,9 +21,9 @@ package struct CollectionEntries {
     /// The same, and it is asked anew from now on.
     package func takeNewRemovals() -> Bool { store.shared.horizon.takeNewRemovals() }
 
-    /// Lets collections forget their removals up to `stamp`: every other copy has them, and has no addition that is missing here.
-    package func forgetRemovals(upTo stamp: HybridTimestamp) {
-        store.shared.horizon.advanceRemovals(to: stamp)
+    /// Lets the collections of `slots` forget their removals up to `stamp`: every other copy has them, and has no addition that is missing here.
+    package func forgetRemovals(upTo stamp: HybridTimestamp, in slots: SlotSet) {
+        store.shared.horizon.advanceRemovals(to: stamp, in: slots)
     }
 
     /// While there is no other copy, no removal has to be remembered.

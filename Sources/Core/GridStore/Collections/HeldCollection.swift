@@ -104,15 +104,17 @@ struct HeldCollection {
 
     /// Forgets the removals that no other copy needs if there are many, and all of them rather than exceed the limit.
     private func prune(_ body: inout CollectionBody, in shard: inout Shard) {
-        body.forgetRemovalsIfDue(upTo: shard.table.shared.horizon.forgottenRemovalStamp(at: now))
+        body.forgetRemovalsIfDue(
+            upTo: shard.table.shared.horizon.forgottenRemovalStamp(in: fingerprint.slot, at: now))
         if body.header.removalCount > 0, body.byteCount > limit(in: shard) { body.forgetRemovals(upTo: .max) }
     }
 
-    /// Forgets the removals up to `stamp` and gives their memory back; what the collection shows, and its version, stay.
-    func forgetRemovals(upTo stamp: UInt64, in shard: inout Shard) throws(StoreError) {
+    /// Forgets the removals that no other copy needs and gives their memory back; what the collection shows, and its version, stay.
+    func forgetRemovals(in shard: inout Shard) throws(StoreError) {
         guard let entry = location?.entry, var body = entry.collectionBody() else { return }
         let (metadata, count) = (entry.metadata, body.header.removalCount)
-        body.forgetRemovals(upTo: stamp)
+        body.forgetRemovals(
+            upTo: shard.table.shared.horizon.forgottenRemovalStamp(in: fingerprint.slot, at: now))
         guard body.header.removalCount < count else { return noteRemovals(at: location, in: &shard) }
         try storeAnew(&body, metadata.version, metadata.expiry, in: &shard)
     }

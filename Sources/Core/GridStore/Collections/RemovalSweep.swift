@@ -12,7 +12,7 @@ struct RemovalSweep {
         -> Bool
     {
         guard shard.table.shared.horizon.hasSeenRemovals else { return true }
-        let stamp = shard.table.shared.horizon.forgottenRemovalStamp(at: now)
+        let stamp = shard.table.shared.horizon.forgottenRemovalStamp(in: nil, at: now)
         while let number = shard.table.arena.firstPage(from: pageNumber, where: { $0.removals < stamp }) {
             guard result.visitedCount < budget else { return false }
             pageNumber = number + 1
@@ -21,7 +21,7 @@ struct RemovalSweep {
                 // Without room for the smaller copy the collection counts as evicted.
                 try? shard.withCollection(key.span, fingerprint, at: now) {
                     (held, _, shard) throws(StoreError) in
-                    try held.forgetRemovals(upTo: stamp, in: &shard)
+                    try held.forgetRemovals(in: &shard)
                 }
             }
         }

@@ -1,4 +1,6 @@
+private import GridCollections
 import GridDeterminism
+import GridIdentity
 import GridVersioning
 import Synchronization
 
@@ -10,7 +12,8 @@ final class DeletionHorizon: Sendable {
     private let packedAgingLimit = Atomic<UInt64>(.max)
     private let isSuspended = Atomic(false)
     private let isAwaitingOffers = Atomic(false)
-    private let packedRemovalStamp = Atomic<UInt64>(0)
+    /// The packed stamp up to which removals have reached every owner, and the slots for which that is known.
+    private let removals = Locked((stamp: UInt64(0), slots: SlotSet()))
     private let isSoleCopy = Atomic(false)
     private let hasRemovals = Atomic(false)
     private let hasNewRemovals = Atomic(false)
@@ -56,17 +59,18 @@ final class DeletionHorizon: Sendable {
 
     // MARK: Removal records
 
-    /// The latest stamp, packed, up to which collections may forget which members were removed.
+    /// The latest stamp, packed, up to which the collections of a slot, or of some slot, may forget which members were removed.
     ///
     /// That needs less than forgetting a deletion: a removed member never returns, so only additions elsewhere must have arrived.
-    func forgottenRemovalStamp(at now: WallTime) -> UInt64 {
+    func forgottenRemovalStamp(in slot: KeySlot?, at now: WallTime) -> UInt64 {
         guard !isSuspended.load(ordering: .relaxed) else { return 0 }
         guard !isSoleCopy.load(ordering: .relaxed) else { return .max }
-        return max(packedRemovalStamp.load(ordering: .relaxed), forgottenStamp(at: now))
+        let agreed = removals.withLock { slot.map($0.slots.contains) ?? true ? $0.stamp : 0 }
+        return max(agreed, forgottenStamp(at: now))
     }
 
-    func advanceRemovals(to stamp: HybridTimestamp) {
-        packedRemovalStamp.max(stamp.packed, ordering: .relaxed)
+    func advanceRemovals(to stamp: HybridTimestamp, in slots: SlotSet) {
+        removals.withLock { $0 = (max($0.stamp, stamp.packed), slots) }
     }
 
     func note(isSoleCopy isSole: Bool) { isSoleCopy.store(isSole, ordering: .relaxed) }

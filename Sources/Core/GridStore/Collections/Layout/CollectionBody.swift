@@ -169,9 +169,9 @@ struct CollectionBody: ~Copyable {
     }
 
     /// Forgets the removals up to `horizon` if there are many, and all if there are too many.
-    mutating func forgetRemovalsIfDue(upTo horizon: UInt64) {
+    mutating func forgetRemovalsIfDue(upTo horizon: @autoclosure () -> UInt64) {
         guard header.removalCount >= header.forgettingCount, hasManyRemovals else { return }
-        forgetRemovals(upTo: horizon)
+        forgetRemovals(upTo: horizon())
         if header.removalCount > max(count, Self.maximumRemovalCount) { forgetRemovals(upTo: .max) }
     }
 
