@@ -80,6 +80,28 @@ struct PacingTests {
         #expect(cluster.replicas[1].store.liveEntryCount == 65)
     }
 
+    @Test("A slot that is handed to its future owner does not travel back to the present ones")
+    func handOverAhead() throws {
+        let cluster = PlaneCluster()
+        let key = cluster.key(ownedBy: [0, 2])
+        cluster.warmUp()
+        for owner in [0, 2] {
+            cluster.plant(String(repeating: "x", count: 100_000), key, at: owner, age: .seconds(5))
+        }
+        cluster.place(0, on: 2)
+        var byteCount = 0
+        cluster.wire.onWritten = { byteCount += $1.count }
+
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
+        _ = outbox.enqueue(SlotSet([KeySlot(of: key.span)]), for: .handOver)
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        cluster.wire.advance(by: .seconds(1))
+
+        let state = cluster.replicas[1].slots.state(of: KeySlot(of: key.span))
+        #expect(cluster.held(key, at: 1)?.count == 100_000 && state == .draining)
+        #expect(byteCount < 110_000)
+    }
+
     @Test("A new owner pulls no faster than allowed, however many members have slots for it")
     func pull() throws {
         let cluster = PlaneCluster(4, replicaCount: 4) {

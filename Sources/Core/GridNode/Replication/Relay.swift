@@ -21,7 +21,8 @@ struct Relay {
     private let ownership: Ownership
     private let senderIndex: UInt16?
     private let senderOrigin: OriginTag?
-    private let isAgreed: Bool
+    /// Whether the sender places the slots as this node does.
+    let isAgreed: Bool
 
     /// Makes a relay for what a member sends whose placement has that fingerprint.
     init(from sender: NodeID?, placedBy fingerprint: UInt64, _ ownership: Ownership) {
@@ -40,6 +41,11 @@ struct Relay {
     /// Whether the sender is an owner that knows all others, and so sends them what it holds.
     func comesFromOwner(of slot: KeySlot) -> Bool {
         isAgreed && senderIndex.map { ownership.table.owns($0, slot) } == true
+    }
+
+    /// Whether the sender still owns a slot that this node does not own yet, as when it hands off before it leaves.
+    func isAhead(in slot: KeySlot) -> Bool {
+        !ownership.owns(slot) && senderIndex.map { ownership.table.owns($0, slot) } == true
     }
 
     /// If the sender is no owner and passes on what another member has stamped, it holds a copy that the next change has to reach, too.
