@@ -3,18 +3,18 @@ private import CGridChecksum
 /// The CRC-16/XMODEM checksum: polynomial 0x1021, initial value 0, no reflection.
 ///
 /// Every request of a client and every read of the store needs one.
+@usableFromInline
 package enum CRC16 {
-    /// The checksum of `bytes`, and whether there is a `{` among them, which costs nothing on the way.
+    /// The checksum of `bytes` in the lower half; the upper half is zero unless there is a `{` among them.
     ///
     /// - Complexity: O(n).
-    @inline(__always)
-    package static func checksum(of bytes: Span<UInt8>) -> (checksum: UInt16, hasBrace: Bool) {
+    @usableFromInline
+    package static func checksum(of bytes: Span<UInt8>) -> UInt32 {
         guard _fastPath(bytes.count >= 8 && grid_crc16_is_accelerated()) else {
             return portableChecksum(of: bytes)
         }
         // The bytes are lent for the call.
-        let sum = unsafe bytes.withUnsafeBytes { unsafe grid_crc16($0.baseAddress, $0.count) }
-        return (UInt16(truncatingIfNeeded: sum), sum >> 16 != 0)
+        return unsafe bytes.withUnsafeBytes { unsafe grid_crc16($0.baseAddress, bytes.count) }
     }
 
     /// The same on any processor.
@@ -23,7 +23,7 @@ package enum CRC16 {
     ///
     /// Source: Kounavis and Berry, "Novel Table Lookup-Based Algorithms for High-Performance CRC Generation" (2008).
     @inline(never)
-    package static func portableChecksum(of bytes: Span<UInt8>) -> (checksum: UInt16, hasBrace: Bool) {
+    package static func portableChecksum(of bytes: Span<UInt8>) -> UInt32 {
         // Zeros in front change nothing, so it is the first group that may be short.
         let shortCount = bytes.count & 7
         var sum: UInt32 = 0
@@ -47,7 +47,7 @@ package enum CRC16 {
             sum ^= carried
             index &+= 8
         }
-        return (UInt16(truncatingIfNeeded: sum), marks >> 16 != 0)
+        return sum & 0xFFFF | marks & ~0xFFFF
     }
 
     /// What a byte adds at a position of its group, which counts modulo eight.

@@ -25,22 +25,25 @@ package struct KeySlot: Hashable, Comparable, Sendable {
     }
 
     /// The slot that `key` belongs to.
+    @inlinable @inline(__always)
     package init(of key: Span<UInt8>) {
-        let (checksum, mayHaveTag) = CRC16.checksum(of: key)
-        index = (mayHaveTag ? Self.taggedChecksum(of: key) : checksum) & UInt16(Self.count - 1)
+        let sum = CRC16.checksum(of: key)
+        index =
+            UInt16(truncatingIfNeeded: sum >> 16 != 0 ? Self.taggedChecksum(of: key) : sum)
+            & UInt16(Self.count - 1)
     }
 
     @inlinable
     package static func < (left: KeySlot, right: KeySlot) -> Bool { left.index < right.index }
 
     /// The checksum of the bytes that decide the slot: the first non-empty tag, else all of them.
-    @inline(never)
-    private static func taggedChecksum(of key: Span<UInt8>) -> UInt16 {
+    @usableFromInline @inline(never)
+    static func taggedChecksum(of key: Span<UInt8>) -> UInt32 {
         var opening = 0
         while opening < key.count, key[opening] != UInt8(ascii: "{") { opening += 1 }
         var closing = opening + 1
         while closing < key.count, key[closing] != UInt8(ascii: "}") { closing += 1 }
         let hasTag = closing < key.count && closing > opening + 1
-        return CRC16.checksum(of: hasTag ? key.extracting(opening + 1..<closing) : key).checksum
+        return CRC16.checksum(of: hasTag ? key.extracting(opening + 1..<closing) : key)
     }
 }

@@ -89,7 +89,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
     /// How many operations of users and peers are under way.
     @inline(__always)
     package var operationCount: Int {
-        reads.count + boundedReads.count + writes.count + courier.count + fences.count
+        @inline(__always) get {
+            reads.count + boundedReads.count + writes.count + courier.count + fences.count
+        }
     }
 
     /// Traps when a component contradicts itself.

@@ -3,11 +3,11 @@ package import GridLink
 /// Waiting times and bounds of a ``DataPlane``.
 package struct DataPlaneConfiguration: Hashable, Sendable {
     /// How long a read may take before it fails.
-    package var readTimeout: Duration = .milliseconds(500)
+    package var readTimeout: Duration = .milliseconds(500) { didSet { deriveDelays() } }
     /// How soon a member is asked once more whether everything has arrived, while a read waits for that.
     package var watermarkInterval: Duration = .milliseconds(10)
     /// How long a write may wait for its copies before it fails.
-    package var writeTimeout: Duration = .seconds(1)
+    package var writeTimeout: Duration = .seconds(1) { didSet { deriveDelays() } }
     /// After how long another owner is asked as well, at the latest; sooner when the first one usually answers sooner.
     package var hedgeDelay: Duration = .milliseconds(50)
     /// How long the first owner has at least, however fast it usually answers.
@@ -43,11 +43,17 @@ package struct DataPlaneConfiguration: Hashable, Sendable {
     package var link = LinkConfiguration()
 
     /// After how long without an answer a peer is asked for a sign of life.
-    var probeDelay: Duration { min(writeTimeout / 20, readTimeout / 10) }
+    private(set) var probeDelay = Duration.zero
     /// After how long without any sign of life since then others take its place.
-    var silenceLimit: Duration { min(writeTimeout * 3 / 10, readTimeout * 6 / 10) }
+    private(set) var silenceLimit = Duration.zero
     /// How long a peer that says nothing is waited for in all.
     var patience: Duration { probeDelay + silenceLimit }
 
-    package init() {}
+    package init() { deriveDelays() }
+
+    /// They are stored, because every forwarded request needs them and dividing a duration takes hundreds of instructions.
+    private mutating func deriveDelays() {
+        probeDelay = min(writeTimeout / 20, readTimeout / 10)
+        silenceLimit = min(writeTimeout / 10 * 3, readTimeout / 10 * 6)
+    }
 }

@@ -83,8 +83,9 @@ extension ShardedStore {
             @inline(always)
             func mergeRaw(into shard: inout sending Shard) throws(StoreError) -> sending StampedWrite? {
                 guard let version = stamp(key, fingerprint.slot, now) else { return nil }
-                let metadata = EntryMetadata(version: version, expiry: expiry)
-                return (version, try shard.merge(value, metadata, forKey: key, fingerprint, at: now))
+                let outcome = try shard.merge(
+                    value, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint, at: now)
+                return (version, outcome)
             }
             defer { memory.repayOverdraft(at: now) }
             return try shard(of: fingerprint.slot).withLock(mergeRaw)

@@ -68,7 +68,7 @@ package final class ShardedStore: Sendable {
     ///
     /// - Complexity: O(length of the key).
     package func fingerprint(of key: Span<UInt8>) -> KeyFingerprint {
-        settings.fingerprint(of: key, in: KeySlot(of: key))
+        KeyFingerprint(hash: settings.hasher.hash(key), slot: KeySlot(of: key))
     }
 
     /// The entry of `key`, tombstones and expired entries included; its shard must be locked.

@@ -39,6 +39,10 @@ package struct WireWriter: Sendable {
         writeBigEndian(UInt128(first) << 64 | UInt128(second))
     }
 
+    package mutating func write(_ first: UInt64, _ second: UInt32) {
+        writeBigEndian(UInt128(first) << 64 | UInt128(second) << 32, byteCount: 12)
+    }
+
     /// Writes `value` in base 128, least significant group first (LEB128): one byte below 128, ten at most.
     @usableFromInline
     package mutating func writeVariableInteger(_ value: UInt64) {
@@ -106,9 +110,11 @@ package struct WireWriter: Sendable {
         return bytes
     }
 
-    private mutating func writeBigEndian<Word: FixedWidthInteger & BitwiseCopyable>(_ value: Word) {
-        let byteCount = MemoryLayout<Word>.size
-        bytes.append(addingCapacity: byteCount) { output in
+    /// Writes the `byteCount` most significant bytes.
+    private mutating func writeBigEndian<Word: FixedWidthInteger & BitwiseCopyable>(
+        _ value: Word, byteCount: Int = MemoryLayout<Word>.size
+    ) {
+        bytes.append(addingCapacity: MemoryLayout<Word>.size) { output in
             unsafe output.withUnsafeMutableBufferPointer { buffer, initializedCount in
                 // There is room for the integer behind the bytes that are there.
                 let room = UnsafeMutableRawBufferPointer(buffer)

@@ -115,7 +115,7 @@ final class NamespaceEntries: Sendable {
             // The bytes are copied while the entry stays in place.
             value = unsafe $0.withUnsafeBufferPointer { unsafe [UInt8]($0) }
         }
-        return isDue ? nil : value
+        return isDue ? nil : value.take()
     }
 
     @usableFromInline

@@ -5,12 +5,14 @@ import GridRuntime
 extension Replica {
     /// The time that this node goes by: the machine's wall clock, unless that is behind the cluster's.
     package var wall: WallTime {
-        let clock = SystemClock()
-        let wall =
-            clusterTime.isFollowed
-            ? clusterTime.adjust(Moment(instant: clock.monotonic, wall: clock.wall)).wall : clock.wall
+        let wall = clusterTime.isFollowed ? clusterWall() : SystemClock().wall
         stalls.noteRunning(at: wall)
         return wall
+    }
+
+    @inline(never)
+    private func clusterWall() -> WallTime {
+        clusterTime.adjust(Moment(instant: SystemClock().monotonic, wall: SystemClock().wall)).wall
     }
 
     /// Whether ``wall`` has reached `time`; see ``GridRuntime/SystemClock/hasPassed(_:)``.

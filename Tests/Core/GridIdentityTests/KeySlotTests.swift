@@ -52,7 +52,8 @@ struct KeySlotTests {
                     CRC16.checksum(of: bytes.span), CRC16.portableChecksum(of: bytes.span)
                 )
 
-                #expect(found == portable && found.hasBrace == (position < length), "\(bytes)")
+                #expect(found & 0xFFFF == portable & 0xFFFF, "\(bytes)")
+                #expect([found, portable].allSatisfy { ($0 >> 16 != 0) == (position < length) }, "\(bytes)")
             }
         }
     }

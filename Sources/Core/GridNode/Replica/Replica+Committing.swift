@@ -159,19 +159,34 @@ extension Replica {
         _ value: Span<UInt8>, isDeletion: Bool, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
         expiry: WallTime?, _ concern: WriteConcern, at wall: WallTime
     ) throws(OperationFailure) -> Version? {
-        func stamp(_ key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) -> Version? {
-            if case .one = concern, !mayStamp(in: slot, .one) || locks.mayHold(key) { return nil }
-            endAbsence(ofKey: key, in: slot)
-            return nextVersion(at: wall)
-        }
         do throws(StoreError) {
             return isDeletion
-                ? try store.delete(key, fingerprint, at: wall, stamp: stamp)?.version
-                : try store.store(value, forKey: key, fingerprint, expiry: expiry, at: wall, stamp: stamp)?
-                    .version
+                ? try store.delete(key, fingerprint, at: wall) { stamp($0, in: $1, concern, at: $2) }?.version
+                : try store.store(value, forKey: key, fingerprint, expiry: expiry, at: wall) {
+                    stamp($0, in: $1, concern, at: $2)
+                }?.version
         } catch {
             throw OperationFailure(error)
         }
+    }
+
+    @inline(__always)
+    private func stamp(_ key: Span<UInt8>, in slot: KeySlot, _ concern: WriteConcern, at wall: WallTime)
+        -> Version?
+    {
+        if case .one = concern, !mayStamp(in: slot, .one) { return nil }
+        guard locks.isEmpty, !audience.exists else { return stampObserved(key, in: slot, concern, at: wall) }
+        return nextVersion(at: wall)
+    }
+
+    /// The key may be locked or watched.
+    @inline(never)
+    private func stampObserved(
+        _ key: Span<UInt8>, in slot: KeySlot, _ concern: WriteConcern, at wall: WallTime
+    ) -> Version? {
+        if case .one = concern, locks.mayHold(key) { return nil }
+        endAbsence(ofKey: key, in: slot)
+        return nextVersion(at: wall)
     }
 
     /// Called within the lock of the shard: a transaction that takes it next must not find the key untouched, even if it is gone again.

@@ -38,7 +38,11 @@ package final class StallWatch: Sendable {
     /// A thread is about to act by the time `wall`.
     package func noteRunning(at wall: WallTime) {
         let next = nextNote.load(ordering: .acquiring)
-        guard wall.milliseconds >= next else { return }
+        if wall.milliseconds >= next { note(wall, dueAt: next) }
+    }
+
+    @inline(never)
+    private func note(_ wall: WallTime, dueAt next: UInt64) {
         let stall = shortestStall.load(ordering: .relaxed)
         if wall.milliseconds - next >= stall - stall / 6, primacy.hasRivals {
             recoveryEnd.store((wall + Self.reconnectionTime).milliseconds, ordering: .releasing)

@@ -48,7 +48,7 @@ struct WriteCoordinator: ~Copyable {
     }
 
     /// How many orders are under way.
-    var count: Int { forwarder.count + poll.count + confirmer.count + paced.count }
+    var count: Int { @inline(__always) get { forwarder.count + poll.count + confirmer.count + paced.count } }
 
     var nextDeadline: Instant {
         // Mutating, or each component would be copied to lend it.

@@ -39,8 +39,7 @@ extension WireWriter {
 
     /// Writes everything of an entry but its key.
     package mutating func writeStoredForm(metadata: EntryMetadata, stored: Span<UInt8>) {
-        write(metadata.version.timestamp.packed)
-        write(metadata.version.origin.rawValue)
+        write(metadata.version.timestamp.packed, metadata.version.origin.rawValue)
         var flags: UInt8 = metadata.isTombstone ? EntryFlags.tombstone : 0
         if metadata.expiry != nil { flags |= EntryFlags.expires }
         switch metadata.encoding {

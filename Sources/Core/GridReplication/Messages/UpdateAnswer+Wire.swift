@@ -61,8 +61,7 @@ extension WireWriter {
     }
 
     package mutating func write(_ version: Version) {
-        write(version.timestamp.packed)
-        write(version.origin.rawValue)
+        write(version.timestamp.packed, version.origin.rawValue)
     }
 
     private mutating func write(_ outcome: ValueEdit.Outcome?) {

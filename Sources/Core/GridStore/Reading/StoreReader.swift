@@ -47,7 +47,8 @@ final class StoreReader: Sendable {
         guard let registration = readers.enter(shard: ReaderRegistry.everyShard) else { return }
         defer { registration.leave() }
         var buckets = InlineArray<16, HashBucket?>(repeating: nil)
-        let indices = 0..<min(fingerprints.count, buckets.count)
+        let fingerprints = fingerprints.extracting(first: buckets.count)
+        let indices = fingerprints.indices
         for index in indices {
             buckets[index] = directory(of: fingerprints[index].slot).firstBucket(of: fingerprints[index])
             buckets[index]?.prefetch()

@@ -24,23 +24,19 @@ struct Shard: ~Copyable {
     // MARK: Writing
 
     /// Merges an entry whose compressed form, if any, has been checked.
+    ///
+    /// The metadata is made where it is used, so that it stays in registers unless a call needs it.
     @inline(__always)
     mutating func merge(
-        _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
+        _ stored: Span<UInt8>, _ metadata: @autoclosure () -> EntryMetadata, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
-        let value = metadata.isTombstone ? Span() : stored
+        let value = metadata().isTombstone ? Span() : stored
         // The wait for the new place passes during that for the old one.
         table.prefetchFreePlace()
         let location = table.directory.find(key, fingerprint)
-        if let location {
-            switch JoinOrder(of: metadata, value, against: location.entry, table.settings.dictionary) {
-            case .lower:
-                guard _slowPath(location.entry.isCollection) else { return .superseded }
-                return try absorb(metadata, intoCollectionOf: key, fingerprint, at: now)
-            case .equal: return .alreadyHeld
-            case .greater: break
-            }
+        if let location, location.entry.version < metadata().version {
+            let metadata = metadata()
             let byteCount = Entry.byteCount(
                 keyByteCount: key.count, storedByteCount: value.count, encoding: metadata.encoding)
             // Most writes put a value in place of a value.
@@ -55,6 +51,23 @@ struct Shard: ~Copyable {
                 table.replace(location, with: entry, at: place)
                 table.reclaimIfDue()
                 return .applied
+            }
+        }
+        return try join(value, metadata(), over: location, forKey: key, fingerprint, at: now)
+    }
+
+    @inline(__always)
+    private mutating func join(
+        _ value: Span<UInt8>, _ metadata: EntryMetadata, over location: HashIndex.Location?,
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        if let location {
+            switch JoinOrder(of: metadata, value, against: location.entry, table.settings.dictionary) {
+            case .lower:
+                guard _slowPath(location.entry.isCollection) else { return .superseded }
+                return try absorb(metadata, intoCollectionOf: key, fingerprint, at: now)
+            case .equal: return .alreadyHeld
+            case .greater: break
             }
         } else if !metadata.isLive(at: now), table.shared.horizon.isPastGrace(metadata.version, at: now),
             !metadata.isLabelled

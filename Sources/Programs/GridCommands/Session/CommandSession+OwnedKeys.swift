@@ -85,7 +85,9 @@ extension CommandSession {
             while count < requests.count, requests[count].read(bytes, at: end),
                 requests[count].end &- end <= maximumByteCount
             {
-                guard let fingerprint = replica.fingerprint(ofOwned: bytes.extracting(requests[count].key))
+                // The key has just been read from these bytes.
+                let key = unsafe bytes.extracting(unchecked: requests[count].key)
+                guard let fingerprint = replica.fingerprint(ofOwned: key)
                 else { break }
                 fingerprints[count] = fingerprint
                 end = requests[count].end
@@ -127,7 +129,8 @@ extension CommandSession {
         at now: WallTime
     ) -> Bool {
         guard client.reply.byteCount < client.configuration.outputHighWaterByteCount else { return false }
-        let key = bytes.extracting(request.key)
+        // The request was read from these bytes, so its key and value lie within them.
+        let key = unsafe bytes.extracting(unchecked: request.key)
         if request.command == .get {
             guard case .one = client.configuration.readLevel else { return false }
             let visit = replica.visitLocalValue(forKey: key, fingerprint, hasPassed: { $0 <= now }) {
@@ -143,7 +146,7 @@ extension CommandSession {
             : client.configuration.defaultTimeToLive.map { now + $0 }
         do throws(OperationFailure) {
             let version = try replica.storeLocally(
-                bytes.extracting(request.value), forKey: key, fingerprint, expiry: expiry,
+                unsafe bytes.extracting(unchecked: request.value), forKey: key, fingerprint, expiry: expiry,
                 client.configuration.writeConcern, at: now,
                 waking: &wokenOutboxes)
             guard version != nil else { return false }

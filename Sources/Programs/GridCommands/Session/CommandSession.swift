@@ -164,7 +164,7 @@ package struct CommandSession: ~Copyable {
                 phase = .awaitingScripts
                 return .performAll(requests)
             }
-            if let outcome = followUp.take() {
+            if followUp != nil, let outcome = followUp.take() {
                 if let step = carryOut(outcome, by: replica, at: now) { return step }
                 continue
             }

@@ -256,7 +256,10 @@ extension TCPStream: LoopHandleOwner, LoopStream {
     @inline(__always)
     func received(_ bytes: Span<UInt8>) {
         if let encryption { return decrypt(bytes, with: encryption) }
-        onRead?(bytes)
+        // Moved out, because a copy takes two atomic operations. The call may replace it, or end the reading.
+        var callback = onRead.take()
+        callback?(bytes)
+        if case .none = onRead, plainDescriptor != nil { swap(&onRead, &callback) }
     }
 
     /// The peer has closed, or the connection broke.
