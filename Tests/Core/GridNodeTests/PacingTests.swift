@@ -102,6 +102,22 @@ struct PacingTests {
         #expect(byteCount < 110_000)
     }
 
+    @Test(
+        "Batches of slots grow on a link of any latency, and shrink when a queue forms", arguments: [1, 200])
+    func window(latency: Int) {
+        var window = HandoffWindow()
+        window.sentSlots(at: .zero)
+
+        let limits = [0, 5, 0, 0, 0, 0, 0, 0, 50, 50, 50, 50, 0].map { delay in
+            window.confirmed(after: .milliseconds(latency + delay), at: .zero)
+            return window.byteLimit(atMost: 80)
+        }
+        window.confirmed(after: .milliseconds(latency), at: .zero + .seconds(5))
+
+        #expect(limits == [20, 30, 40, 50, 60, 70, 80, 80, 40, 20, 10, 10, 20])
+        #expect(window.byteLimit(atMost: 80) == 10)
+    }
+
     @Test("A new owner pulls no faster than allowed, however many members have slots for it")
     func pull() throws {
         let cluster = PlaneCluster(4, replicaCount: 4) {

@@ -16,13 +16,15 @@ import GridVersioning
 /// passed on whoever sent it.
 ///
 /// A sender that took this node for an owner, and is one itself, gets its entry back: it need not hold what it only carried.
+///
+/// Entries of whole slots are not passed on, unless they are recent. Whoever holds a slot hands it to each new owner, at the pace of
+/// a handoff, and so does this node with a slot that it does not own.
 struct Relay {
     private let sender: NodeID?
     private let ownership: Ownership
     private let senderIndex: UInt16?
     private let senderOrigin: OriginTag?
-    /// Whether the sender places the slots as this node does.
-    let isAgreed: Bool
+    private let isAgreed: Bool
 
     /// Makes a relay for what a member sends whose placement has that fingerprint.
     init(from sender: NodeID?, placedBy fingerprint: UInt64, _ ownership: Ownership) {
@@ -41,11 +43,6 @@ struct Relay {
     /// Whether the sender is an owner that knows all others, and so sends them what it holds.
     func comesFromOwner(of slot: KeySlot) -> Bool {
         isAgreed && senderIndex.map { ownership.table.owns($0, slot) } == true
-    }
-
-    /// Whether the sender still owns a slot that this node does not own yet, as when it hands off before it leaves.
-    func isAhead(in slot: KeySlot) -> Bool {
-        !ownership.owns(slot) && senderIndex.map { ownership.table.owns($0, slot) } == true
     }
 
     /// If the sender is no owner and passes on what another member has stamped, it holds a copy that the next change has to reach, too.

@@ -41,9 +41,11 @@ struct ReplicationReceiver: ~Copyable {
         if message.kind == DataKind.replicateWithDeltas {
             missing = try mergeDeltas(&reader, relay, if: isClockAcceptable, at: now.wall, waking: &relayed)
         }
-        let isHandoff = relay.isAgreed ? false : try hasSlotEntries(reader.rest, batchByteCount: byteCount)
+        let entries = reader.rest
+        var (position, slotStart) = (-1, Int?.none)
 
         let slots = try reader.readBatch(prefetchingIn: replica.store) { key, slot, metadata, stored in
+            position += 1
             guard isClockAcceptable else { return }
 
             if replica.kinship.isOld(metadata.version, at: now.wall) && !replica.kinship.trusts(marks)
@@ -70,8 +72,10 @@ struct ReplicationReceiver: ~Copyable {
             }
             guard isRelayed else { return }
             if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
-            // The present owners have these entries. Should they not, the stray slot is offered to them later.
-            if isHandoff, metadata.version.timestamp.wall < lateBound, relay.isAhead(in: slot) { return }
+            if metadata.version.timestamp.wall < lateBound {
+                if slotStart == nil { slotStart = WireReader.firstSlotEntry(inBatch: entries) }
+                if let slotStart, position >= slotStart { return }
+            }
             // What is not kept would be news every time that it comes by, so only its age ends its way.
             let isKept = replica.store.metadata(forKey: key, in: slot) != nil
             guard isKept || now.wall < metadata.version.timestamp.wall + relayLimit else { return }
@@ -103,13 +107,6 @@ struct ReplicationReceiver: ~Copyable {
         }
         let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause ?? .zero, missing: missing)
         self.answer(message.header.request, on: message.link, with: answer, over: &rpc, at: now)
-    }
-
-    /// Whether a batch holds entries of whole slots, which only its end tells.
-    private func hasSlotEntries(_ entries: Span<UInt8>, batchByteCount: Int) throws(WireError) -> Bool {
-        var reader = WireReader(entries)
-        _ = try reader.readBatch { _, _, _ in }
-        return try reader.readBatchRemarks(batchByteCount: batchByteCount).slotByteCount > 0
     }
 
     /// Whether a batch was under way for so long that its entries may have been deleted since, and the deletions forgotten.

@@ -30,6 +30,7 @@ struct ReplicationSender: ~Copyable {
         var slotsAreWantedAt = Instant.zero
         var detour = Detour()
         var patience = BatchPatience()
+        var window = HandoffWindow()
     }
 
     private let replica: Replica
@@ -104,7 +105,9 @@ struct ReplicationSender: ~Copyable {
             replica.backPressure.observe(outbox, at: now.wall)
             if !answer.isOwner { rpc.effects.dissenter = outbox.address }
             guard let index else { return }
-            flushes[index].patience.confirmed(after: now.instant.elapsed(since: sentAt))
+            let roundTrip = now.instant.elapsed(since: sentAt)
+            flushes[index].patience.confirmed(after: roundTrip)
+            flushes[index].window.confirmed(after: roundTrip, at: now.instant)
             flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
             flushes[index].inFlightCount -= 1
             // Otherwise every confirmation would send the one or two changes that came during its round trip.
@@ -262,6 +265,7 @@ struct ReplicationSender: ~Copyable {
         let content = outbox.writeBatch(
             request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
             includesSlots: maySendSlots(at: index, at: now.instant),
+            slotByteLimit: flushes[index].window.byteLimit(atMost: configuration.batchByteLimit),
             allowsDeltas: !isIndirect && rpc.links.capabilities(at: address)?.contains(.deltas) == true,
             allowsLabels: rpc.member(behind: outbox, in: replica.ownership, supports: .labels), into: &batch,
             settled: { replica.slots.settled(among: $0) })
@@ -270,6 +274,7 @@ struct ReplicationSender: ~Copyable {
             flushes[index].hintCount = 0
             return nil
         }
+        if content.remarks.slotByteCount > 0 { flushes[index].window.sentSlots(at: now.instant) }
         handOverBytes.spend(flushes[index].hintCount > 0 ? batch.bytes.count : content.remarks.slotByteCount)
         flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
         let (source, placement) = (rpc.links.local.node, placement)

@@ -31,7 +31,8 @@ struct BatchComposer {
     /// The stamp of the oldest change; what is sent again, or of whole slots, does not count.
     private(set) var oldestChange: HybridTimestamp?
 
-    private let byteLimit: Int
+    private var byteLimit: Int
+    private let slotByteLimit: Int
     private let allowsDeltas: Bool
     private let allowsLabels: Bool
     private var deltas = WireWriter()
@@ -44,11 +45,12 @@ struct BatchComposer {
     /// One bucket of the index at a time: a batch of large entries must not outgrow what the owner accepts.
     private static let entriesPerScanStep = 1
 
-    init(byteLimit: Int, allowsDeltas: Bool, allowsLabels: Bool, itemCount: Int) {
+    init(byteLimit: Int, slotByteLimit: Int, allowsDeltas: Bool, allowsLabels: Bool, itemCount: Int) {
         entries = WireWriter(reservingByteCount: min(itemCount * 192, byteLimit))
         self.allowsDeltas = allowsDeltas
         self.allowsLabels = allowsLabels
         self.byteLimit = byteLimit
+        self.slotByteLimit = slotByteLimit
     }
 
     /// The slots of which an entry that the owner lacks may have been evicted since the comparison.
@@ -95,6 +97,7 @@ struct BatchComposer {
             content.keyCount += 1
         case .slot(let delivery, let cursor):
             let start = entries.bytes.count
+            byteLimit = min(byteLimit, start + deltas.bytes.count + slotByteLimit)
             add(delivery, from: cursor, store)
             content.remarks.slotByteCount += entries.bytes.count - start
         case .complete(let slots):
@@ -167,6 +170,29 @@ extension WireWriter {
 extension WireReader {
     /// How many entries one batch may announce.
     package static var maximumBatchCount: Int { 1 << 20 }
+
+    /// From which entry on a batch holds those of whole slots; only the remarks behind it tell.
+    ///
+    /// - Complexity: O(entries).
+    package static func firstSlotEntry(inBatch bytes: Span<UInt8>) -> Int {
+        var reader = WireReader(bytes)
+        var starts: [Int] = []
+        do throws(WireError) {
+            for _ in 0..<(try reader.readCount(of: "batch entries", maximum: maximumBatchCount)) {
+                starts.append(bytes.count - reader.remainingByteCount)
+                _ = try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
+                _ = try reader.readMetadata()
+                _ = try reader.readStoredBytes()
+            }
+            let end = bytes.count - reader.remainingByteCount
+            _ = try reader.readSlotSet()
+            let remarks = try reader.readBatchRemarks(batchByteCount: bytes.count)
+            return starts.count { $0 < end - remarks.slotByteCount }
+        } catch {
+            // Whoever reads the batch reports it.
+            return .max
+        }
+    }
 
     /// Reads a batch: hands its entries to `body` one by one and returns the slots that are complete with it.
     @_lifetime(self: copy self)

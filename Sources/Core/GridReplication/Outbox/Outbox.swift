@@ -211,17 +211,19 @@ package final class Outbox: Sendable {
 
     /// Writes the next entries into `writer` as one batch and remembers them as in flight under `batch`.
     ///
-    /// With `includesSlots` what the owner lacks of slots is sent as well, after all changed keys. `settled` returns those slots of a set in which this node is settled: the owner then is too, once it has all of
-    /// them.
+    /// With `includesSlots` what the owner lacks of slots is sent as well, after all changed keys and up to `slotByteLimit`.
+    /// `settled` returns those slots of a set in which this node is settled: the owner then is too, once it has all of them.
     ///
     /// - Returns: what is in the batch, or `nil` when there was nothing to send; nothing is written then.
     package func writeBatch(
         _ batch: UInt64, from store: ShardedStore, byteLimit: Int, includesSlots: Bool = true,
+        slotByteLimit: Int? = nil,
         allowsDeltas: Bool = false, allowsLabels: Bool = true,
         into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
     ) -> BatchContent? {
         var composer = BatchComposer(
-            byteLimit: byteLimit, allowsDeltas: allowsDeltas, allowsLabels: allowsLabels,
+            byteLimit: byteLimit, slotByteLimit: slotByteLimit ?? byteLimit, allowsDeltas: allowsDeltas,
+            allowsLabels: allowsLabels,
             itemCount: state.withLock { $0.waitingCount })
         while !composer.isFull {
             let beginsGroup = composer.content.keyCount.isMultiple(of: 16)
