@@ -159,12 +159,17 @@ extension Replica {
         _ value: Span<UInt8>, isDeletion: Bool, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
         expiry: WallTime?, _ concern: WriteConcern, at wall: WallTime
     ) throws(OperationFailure) -> Version? {
+        @inline(__always)
+        func write(_ stamp: ShardedStore.Stamping) throws(StoreError) -> Version? {
+            isDeletion
+                ? try store.delete(key, fingerprint, at: wall, stamp: stamp)?.version
+                : try store.store(value, forKey: key, fingerprint, expiry: expiry, at: wall, stamp: stamp)?
+                    .version
+        }
         do throws(StoreError) {
-            return isDeletion
-                ? try store.delete(key, fingerprint, at: wall) { stamp($0, in: $1, concern, at: $2) }?.version
-                : try store.store(value, forKey: key, fingerprint, expiry: expiry, at: wall) {
-                    stamp($0, in: $1, concern, at: $2)
-                }?.version
+            // A closure that captures only this object is called without a thunk.
+            return try concern == .one
+                ? write { stamp($0, in: $1, .one, at: $2) } : write { stamp($0, in: $1, .local, at: $2) }
         } catch {
             throw OperationFailure(error)
         }
