@@ -100,7 +100,10 @@ private import GridCollections
     }
 
     func precedes(_ other: ByteView) -> Bool {
-        for index in 0..<min(count, other.count) where self[index] != other[index] {
+        let common = min(count, other.count)
+        var start = 0
+        while start &+ 8 <= common, word(at: start) == other.word(at: start) { start &+= 8 }
+        for index in start..<common where self[index] != other[index] {
             return self[index] < other[index]
         }
         return count < other.count

@@ -44,7 +44,9 @@ extension CollectionBody {
         let isPaged = records.count > RecordRun.pageByteCount
         guard let sources = isPaged ? Self.ordered(records, count: liveCount + removals.count, of: kind) : []
         else { return nil }
-        self.init(kind, base: bytes.word(at: 1), floor: bytes.word(at: 9), reserving: 2 * records.count)
+        // A ranking takes as much again, and growing would copy everything.
+        let capacity = (kind == .sortedSet ? 3 : 2) * records.count
+        self.init(kind, base: bytes.word(at: 1), floor: bytes.word(at: 9), reserving: capacity)
         header.inheritedExpiry = InheritedExpiry(inFlat: bytes)
         (header.removalCount, header.removalByteCount) = removals
         guard isPaged else {
