@@ -88,6 +88,19 @@ struct LockLifetimeTests {
         store.checkInvariants()
     }
 
+    @Test("The copy of a lock with a long token stays, too", arguments: [400, 600, 950])
+    func longCopy(byteCount: Int) throws {
+        let (value, token) = (noise(byteCount: 2_000, seed: 1), noise(byteCount: byteCount, seed: 3))
+        try store.fill("old", percentage: 150, with: value, reading: false)
+
+        for key in keys[..<3] {
+            try store.merge(token, key, EntryMetadata(version: version(1), expiry: expiry))
+        }
+        try store.fill("new", percentage: 90, with: value, reading: false)
+
+        #expect(store.heldCount(of: keys) == 3)
+    }
+
     @Test("They go when the store has turned over a few times", arguments: [LockForm.claim, .copy, .counter])
     func goInTheEnd(form: LockForm) throws {
         for key in keys { try form.write(key, to: store) }

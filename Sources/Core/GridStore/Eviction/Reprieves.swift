@@ -8,10 +8,10 @@ import GridCollections
 /// A counter is known by its value, and a lock at its primary by the condition of the write. Other owners see only the entry.
 /// For them every small entry counts whose shape is rare among those that have to go; so a scan of small values gets no reprieves.
 struct Reprieves {
-    /// The largest entry that is taken for a lock because it was written on a condition, or is a collection.
+    /// The largest entry that is taken for a lock.
     static var maximumLockByteCount: Int { 1_024 }
-    /// The largest string that is taken for one by its shape: room for a key and a token of well over a hundred bytes each.
-    private static var maximumLookalikeByteCount: Int { 320 }
+    /// Up to so many granules each size of string is a shape; beyond that, seven sizes share one.
+    private static var exactGranuleCount: Int { 21 }
     /// A shape is rare while it and all rarer ones have no more than one in so many of the bytes that the limit allows.
     private static var rarity: Int { 128 }
 
@@ -47,9 +47,9 @@ struct Reprieves {
 
     /// Tells small entries apart by whether they expire, and by the size of a string or the kind of a collection.
     private static func shape(of entry: Entry, granules: Int) -> Int? {
-        guard entry.byteCount <= (entry.isCollection ? maximumLockByteCount : maximumLookalikeByteCount)
-        else { return nil }
-        return 2 * (entry.collectionKind.map { 32 - Int($0.rawValue) } ?? granules) + (entry.expires ? 1 : 0)
+        guard entry.byteCount <= maximumLockByteCount else { return nil }
+        let size = min(granules, exactGranuleCount + (granules - exactGranuleCount) / 7)
+        return 2 * (entry.collectionKind.map { 32 - Int($0.rawValue) } ?? size) + (entry.expires ? 1 : 0)
     }
 }
 
