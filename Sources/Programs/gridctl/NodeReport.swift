@@ -113,11 +113,12 @@ enum NodeReport {
     ) -> String {
         var table = TextTable("Owner", "State", "Zone", "Holds", "Version", "Bytes", "Expires in")
         for owner in report["owners"].items {
-            let hasValue = owner["holds"].text == "value"
+            let hasValue = isLive(owner["holds"].text)
             let timeToLive = owner["ttl_seconds"].text
             table.append(
                 owner["name"].text, owner["state"].text, owner["zone"].text.orDash, owner["holds"].text,
-                owner["version"].text.orDash, owner["value_bytes"].text.orDash,
+                owner["version"].text.orDash,
+                owner["holds"].text == "value" ? owner["value_bytes"].text : "-",
                 hasValue ? (timeToLive.isEmpty ? "never" : "\(timeToLive) s") : "-")
         }
         return
@@ -125,12 +126,14 @@ enum NodeReport {
             + table.text(hasColours: hasColours)
     }
 
+    private static func isLive(_ holding: String) -> Bool { holding == "value" || holding == "collection" }
+
     /// What the copies amount to.
     private static func verdict(on owners: [DocumentNode]) -> String {
         let versions = Set(owners.map { $0["version"].text }.filter { !$0.isEmpty })
         let holds = owners.map { $0["holds"].text }
         if owners.isEmpty { return "the node has not joined a cluster yet" }
-        if !holds.contains("value") {
+        if !holds.contains(where: isLive) {
             if holds.contains("removed") { return "it was deleted, or has expired" }
             return holds.contains("unknown")
                 ? "no responding owner has a value"
@@ -140,7 +143,7 @@ enum NodeReport {
         if versions.count > 1 {
             return "the owners hold different versions; they will converge on the newest"
         }
-        return holds.allSatisfy { $0 == "value" }
+        return holds.allSatisfy(isLive)
             ? "all owners hold the same version" : "not every owner holds it yet"
     }
 

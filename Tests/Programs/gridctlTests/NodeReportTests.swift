@@ -57,6 +57,7 @@ struct NodeReportTests {
             ([value, value], "all owners hold the same version"),
             ([value, newer], "the owners hold different versions"),
             ([value, nothing], "not every owner holds it yet"),
+            ([#""holds": "collection", "version": "1-1""#, nothing], "not every owner holds it yet"),
             ([nothing, nothing], "no owner has it"),
             ([removed, nothing], "it was deleted, or has expired"),
             ([nothing, silent], "no responding owner has a value"),
