@@ -98,6 +98,9 @@ struct ShortageTests {
         offer(.handOver)
         offer(.doubt)
         #expect(UnfinishedHandOver(outbox)?.refusedSlotCount == 1)
+        var departure = Departure(at: .zero, patience: .zero)
+        let steps = (0..<3).map { _ in departure.nextStep(sendingThrough: [outbox], at: .zero) }
+        #expect(steps[2] == .announce(unfinished: [try #require(UnfinishedHandOver(outbox))]))
 
         limit(to: nil)
         pass(.seconds(1))

@@ -91,7 +91,10 @@ struct Departure: Sendable {
             let rest = undelivered(of: outboxes)
             guard !mayWait || rest.isEmpty else { return nil }
             phase = .announced
-            return .announce(unfinished: rest.compactMap(UnfinishedHandOver.init))
+            let lacking = outboxes.filter { outbox in
+                outbox.refusedSlotCount > 0 || rest.contains { $0 === outbox }
+            }
+            return .announce(unfinished: lacking.compactMap(UnfinishedHandOver.init))
         case .announced:
             return nil
         }
