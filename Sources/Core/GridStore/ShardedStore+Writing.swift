@@ -11,13 +11,13 @@ extension ShardedStore {
     /// value of a tombstone is ignored, and so is an entry behind a flush fence.
     ///
     /// Without `refillsEvicted`, an entry of a key that is not held is ignored if something as recent was evicted from its slot: that
-    /// may have been a newer version of the same key.
+    /// may have been a newer version of the same key. What `isAdmitted` is not checked by the ``Admission``.
     ///
     /// - Throws: ``StoreError`` when a limit is exceeded or compressed bytes are not what they claim. When there is no room, an
     ///   older entry goes, too: nothing is better than what is outdated.
     package func merge(
         _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
-        refillsEvicted: Bool = true,
+        refillsEvicted: Bool = true, isAdmitted: Bool = false,
         at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         try check(key: key, valueByteCount: stored.count)
@@ -26,7 +26,7 @@ extension ShardedStore {
             try check(block: stored, claimedByteCount: claimedByteCount)
         }
         do throws(StoreError) {
-            if _slowPath(shared.pins.pinsAny) {
+            if _slowPath(shared.pins.pinsAny), !isAdmitted {
                 try Admission(of: self).check(copy: stored, metadata, forKey: key, in: slot)
             }
             if metadata.isCollection {

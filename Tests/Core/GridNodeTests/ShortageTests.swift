@@ -46,6 +46,36 @@ struct ShortageTests {
         #expect(cluster.replicas[1].slots.incompleteCount == 1)
     }
 
+    @Test(
+        "As a primary it does not take a key for absent that only another owner has room for",
+        arguments: [1, 2])
+    func absentAtPrimary(entry: Int) throws {
+        let key = cluster.key(ownedBy: [1, 0])
+        func ask(_ update: EntryUpdate) -> CacheAnswer? {
+            cluster.wait(for: .update(update, concern: .one), at: entry)?.answer
+        }
+        limit(to: nil)
+        _ = ask(EntryUpdate(key: key, CollectionOperation(.put, of: .set).appending(bytes(long))))
+        for name in 0..<10 { cluster.plant(long, bytes("\(name)"), at: 1) }
+        cluster.wire.advance(by: .seconds(1))
+        let (primary, slot) = (cluster.replicas[1], KeySlot(of: key.span))
+        limit(to: 2_000)
+        primary.store.evict(
+            key.span, upTo: try #require(primary.store.metadata(forKey: key.span, in: slot)).version)
+        primary.shortage.noteRefusal(in: slot, of: primary)
+
+        guard case .updated(let count) = ask(EntryUpdate(key: key, CollectionOperation(.count, of: .set))),
+            case .collection(let result) = count.edit
+        else {
+            Issue.record("the read has failed")
+            return
+        }
+
+        #expect(result.number == 1 && primary.store.metadata(forKey: key.span, in: slot) == nil)
+        #expect(ask(EntryUpdate(key: key, condition: .ifPresent, value: .keep)) == .failed(.outOfMemory))
+        #expect(ask(EntryUpdate(key: key, condition: .ifPresent, value: .delete)) == applied)
+    }
+
     @Test("It gets what it has refused once there is room")
     func refill() {
         let key = cluster.key(ownedBy: [0, 1])

@@ -28,7 +28,7 @@ enum Decision: Hashable, Sendable {
     /// The keys whose entries the outcome depends on, at whichever owner they are; some may be there twice.
     var consultedKeys: [[UInt8]] {
         switch self {
-        case .update(let update): update.isBlind || update.isRead ? [] : [update.key]
+        case .update(let update): update.isBlind ? [] : [update.key]
         case .read(let key, let isThorough): isThorough ? [key] : []
         case .transaction(let transaction) where transaction.locking?.takesSteps == false:
             transaction.requirements.map(\.key)
@@ -53,6 +53,12 @@ enum Decision: Hashable, Sendable {
     var mayRemove: Bool {
         guard case .update(let update) = self else { return isUpdate }
         return update.rule.mayRemove
+    }
+
+    /// Whether a full primary may hold entries beyond its limit for it: they go afterwards, or other primaries are committing.
+    var mayBorrow: Bool {
+        if case .update(let update) = self, update.value == .delete { return true }
+        return !isUpdate || locking?.act == .commit
     }
 
     /// Whether it is a single change that depends on nothing.

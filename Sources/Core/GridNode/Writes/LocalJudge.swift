@@ -207,9 +207,11 @@ package struct LocalJudge: Sendable {
             let report = try CollectionEntries(of: store).operate(
                 forKey: key, fingerprint, at: wall, operand: operand, countsAsRead: isRead
             ) { head, held, isLive in
-                // Like any plain read, one of a collection may miss what was evicted here.
+                // Like any plain read, one of a collection may miss what was evicted here, but not what was refused.
+                let slot = fingerprint.slot
                 isMade = isPermitted(
-                    key, held?.version, held == nil && !isRead && store.hasEvicted(near: fingerprint.slot))
+                    key, held?.version,
+                    held == nil && (isRead ? replica.slots.isIncomplete(slot) : store.hasEvicted(near: slot)))
                 guard isMade else { return nil }
                 if isLive { replica.endAbsence(ofKey: key, in: fingerprint.slot) }
                 return decision.decide(head, held: held, isLive: isLive) { replica.nextVersion(at: wall) }

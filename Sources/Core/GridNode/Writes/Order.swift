@@ -27,6 +27,8 @@ struct Order: Sendable {
     var history = OrderForwarder.History()
     /// The ``RecentWrites/revision(of:)`` of the slot when a read began of which a near copy is kept.
     var copyRevision: UInt64?
+    /// Entries of other owners that a full store holds beyond its limit until the order ends.
+    var borrowed: [(key: [UInt8], version: Version)] = []
 
     init(
         _ decision: Decision, _ concern: WriteConcern, for client: Client, terms: OrderTerms = OrderTerms(),

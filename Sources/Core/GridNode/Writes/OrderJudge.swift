@@ -188,7 +188,10 @@ struct OrderJudge: Sendable {
         {
             return .locked
         }
-        if let findings { return primacy.goes(by: findings.ownership) ? nil : .refused(.again) }
+        if let findings {
+            let isCurrent = primacy.goes(by: findings.ownership) && !(lacksEntry && findings.expectsEntries)
+            return isCurrent ? nil : .refused(.again)
+        }
         guard isConfirmed(order) else { return .needs(.takeover) }
         guard lacksEntry, !replica.slots.isAlone, !PlantedDefect.trustedMiss.isPlanted else { return nil }
         if PlantedDefect.skippedTombstone.isPlanted, order.decision.isRepeatable { return nil }

@@ -35,6 +35,8 @@ struct WitnessPoll: ~Copyable {
         let ownership: Ownership
         /// Former owners that still hold a key: they are sent its change, so that they never hand an outdated value back.
         var holders: [(key: [UInt8], node: UInt16)] = []
+        /// Whether all keys have entries that may be borrowed, which another order can give up before the decision.
+        var expectsEntries = false
     }
 
     struct Poll: Sendable {
@@ -280,7 +282,8 @@ struct WitnessPoll: ~Copyable {
     {
         guard let poll = polls.remove(key) else { return nil }
         timetable.skip { [polls] in !polls.contains($0) }
-        let (order, ownership) = (poll.order, poll.round.ownership)
+        let ownership = poll.round.ownership
+        var order = poll.order
         if poll.reason == .takeover || poll.reason == .standIn, !poll.isFetch, !order.terms.insists,
             let dispute = poll.tally.dispute
         {
@@ -290,7 +293,12 @@ struct WitnessPoll: ~Copyable {
             }
             return .route(order, rival: dispute.node)
         }
-        let isCurrent = mergeEntries(of: poll, at: now.wall)
+        let isCurrent: Bool
+        do throws(OperationFailure) {
+            isCurrent = try mergeEntries(of: poll, for: &order, at: now.wall)
+        } catch {
+            return .answer(order, .decided(.failed(error)))
+        }
         if let source = holderOfWithheld(in: poll) {
             return begin(order, because: poll.reason, source: source, isFetch: true, over: &rpc, at: now)
         }
@@ -315,7 +323,13 @@ struct WitnessPoll: ~Copyable {
         if poll.reason == .takeover, poll.round.missed.isEmpty {
             poll.tally.confirm(order.slots, at: replica)
         }
-        return .decide(order, after: poll.findings)
+        var findings = poll.findings
+        findings.expectsEntries =
+            replica.slots.isIncomplete(order.slot)
+            && zip(poll.inquiries, poll.entries).allSatisfy {
+                $1?.metadata.isLive(at: now.wall) ?? ($0.known != nil)
+            }
+        return .decide(order, after: findings)
     }
 
     /// The witness with the newest of the large entries that this node still lacks.
@@ -331,7 +345,9 @@ struct WitnessPoll: ~Copyable {
     }
 
     /// Returns `false` when an entry has left the store during the poll, which may have been newer than what the witnesses told.
-    private func mergeEntries(of poll: Poll, at wall: WallTime) -> Bool {
+    private func mergeEntries(of poll: Poll, for order: inout Order, at wall: WallTime)
+        throws(OperationFailure) -> Bool
+    {
         let store = replica.store
         for index in poll.doubtful where poll.entries[index] == nil {
             let inquiry = poll.inquiries[index]
@@ -356,7 +372,28 @@ struct WitnessPoll: ~Copyable {
                 refillsEvicted: true, at: wall)
             // A collection has changed here or there during the poll.
             if receipt == .lacksBase || entry.isOutline { return false }
+            guard receipt == .refusedEntries, replica.slots.isIncomplete(slot),
+                entry.metadata.isLive(at: wall)
+            else { continue }
+            if case .copying = poll.reason { continue }
+            guard try borrow(entry, ofKey: inquiry.key, for: &order, at: wall) else { return false }
         }
         return true
+    }
+
+    /// Stores an entry that the full store has refused, or the order would find its key absent; returns `false` for a patch.
+    private func borrow(_ entry: StoredForm, ofKey key: [UInt8], for order: inout Order, at wall: WallTime)
+        throws(OperationFailure) -> Bool
+    {
+        guard order.decision.mayBorrow else { throw .outOfMemory }
+        order.borrowed.append((key, entry.metadata.version))
+        do throws(StoreError) {
+            let outcome = try replica.store.merge(
+                entry.bytes.span, forKey: key.span, in: KeySlot(of: key.span), metadata: entry.metadata,
+                isAdmitted: true, at: wall)
+            return outcome != .lacksBase
+        } catch {
+            throw .outOfMemory
+        }
     }
 }

@@ -334,6 +334,7 @@ struct WriteCoordinator: ~Copyable {
         _ order: Order, _ answer: OrderAnswer, isDecidedHere: Bool, over rpc: inout PeerRPC, at now: Moment
     ) {
         forwarder.forget(order.history, over: &rpc)
+        for (key, version) in order.borrowed { replica.store.evict(key.span, upTo: version) }
         switch order.client {
         case .user(let id):
             var told = AnswerAdoption(replica: replica).adopt(
