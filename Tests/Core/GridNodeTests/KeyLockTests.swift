@@ -33,12 +33,15 @@ struct KeyLockTests {
         #expect(locks.isEmpty)
     }
 
-    @Test("A lock times out, and is then forgotten")
+    @Test("A lock times out, tells whether anybody has passed it, and is then forgotten")
     func timeout() {
         #expect(take([a, b], for: 1, at: 1) && !take([a], for: 2, at: 100))
 
         #expect(!locks.holdsAll(of: [a, b], for: 1, at: time(101)) && take([a], for: 2, at: 101))
         locks.expire(at: time(201))
+        #expect(locks.areUndisturbed([b], for: 1) && !locks.areUndisturbed([a], for: 1))
+        #expect(!locks.holdsAny(of: [b], at: time(201)) && !locks.areUndisturbed([b], for: 1))
+        locks.expire(at: time(5_201))
         #expect(locks.isEmpty)
     }
 

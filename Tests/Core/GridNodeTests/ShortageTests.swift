@@ -3,6 +3,7 @@ import GridIdentity
 import GridPlacement
 import GridReplication
 import GridStore
+import GridVersioning
 import Testing
 
 @testable import GridNode
@@ -60,8 +61,9 @@ struct ShortageTests {
         cluster.wire.advance(by: .seconds(1))
         let (primary, slot) = (cluster.replicas[1], KeySlot(of: key.span))
         limit(to: 2_000)
-        primary.store.evict(
-            key.span, upTo: try #require(primary.store.metadata(forKey: key.span, in: slot)).version)
+        func version() -> Version? { primary.store.metadata(forKey: key.span, in: slot)?.version }
+        let written = try #require(version())
+        primary.store.evict(key.span, upTo: written)
         primary.shortage.noteRefusal(in: slot, of: primary)
 
         guard case .updated(let count) = ask(EntryUpdate(key: key, CollectionOperation(.count, of: .set))),
@@ -71,7 +73,7 @@ struct ShortageTests {
             return
         }
 
-        #expect(result.number == 1 && primary.store.metadata(forKey: key.span, in: slot) == nil)
+        #expect(result.number == 1 && version() == nil)
         #expect(ask(EntryUpdate(key: key, condition: .ifPresent, value: .keep)) == .failed(.outOfMemory))
         #expect(ask(EntryUpdate(key: key, condition: .ifPresent, value: .delete)) == applied)
     }

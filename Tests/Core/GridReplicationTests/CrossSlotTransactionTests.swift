@@ -127,4 +127,15 @@ struct CrossSlotTransactionTests {
         #expect(transaction.receive([granted, granted]) == .ended(.decided([.missing, .missing])))
         #expect(acts(transaction.abandon()) == ["release b", "release a"])
     }
+
+    @Test("Reads that keep losing their locks give up")
+    func lostLocks() {
+        var transaction = CrossSlotTransaction(
+            requiring: [], steps: [.read(key: bytes("a"))], holder: 7, concern: .one)
+        var progress = transaction.begin()
+
+        for _ in 0..<12 { progress = transaction.receive([acts(progress) == ["commit a"] ? busy : granted]) }
+
+        #expect(progress == .ended(.refused(.overloaded(pending: 4, maximum: 3))))
+    }
 }

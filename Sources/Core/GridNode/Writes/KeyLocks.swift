@@ -12,13 +12,14 @@ private import Synchronization
 package final class KeyLocks: Sendable {
     private struct Lock: Sendable {
         var holder: UInt64 = 0
+        /// Zero once it is released, or somebody has passed it after its time.
         var end = Instant.zero
         /// When the oldest waiter began, and until when it is expected back.
         var claim = (since: Instant.zero, end: Instant.zero)
 
-        func isHeld(against other: UInt64, at now: Instant) -> Bool { holder != other && now < end }
-
-        func isObsolete(at now: Instant) -> Bool { end <= now && claim.end <= now }
+        func isObsolete(at now: Instant) -> Bool {
+            (end == .zero || end + KeyLocks.memory <= now) && claim.end <= now
+        }
     }
 
     private struct Grants: Sendable {
@@ -30,6 +31,9 @@ package final class KeyLocks: Sendable {
 
     /// How long a waiter waits before it claims its keys, and how long a claim lasts unless it is renewed.
     private static var patience: Duration { .milliseconds(10) }
+
+    /// How long a lock is remembered after its time, for a holder that is only slow.
+    private static var memory: Duration { .seconds(5) }
 
     private let locks = FilteredTable<Lock>()
     /// Its lock also makes taking several keys one step.
@@ -56,9 +60,23 @@ package final class KeyLocks: Sendable {
         !isEmpty && grants.withLock { !$0.slotEnds.isEmpty && now < $0.slotEnds[Int(slot.index)] }
     }
 
-    /// Whether somebody else than `holder` has one of the keys.
+    /// Whether somebody else than `holder` has one of the keys; their locks that have timed out count as passed from now on.
     func holdsAny(of keys: [[UInt8]], against holder: UInt64 = 0, at now: Instant) -> Bool {
-        keys.contains { locks[HotCache.hash(of: $0.span)]?.isHeld(against: holder, at: now) == true }
+        keys.contains { key in
+            let hash = HotCache.hash(of: key.span)
+            guard locks.mayContain(hash) else { return false }
+            var isHeld = false
+            locks.update(hash) { lock in
+                guard let end = lock?.end, lock?.holder != holder else { return }
+                if now < end { isHeld = true } else { lock?.end = .zero }
+            }
+            return isHeld
+        }
+    }
+
+    /// Whether nobody else has come by the keys since `holder` locked them, even if its time is over.
+    func areUndisturbed(_ keys: [[UInt8]], for holder: UInt64) -> Bool {
+        holdsAll(of: keys, for: holder, at: .zero)
     }
 
     func holdsAll(of keys: [[UInt8]], for holder: UInt64, at now: Instant) -> Bool {

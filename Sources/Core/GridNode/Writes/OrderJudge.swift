@@ -80,7 +80,7 @@ struct OrderJudge: Sendable {
         guard case .made(let ruling) = verdict else { return verdict }
         // Without its locks a read may have seen a later transaction than those at the other primaries.
         if locking.mayDecline, !transaction.isUpdate,
-            !locks.holdsAll(of: transaction.keys, for: locking.holder, at: now.instant)
+            !locks.areUndisturbed(transaction.keys, for: locking.holder)
         {
             verdict = .busy
         }

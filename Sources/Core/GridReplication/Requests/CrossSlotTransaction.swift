@@ -44,6 +44,8 @@ package struct CrossSlotTransaction: Sendable {
         case releasing(then: Outcome)
     }
 
+    private static let maximumRestartCount = 3
+
     private let steps: [SlotTransaction.Step]
     private let holder: UInt64
     private let concern: WriteConcern
@@ -52,6 +54,8 @@ package struct CrossSlotTransaction: Sendable {
     private var parts: [Part] = []
     private var phase = Phase.locking
     private var waitCount = 0
+    /// How often the reads have lost their locks.
+    private var restartCount = 0
 
     /// `holder` names the locks, and is used by no other transaction meanwhile; those of `heldKeys` are released at the end, too.
     package init(
@@ -135,6 +139,10 @@ package struct CrossSlotTransaction: Sendable {
 
     private mutating func receiveResults(_ answers: [CacheAnswer]) -> Progress {
         if let lost = answers.firstIndex(of: SlotTransaction.busyAnswer), changingParts.isEmpty {
+            restartCount += 1
+            guard restartCount <= Self.maximumRestartCount else {
+                return release(then: .refused(.overloaded(pending: restartCount, maximum: restartCount - 1)))
+            }
             return wait(for: lost, after: answers)
         }
         var results = [CacheAnswer](repeating: .missing, count: steps.count)
