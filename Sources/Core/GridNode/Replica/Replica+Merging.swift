@@ -51,8 +51,8 @@ extension Replica {
         do throws(StoreError) {
             let outcome =
                 _slowPath(Admission(of: store).isSelective)
-                ? try mergeSelectively(
-                    key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, at: wall)
+                ? try shortage.merge(
+                    key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, into: self, at: wall)
                 : try store.merge(
                     stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,
                     at: wall)
@@ -72,26 +72,5 @@ extension Replica {
             counters.count(.entryRefused)
             return .refusedEntries
         }
-    }
-
-    /// Merges into a store that cannot evict everything.
-    @inline(never)
-    private func mergeSelectively(
-        _ key: Span<UInt8>, in slot: KeySlot, _ metadata: EntryMetadata, _ stored: Span<UInt8>,
-        refillsEvicted: Bool, at wall: WallTime
-    ) throws(StoreError) -> MergeOutcome {
-        let isIncomplete = slots.isIncomplete(slot)
-        // The eviction of other keys must not cost one that is never evicted.
-        let isPinned = store.evictionScope == .expiringKeys && metadata.expiry == nil && !metadata.isTombstone
-        let outcome = try store.merge(
-            stored, forKey: key, in: slot, metadata: metadata,
-            refillsEvicted: refillsEvicted || isPinned && !isIncomplete, at: wall)
-        // It may be older than one that was refused, so it is not taken either; its sender has to know.
-        if isIncomplete, outcome == .superseded, metadata.isLive(at: wall),
-            store.metadata(forKey: key, in: slot) == nil, !store.isFlushed(metadata.version, ofKey: key)
-        {
-            throw .outOfMemory
-        }
-        return outcome
     }
 }

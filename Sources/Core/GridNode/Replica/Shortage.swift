@@ -2,6 +2,7 @@ import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridStore
+import GridVersioning
 
 /// Gets the copies back that this node has refused, because it was full and could not evict.
 ///
@@ -31,5 +32,26 @@ final class Shortage: Sendable {
         guard let refused else { return }
         for slot in refused.sorted { replica.store.forgetEvictions(in: slot) }
         replica.ownership.suspect(refused)
+    }
+
+    /// Merges into a store that cannot evict everything.
+    @inline(never)
+    func merge(
+        _ key: Span<UInt8>, in slot: KeySlot, _ metadata: EntryMetadata, _ stored: Span<UInt8>,
+        refillsEvicted: Bool, into replica: Replica, at wall: WallTime
+    ) throws(StoreError) -> MergeOutcome {
+        let (store, isIncomplete) = (replica.store, replica.slots.isIncomplete(slot))
+        // The eviction of other keys must not cost one that is never evicted.
+        let isPinned = store.evictionScope == .expiringKeys && metadata.expiry == nil && !metadata.isTombstone
+        let outcome = try store.merge(
+            stored, forKey: key, in: slot, metadata: metadata,
+            refillsEvicted: refillsEvicted || isPinned && !isIncomplete, at: wall)
+        // It may be older than one that was refused, so it is not taken either; its sender has to know.
+        if isIncomplete, outcome == .superseded, metadata.isLive(at: wall),
+            store.metadata(forKey: key, in: slot) == nil, !store.isFlushed(metadata.version, ofKey: key)
+        {
+            throw .outOfMemory
+        }
+        return outcome
     }
 }
