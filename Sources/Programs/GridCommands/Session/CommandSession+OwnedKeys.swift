@@ -129,7 +129,7 @@ extension CommandSession {
         at now: WallTime
     ) -> Bool {
         guard client.reply.byteCount < client.configuration.outputHighWaterByteCount else { return false }
-        // The request was read from these bytes, so its key and value lie within them.
+        // The request was read from these bytes, so its key lies within them.
         let key = unsafe bytes.extracting(unchecked: request.key)
         if request.command == .get {
             guard case .one = client.configuration.readLevel else { return false }
@@ -145,6 +145,7 @@ extension CommandSession {
             ? WallTime(milliseconds: now.milliseconds + request.lifetimeInMilliseconds)
             : client.configuration.defaultTimeToLive.map { now + $0 }
         do throws(OperationFailure) {
+            // The value lies within the bytes, too.
             let version = try replica.storeLocally(
                 unsafe bytes.extracting(unchecked: request.value), forKey: key, fingerprint, expiry: expiry,
                 client.configuration.writeConcern, at: now,
