@@ -58,7 +58,8 @@ def expired_events(stage: Stage) -> None:
 
 
 def _expiring(key: bytes, dice: random.Random) -> Sequence[Command]:
-    ttl = dice.randint(50, LONGEST_TTL_MILLISECONDS)
+    # The shortest ones run out on the way to the primary.
+    ttl = dice.randint(1, dice.choice([3, LONGEST_TTL_MILLISECONDS, LONGEST_TTL_MILLISECONDS]))
     ways: list[list[Command]] = [
         [("SET", key, "v", "PX", ttl)],
         [("PSETEX", key, ttl, dice.randbytes(2000))],

@@ -204,6 +204,7 @@ extension Replica {
     @inline(__always)
     func commit(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, as effect: ChangeEffect) {
         counters.count(.accepted)
+        if case .expired = effect { store.tellExpiry(of: version, ofKey: key) }
         if _slowPath(audience.exists) { tellAudience(of: version, ofKey: key, in: slot, effect) }
     }
 

@@ -61,6 +61,7 @@ package struct UpdateDecision {
         }
         guard isPast else { return change }
         delta = nil
+        if rule.action != .delete, !rule.expiry.isDeletion(at: wall) { effect = .expired }
         return .delete(version: written)
     }
 

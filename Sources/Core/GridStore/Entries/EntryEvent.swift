@@ -18,6 +18,11 @@ extension ShardedStore {
     package func observeEntries(_ observer: @escaping EntryEvent.Observer) {
         for shard in shards { shard.withLock { $0.table.observer = observer } }
     }
+
+    /// Tells the observer of a value that expired before it could be stored.
+    package func tellExpiry(of version: Version, ofKey key: Span<UInt8>) {
+        shard(of: fingerprint(of: key).slot).withLock { $0.table.observer?(.expired, key, version) }
+    }
 }
 
 extension EntryTable {

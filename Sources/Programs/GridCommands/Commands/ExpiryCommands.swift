@@ -6,30 +6,30 @@ extension CommandTable {
     static func expire(
         _ request: RESPRequest, _ client: borrowing ClientState
     ) throws(CommandError) -> KeyedCommand {
-        try changeExpiry(request, unit: .seconds, after: client.now)
+        try changeExpiry(request, unit: .seconds, after: client.now, at: client.now)
     }
 
     static func expireInMilliseconds(
         _ request: RESPRequest, _ client: borrowing ClientState
     ) throws(CommandError) -> KeyedCommand {
-        try changeExpiry(request, unit: .milliseconds, after: client.now)
+        try changeExpiry(request, unit: .milliseconds, after: client.now, at: client.now)
     }
 
     static func expireAt(
         _ request: RESPRequest, _ client: borrowing ClientState
     ) throws(CommandError) -> KeyedCommand {
-        try changeExpiry(request, unit: .seconds, after: nil)
+        try changeExpiry(request, unit: .seconds, after: nil, at: client.now)
     }
 
     static func expireAtMilliseconds(
         _ request: RESPRequest, _ client: borrowing ClientState
     ) throws(CommandError) -> KeyedCommand {
-        try changeExpiry(request, unit: .milliseconds, after: nil)
+        try changeExpiry(request, unit: .milliseconds, after: nil, at: client.now)
     }
 
     /// Sets the expiry of a key that exists, or deletes it when the time has passed; both are told as 1.
     private static func changeExpiry(
-        _ request: RESPRequest, unit: TimeUnit, after start: WallTime?
+        _ request: RESPRequest, unit: TimeUnit, after start: WallTime?, at now: WallTime
     ) throws(CommandError) -> KeyedCommand {
         let condition = try expiryCondition(request)
         guard let amount = request.integer(at: 2) else { throw .notAnInteger }
@@ -37,7 +37,8 @@ extension CommandTable {
             throw .invalidExpiry(in: request)
         }
         let expiry = WallTime(milliseconds: UInt64(max(0, milliseconds)))
-        return .change(UpdateRule(.keep, condition: condition, expiry: .at(expiry)), then: .isApplied)
+        return .change(
+            UpdateRule(.keep, condition: condition, expiry: .requested(expiry, at: now)), then: .isApplied)
     }
 
     /// Reads `[NX | XX] [GT | LT]`: no expiry yet, an expiry already, an earlier one, a later one or none.

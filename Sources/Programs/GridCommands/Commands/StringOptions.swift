@@ -110,7 +110,7 @@ struct StringOptions: Hashable, Sendable {
         case .relative(let unit):
             expiry = .at(try request.positiveExpiry(at: amountIndex, unit: unit, after: now))
         case .absolute(let unit):
-            expiry = .at(try request.positiveExpiry(at: amountIndex, unit: unit, after: nil))
+            expiry = .requested(try request.positiveExpiry(at: amountIndex, unit: unit, after: nil), at: now)
         }
     }
 }

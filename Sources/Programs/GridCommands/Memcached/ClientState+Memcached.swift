@@ -60,9 +60,9 @@ extension ClientState {
     /// What `exptime` means: 0 for the standard, up to 30 days from now on, otherwise seconds since 1970.
     func expiry(afterSeconds seconds: Int64) -> EntryUpdate.ExpiryChange {
         guard seconds != 0 else { return defaultExpiry }
-        guard seconds > 0 else { return .at(now) }
+        guard seconds > 0 else { return .requested(now, at: now) }
         guard seconds > 30 * 86_400 else { return .at(now + .seconds(seconds)) }
-        return .at(WallTime(milliseconds: UInt64(min(seconds, 1 << 40)) * 1_000))
+        return .requested(WallTime(milliseconds: UInt64(min(seconds, 1 << 40)) * 1_000), at: now)
     }
 
     /// Whether every member can hold an ``ItemMark``.

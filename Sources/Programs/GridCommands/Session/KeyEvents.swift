@@ -91,7 +91,7 @@ package final class KeyEvents: Sendable {
     private func note(_ update: EntryUpdate, _ result: UpdateResult) {
         guard let version = result.version, !update.claimsLease else { return }
         let name = update.key
-        if case .at(let expiry) = update.expiry, expiry <= version.timestamp.wall {
+        if update.expiry.isDeletion(at: version.timestamp.wall) {
             return add("del", .generic, name.span)
         }
         switch update.value {
