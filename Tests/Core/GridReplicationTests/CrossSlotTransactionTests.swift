@@ -131,7 +131,7 @@ struct CrossSlotTransactionTests {
     @Test("Reads that keep losing their locks give up")
     func lostLocks() {
         var transaction = CrossSlotTransaction(
-            requiring: [], steps: [.read(key: bytes("a"))], holder: 7, concern: .one)
+            requiring: [], steps: [.read(key: bytes("a"))], holder: 7, concern: .all)
         var progress = transaction.begin()
 
         for _ in 0..<12 { progress = transaction.receive([acts(progress) == ["commit a"] ? busy : granted]) }
