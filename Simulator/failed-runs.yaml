@@ -256,3 +256,6 @@ runs:
   - scenario: Simulator/regressions/collections-355.json
     seed: 355
     cause: a new primary granted a lock that the former one had granted too, and the first holder's commit waited until its lock had ended
+  - scenario: Simulator/regressions/random-400550.json
+    seed: 400550
+    cause: while four members left, a read asked the former holders one by one, each behind large batches, and timed out

@@ -263,4 +263,20 @@ struct ReadOperationTests {
         #expect(ReadLevel.quorum.requiredAnswers(ownerCount: ownerCount) == quorum)
         #expect(ReadLevel.all.requiredAnswers(ownerCount: ownerCount) == all)
     }
+
+    @Test(
+        "A slow read asks former holders together, and takes their answers in order",
+        arguments: [false, true])
+    func ahead(firstHolds: Bool) {
+        var read = ReadOperation(required: 1, owners: [4], others: [7, 8, 9])
+        _ = (read.start(), read.hedge())
+
+        #expect(read.receive(.nothing(isSettled: false), from: 4) == .ask([7, 8, 9]))
+        #expect(read.receive(.held(form(1)), from: 9) == .wait)
+        #expect(read.receive(.nothing(isSettled: false), from: 8) == .wait)
+        let end = read.receive(firstHolds ? .held(form(2)) : .nothing(isSettled: false), from: 7)
+
+        #expect(
+            end == .finished(firstHolds ? .newest(form(2), stale: [4]) : .newest(form(1), stale: [4, 7, 8])))
+    }
 }

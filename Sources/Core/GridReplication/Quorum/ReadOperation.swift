@@ -6,6 +6,8 @@ package import GridVersioning
 /// It asks as many owners as the level requires, and one more for each that fails. When the owners that answered hold
 /// nothing and are not settled in the slot, it goes on to those who may hold the key from before the ownership changed:
 /// this node itself, then the first two of the others one by one, then the rest together. Nodes are named by their index in the placement.
+///
+/// A slow read has no time for so many round trips. It asks the next few at once, and still takes their answers in that order.
 package struct ReadOperation: Sendable {
     /// What to do after an event.
     package enum Step: Hashable, Sendable {
@@ -28,6 +30,8 @@ package struct ReadOperation: Sendable {
         case unreachable(answered: Int, required: Int, nodes: [UInt16])
     }
 
+    private static let aheadCount = 4
+
     private let required: Int
     /// Whether only those count who take themselves for owners.
     private let demandsOwners: Bool
@@ -47,6 +51,10 @@ package struct ReadOperation: Sendable {
     private var newest: StoredForm?
     private var versions: [(node: UInt16, version: Version?)] = []
     private var isSettled = false
+    /// Whether the read is slow, and has yet to ask ahead.
+    private var isHurried = false
+    /// Who was asked before its turn, and what it has answered.
+    private var ahead: [(node: UInt16, reply: (answer: ReplicaAnswer, isOwner: Bool)?)] = []
 
     /// Makes a read of `owners`, the nearest first, of which `required` must answer.
     ///
@@ -78,10 +86,11 @@ package struct ReadOperation: Sendable {
     package mutating func receive(
         _ answer: ReplicaAnswer, from node: UInt16, isOwner: Bool = true
     ) -> Step {
+        if let index = ahead.firstIndex(where: { $0.node == node }) { ahead[index].reply = (answer, isOwner) }
         guard let index = waitingFor.firstIndex(of: node) else { return .wait }
         waitingFor.remove(at: index)
         record(answer, from: node, isOwner: isOwner)
-        return advance()
+        return take(advance())
     }
 
     /// Whether the read lacks answers because members do not take themselves for owners.
@@ -97,18 +106,19 @@ package struct ReadOperation: Sendable {
 
     /// A node cannot be reached, or refused to answer.
     package mutating func fail(_ node: UInt16) -> Step {
+        ahead.removeAll { $0.node == node }
         guard let index = waitingFor.firstIndex(of: node) else { return .wait }
         waitingFor.remove(at: index)
         unreachable.append(node)
-        return advance()
+        return take(advance())
     }
 
     /// The nodes that were asked are slow: asks one more, if there is one.
     package mutating func hedge() -> Step {
-        guard !unasked.isEmpty else { return .wait }
-        let next = unasked.removeFirst()
-        waitingFor.append(next)
-        return .ask([next])
+        isHurried = ahead.isEmpty
+        let next = unasked.isEmpty ? [] : [unasked.removeFirst()]
+        waitingFor += next
+        return take(.ask(next))
     }
 
     /// How many owners answered, and whom the read still waits for: what a timeout reports.
@@ -133,6 +143,27 @@ package struct ReadOperation: Sendable {
             versions.append((node, nil))
             if isSettled { self.isSettled = true }
         }
+    }
+
+    /// Takes a step without asking anybody twice, and asks ahead if that is due.
+    private mutating func take(_ step: Step) -> Step {
+        guard case .ask(let nodes) = step else { return step }
+        let early = ahead.filter { nodes.contains($0.node) }
+        ahead.removeAll { nodes.contains($0.node) }
+        var asked = nodes.filter { node in !early.contains { $0.node == node } }
+        for case (let node, let reply?) in early {
+            switch receive(reply.answer, from: node, isOwner: reply.isOwner) {
+            case .finished(let outcome): return .finished(outcome)
+            case .ask(let further): asked += further
+            case .wait: break
+            }
+        }
+        if isHurried, answered.count >= required, !isSettled, leftover == nil {
+            isHurried = false
+            ahead = (unasked + others).prefix(Self.aheadCount).map { ($0, nil) }
+            asked += ahead.map(\.node)
+        }
+        return asked.isEmpty ? .wait : .ask(asked)
     }
 
     private mutating func advance() -> Step {
