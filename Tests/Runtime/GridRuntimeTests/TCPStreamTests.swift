@@ -73,6 +73,31 @@ struct TCPStreamTests {
         loop.stop()
     }
 
+    @Test("A reader that removes itself during a read is not called again")
+    func readerRemoved() async throws {
+        let loop = EventLoop(name: "removed")
+        try loop.start()
+        let (first, readCount) = (Outcome<Void>(), Outcome<Int>())
+        let address = try await listen(on: loop) { socket in
+            guard let stream = try? TCPStream.adopt(socket, on: loop) else { return }
+            var count = 0
+            stream.onRead = { _ in
+                count += 1
+                stream.onRead = nil
+                if count == 1 { first.deliver() }
+            }
+            stream.onClosed = { _ in withExtendedLifetime(stream) { readCount.deliver(count) } }
+        }
+        let client = try SocketClient(connectedTo: address)
+        try client.send([1])
+        try await first.value
+        try client.send([2])
+        client.finishSending()
+
+        #expect(try await readCount.value == 1)
+        loop.stop()
+    }
+
     @Test("A reset by the peer is an error")
     func reset() async throws {
         let loop = EventLoop(name: "reset")

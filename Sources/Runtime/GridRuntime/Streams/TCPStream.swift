@@ -22,10 +22,23 @@ package final class TCPStream: @unchecked Sendable {
     /// The loop that serves the stream.
     package let loop: EventLoop
 
+    /// A bare closure would gain a wrapper each time that it is moved through a generic function.
+    private struct Reader {
+        let callback: (Span<UInt8>) -> Void
+    }
+
     /// Called once when a connection that was asked for stands; not for adopted ones.
     package var onConnected: (() -> Void)?
     /// Called with what arrived; the bytes are valid during the call only.
-    @safe @exclusivity(unchecked) package var onRead: ((Span<UInt8>) -> Void)?
+    package var onRead: ((Span<UInt8>) -> Void)? {
+        get { reader?.callback }
+        set {
+            reader = newValue.map { Reader(callback: $0) }
+            isReaderReplaced = true
+        }
+    }
+    @safe @exclusivity(unchecked) private var reader: Reader?
+    @safe @exclusivity(unchecked) private var isReaderReplaced = false
     /// Called when ``queuedByteCount``, having been above ``lowWaterMark``, has come down to it.
     package var onDrained: (() -> Void)?
     /// Called at the end of an iteration that sent output or tried to, with what ``queuedByteCount`` is now.
@@ -257,9 +270,10 @@ extension TCPStream: LoopHandleOwner, LoopStream {
     func received(_ bytes: Span<UInt8>) {
         if let encryption { return decrypt(bytes, with: encryption) }
         // Moved out, because a copy takes two atomic operations. The call may replace it, or end the reading.
-        var callback = onRead.take()
-        callback?(bytes)
-        if case .none = onRead, plainDescriptor != nil { swap(&onRead, &callback) }
+        var current = reader.take()
+        isReaderReplaced = false
+        current?.callback(bytes)
+        if !isReaderReplaced { swap(&reader, &current) }
     }
 
     /// The peer has closed, or the connection broke.
