@@ -48,6 +48,34 @@ struct ChangeTests {
         #expect(try await take(4, of: changes).map(\.kind) == [.stored, .invalidated, .stored, .expired])
     }
 
+    @Test(
+        "An expiry in the past is a deletion, and a TTL that runs out on the way to the primary is an expiry")
+    func pastExpiry() async throws {
+        let cluster = try TestCluster.ofFour()
+        let changes = try await cluster[0].cache.changes(prefix: "p/")
+
+        for member in 0..<4 {
+            try await cluster[member].cache.set("p/k", to: "v")
+            try await cluster[member].cache.setExpiry(of: "p/k", to: .after(.zero))
+        }
+        #expect(
+            try await take(8, of: changes).map(\.kind)
+                == Array(repeatElement([.stored, .deleted], count: 4).joined()))
+
+        let short = try await cluster[0].cache.changes(prefix: "s/")
+        for key in 0..<16 {
+            try await cluster[key % 4].cache.set("s/\(key)", to: "v", expiring: .after(.milliseconds(1)))
+        }
+        cluster.advance(by: .seconds(4))
+        try await cluster[0].cache.set("s/last", to: "v")
+        var ends: [CacheChange.Kind] = []
+        for try await change in short {
+            if text(change) == "stored s/last" { break }
+            if change.kind != .stored { ends.append(change.kind) }
+        }
+        #expect(ends == Array(repeating: .expired, count: 16))
+    }
+
     @Test("Through a leave, a crash and a join a watcher sees the last version or a gap")
     func faults() async throws {
         let cluster = try TestCluster.ofFour()

@@ -60,7 +60,9 @@ struct EntryRevision {
     {
         guard let value else { return EntryUpdate(key: key, value: .delete) }
         let change =
-            (expiry ?? (source == nil ? standardExpiry : nil)).map { cache.expiryChange($0, of: key) }
+            (expiry ?? (source == nil ? standardExpiry : nil)).map {
+                cache.expiryChange($0, of: key, mayBeStale: label != nil)
+            }
             ?? .keep
         guard let label else { return EntryUpdate(key: key, value: .store(value), expiry: change) }
         return EntryUpdate(key: key, value: value, behind: label, expiry: change)

@@ -56,12 +56,20 @@ extension GridCache {
     }
 
     /// The time at which an entry that is written now expires.
-    func expiryChange(_ expiry: Expiry, of key: some CacheBytes) -> EntryUpdate.ExpiryChange {
-        switch expiry {
+    ///
+    /// One that has passed means a deletion, unless the entry `mayBeStale`: its stale window counts from the exact time.
+    func expiryChange(_ expiry: Expiry, of key: some CacheBytes, mayBeStale: Bool = false)
+        -> EntryUpdate.ExpiryChange
+    {
+        func ending(_ end: (_ now: WallTime) -> WallTime) -> EntryUpdate.ExpiryChange {
+            let now = wall
+            return mayBeStale ? .at(end(now)) : .requested(end(now), at: now)
+        }
+        return switch expiry {
         case .never: .never
-        case .after(let duration): .at(wall + max(duration, .zero))
-        case .at(let milliseconds): .at(WallTime(milliseconds: UInt64(max(milliseconds, 0))))
-        case .within(let times): .at(wall + max(time(in: times, of: key), .zero))
+        case .after(let duration): ending { $0 + max(duration, .zero) }
+        case .at(let milliseconds): ending { _ in WallTime(milliseconds: UInt64(max(milliseconds, 0))) }
+        case .within(let times): ending { $0 + max(time(in: times, of: key), .zero) }
         case .standard: options.defaultTimeToLive.map { .at(wall + $0) } ?? .never
         }
     }

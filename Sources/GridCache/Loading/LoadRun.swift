@@ -121,7 +121,10 @@ struct LoadRun: Sendable {
         let absenceEnd =
             entries.options.negativeTimeToLive.map { cache.wall + $0 } ?? cache.wall - .seconds(1)
         let fill =
-            value.map { lease.fill(with: $0, expiry: cache.expiryChange(entries.expiry, of: lease.key)) }
+            value.map {
+                lease.fill(
+                    with: $0, expiry: cache.expiryChange(entries.expiry, of: lease.key, mayBeStale: true))
+            }
             ?? lease.fill(withAbsenceUntil: absenceEnd)
         guard let isApplied = await perform(fill) else {
             entries.state.count(.storeFailure)

@@ -55,7 +55,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
         let label = EntryLabel(tags: try entries.tags(named: tags), staleWindow: entries.options.staleWindow)
         let update = EntryUpdate(
             key: name, value: try codec.encode(value), behind: label,
-            expiry: cache.expiryChange(expiry ?? entries.expiry, of: name))
+            expiry: cache.expiryChange(expiry ?? entries.expiry, of: name, mayBeStale: true))
         return try await cache.write(update, nil)
     }
 

@@ -18,7 +18,8 @@ enum ChangeEffect: Hashable, Sendable {
     var kind: ChangeKind? {
         switch self {
         case .stored: .stored
-        case .deleted, .expired, .deletedNothing: .deleted
+        case .deleted, .deletedNothing: .deleted
+        case .expired: .expired
         case .unseen: nil
         }
     }
