@@ -264,8 +264,8 @@ struct ReplicationSender: ~Copyable {
         let marks = replica.kinship.marks
         let content = outbox.writeBatch(
             request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
-            includesSlots: maySendSlots(at: index, at: now.instant),
-            slotByteLimit: flushes[index].window.byteLimit(atMost: configuration.batchByteLimit),
+            slotByteLimit: maySendSlots(at: index, at: now.instant)
+                ? flushes[index].window.byteLimit(atMost: configuration.batchByteLimit) : 0,
             allowsDeltas: !isIndirect && rpc.links.capabilities(at: address)?.contains(.deltas) == true,
             allowsLabels: rpc.member(behind: outbox, in: replica.ownership, supports: .labels), into: &batch,
             settled: { replica.slots.settled(among: $0) })

@@ -39,7 +39,7 @@ extension WireWriter {
 
     /// Writes everything of an entry but its key.
     package mutating func writeStoredForm(metadata: EntryMetadata, stored: Span<UInt8>) {
-        write(metadata.version.timestamp.packed, metadata.version.origin.rawValue)
+        write(metadata.version)
         var flags: UInt8 = metadata.isTombstone ? EntryFlags.tombstone : 0
         if metadata.expiry != nil { flags |= EntryFlags.expires }
         switch metadata.encoding {

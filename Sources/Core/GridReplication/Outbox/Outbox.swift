@@ -211,13 +211,12 @@ package final class Outbox: Sendable {
 
     /// Writes the next entries into `writer` as one batch and remembers them as in flight under `batch`.
     ///
-    /// With `includesSlots` what the owner lacks of slots is sent as well, after all changed keys and up to `slotByteLimit`.
+    /// What the owner lacks of slots follows all changed keys, up to `slotByteLimit`; with zero it waits.
     /// `settled` returns those slots of a set in which this node is settled: the owner then is too, once it has all of them.
     ///
     /// - Returns: what is in the batch, or `nil` when there was nothing to send; nothing is written then.
     package func writeBatch(
-        _ batch: UInt64, from store: ShardedStore, byteLimit: Int, includesSlots: Bool = true,
-        slotByteLimit: Int? = nil,
+        _ batch: UInt64, from store: ShardedStore, byteLimit: Int, slotByteLimit: Int? = nil,
         allowsDeltas: Bool = false, allowsLabels: Bool = true,
         into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
     ) -> BatchContent? {
@@ -229,7 +228,7 @@ package final class Outbox: Sendable {
             let beginsGroup = composer.content.keyCount.isMultiple(of: 16)
             let item = state.withLock { state in
                 if beginsGroup { state.prefetchNext(in: store) }
-                return state.takeNext(into: batch, includingSlots: includesSlots)
+                return state.takeNext(into: batch, includingSlots: slotByteLimit != 0)
             }
             guard let item else { break }
             composer.add(item, from: store)
