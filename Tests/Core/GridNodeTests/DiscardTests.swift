@@ -77,6 +77,43 @@ struct DiscardTests {
     }
 
     @Test(
+        "A poll takes the value of a former owner only if the primary has evicted nothing later",
+        arguments: [(30, "1"), (90, "42")])
+    func formerOwner(evictedAge: Int, expected: String) throws {
+        let cluster = PlaneCluster(3)
+        let key = cluster.key(ownedBy: [0, 1])
+        cluster.plant("41", key, at: 2, age: .seconds(60))
+        cluster.plant("7", key, at: 0, age: .seconds(evictedAge))
+        cluster.evict(key, at: 0)
+        cluster.replicas[0].primacy.doubt(nil, at: cluster.replicas[0].clock.latest)
+
+        cluster.wait(for: incrementing(key), at: 0)
+
+        #expect(cluster.held(key, at: 0) == expected)
+    }
+
+    @Test(
+        "A member that regains a slot gives them up if an owner has evicted what was written meanwhile",
+        arguments: [(1, nil), (30, "old")] as [(Int, String?)])
+    func regained(evictedAge: Int, expected: String?) throws {
+        let cluster = PlaneCluster(2)
+        let key = cluster.key(ownedBy: [0, 1])
+        cluster.plant("old", key, at: 1, age: .seconds(60))
+        cluster.place(1, on: 2, replicaCount: 1)
+        cluster.wire.advance(by: .seconds(5))
+        cluster.plant("new", key, at: 0, age: .seconds(evictedAge))
+        cluster.evict(key, at: 0)
+        cluster.place(1, on: 2)
+        let outbox = try #require(cluster.replicas[1].ownership.outboxes[0])
+
+        _ = outbox.enqueue(SlotSet([KeySlot(of: key.span)]), for: .doubt)
+        cluster.wire.run(1) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(cluster.held(key, at: 1) == expected)
+    }
+
+    @Test(
         "A change that is evicted after it was found to be missing, and before it is sent, counts as missed")
     func evictedLate() throws {
         let cluster = PlaneCluster(2)

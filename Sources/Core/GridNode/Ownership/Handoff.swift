@@ -81,6 +81,8 @@ struct Handoff: Sendable {
         if !hasLeft {
             effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently, strays: strays)
         }
+        let regained = SlotSet(gained.filter { replica.slots.lapse(of: $0) != nil })
+        if !regained.isEmpty { effects.wokenOutboxes += new.enqueue(new.shares(of: regained), for: .doubt) }
         ownedRecently.formUnion(strays.union(new.localSlots))
         effects.wokenOutboxes += change.rerouteCarried(by: replica, at: now.wall)
         poll = HandoffPoll(new, at: now.instant)
@@ -193,6 +195,7 @@ struct Handoff: Sendable {
         }
         guard disposal.isDelivered(by: outboxes, at: now.instant) else { return }
         ownedRecently = ownership.localSlots
+        replica.slots.endLapse(of: ownership.localSlots)
         let removed = disposal.removeSome(
             from: replica, at: now.instant, lookingAgainAfter: configuration.disposalInterval)
         replica.slots.disposed(of: removed)

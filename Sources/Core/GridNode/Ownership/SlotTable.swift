@@ -2,6 +2,7 @@ import GridCollections
 package import GridDeterminism
 import GridIdentity
 import GridPlacement
+import GridVersioning
 import Synchronization
 
 /// The published ownership, and what this node is to each slot; all threads share it, and read single slots without a lock.
@@ -38,6 +39,8 @@ package struct SlotTable: ~Copyable, Sendable {
     /// Those of them that would be serving otherwise.
     private let heldBack = AtomicSlotSet()
     private let draining = AtomicSlotSet()
+    /// The slots that this node has lost without dropping its copy, and when the first of them went.
+    private let lapsed = Locked((slots: SlotSet(), since: HybridTimestamp.zero))
     /// The slots of others for which a member has taken this node to be an owner.
     private let reliedOn = AtomicSlotSet()
     private let stage = Atomic(Lifecycle.serving)
@@ -83,6 +86,11 @@ package struct SlotTable: ~Copyable, Sendable {
 
     func isIncomplete(_ slot: KeySlot) -> Bool { incomplete.contains(slot) }
 
+    /// Since when the copy of a slot may have missed changes, because others owned it; `nil` if it has been checked since.
+    func lapse(of slot: KeySlot) -> HybridTimestamp? {
+        lapsed.withLock { $0.slots.contains(slot) ? $0.since : nil }
+    }
+
     /// Whether this node was ever settled in a slot.
     var wasSettled: Bool { progress.load(ordering: .relaxed) != Progress.none.rawValue }
 
@@ -111,12 +119,14 @@ package struct SlotTable: ~Copyable, Sendable {
     /// Slots that are gained begin to sync, and those that are lost to drain.
     func publish(_ new: Ownership) {
         published.withLock { ownership in
-            draining.formUnion(ownership.localSlots.subtracting(new.localSlots))
+            let lost = ownership.localSlots.subtracting(new.localSlots)
+            draining.formUnion(lost)
+            lapsed.withLock { $0 = ($0.slots.union(lost), $0.slots.isEmpty ? new.placedAt : $0.since) }
             owned.formIntersection(new.localSlots)
             serving.formIntersection(new.localSlots)
             if incomplete.count > 0 {
                 heldBack.formIntersection(new.localSlots)
-                incomplete.subtract(ownership.localSlots.subtracting(new.localSlots))
+                incomplete.subtract(lost)
             }
             memberCount.store(new.table.members.count, ordering: .releasing)
             // Whoever stores what is owned looks up the other owners afterwards, and so waits for those of now.
@@ -203,7 +213,13 @@ package struct SlotTable: ~Copyable, Sendable {
     func forgetReliance() { published.withLock { _ in reliedOn.subtract(.all) } }
 
     /// Nothing is held of these slots.
-    func disposed(of slots: SlotSet) { published.withLock { _ in draining.subtract(slots) } }
+    func disposed(of slots: SlotSet) {
+        published.withLock { _ in draining.subtract(slots) }
+        endLapse(of: slots)
+    }
+
+    /// The copies of these slots are gone, or have been compared with those of the other owners.
+    func endLapse(of slots: SlotSet) { lapsed.withLock { $0.slots = $0.slots.subtracting(slots) } }
 
     private func serve(_ slots: SlotSet) {
         guard incomplete.count > 0 else { return serving.formUnion(slots) }

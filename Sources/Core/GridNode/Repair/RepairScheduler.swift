@@ -228,12 +228,7 @@ struct RepairScheduler: Sendable {
             // An owner merges the newer collection into its own; whoever gives the slot up has to send what is to be merged.
             sendsOlder: { [replica] in replica.collections.isUsed && (replica.isLeaving || !replica.owns($0))
             })
-        // After a separation the other one says what to discard, but only of slots that this node owns.
-        let outdated = outcomes.filter {
-            outbox.lostAt != .zero && $0.difference.withheld != .nothing
-                && comparison.missed.contains($0.slot)
-                && !replica.owns($0.slot)
-        }
+        let outdated = outcomes.filter(mayHaveMissedEvicted)
         RepairResponder(replica: replica).discard(
             outdated.map { EntryRequest(slot: $0.slot, selection: $0.difference.withheld) },
             doubtedBy: outbox.peer, over: &rpc, at: now)
@@ -257,6 +252,19 @@ struct RepairScheduler: Sendable {
                 && evicted.contains($0.slot)
         }
         replica.ownership.suspect(SlotSet(repaired.map(\.slot)))
+    }
+
+    /// Whether this node has missed changes of a slot without the other owner knowing, which may have evicted them since.
+    private func mayHaveMissedEvicted(_ outcome: ReplicaComparison.Outcome) -> Bool {
+        guard outcome.difference.withheld != .nothing else { return false }
+        // After a separation the other one says what to discard, but only of slots that this node owns.
+        guard replica.owns(outcome.slot) else {
+            return outbox.lostAt != .zero && comparison.missed.contains(outcome.slot)
+        }
+        // Others may have placed the slots a little earlier.
+        return replica.slots.lapse(of: outcome.slot).map {
+            $0.wall <= outcome.difference.evictedStamp.wall + configuration.writeTimeout
+        } ?? false
     }
 
     private mutating func finish(_ outcome: ReplicaComparison.Outcome) {

@@ -60,8 +60,8 @@ package final class KeyLocks: Sendable {
         !isEmpty && grants.withLock { !$0.slotEnds.isEmpty && now < $0.slotEnds[Int(slot.index)] }
     }
 
-    /// Whether somebody else than `holder` has one of the keys; their locks that have timed out count as passed from now on.
-    func holdsAny(of keys: [[UInt8]], against holder: UInt64 = 0, at now: Instant) -> Bool {
+    /// Whether a lock of somebody else than `holder` stops a request for the keys; it passes, and so ends, those that have timed out.
+    func blocksAny(of keys: [[UInt8]], against holder: UInt64 = 0, at now: Instant) -> Bool {
         keys.contains { key in
             let hash = HotCache.hash(of: key.span)
             guard locks.mayContain(hash) else { return false }
@@ -125,7 +125,7 @@ package final class KeyLocks: Sendable {
     /// It claims nothing above the lowest locked slot: the holder of that may be waiting for a higher one.
     func noteWaiter(for keys: [[UInt8]], since start: Instant, at now: Instant) {
         guard start + Self.patience <= now else { return }
-        let obstacle = keys.filter { holdsAny(of: [$0], at: now) }.map { KeySlot(of: $0.span) }.min()
+        let obstacle = keys.filter { blocksAny(of: [$0], at: now) }.map { KeySlot(of: $0.span) }.min()
         for key in keys where obstacle.map({ KeySlot(of: key.span) <= $0 }) ?? true {
             locks.update(HotCache.hash(of: key.span)) { lock in
                 var claimed = lock ?? Lock()

@@ -104,6 +104,9 @@ struct OrderJudge: Sendable {
         let notesCovered = findings != nil && order.decision.isUpdate
         func isPermitted(_ key: Span<UInt8>, held: Version?, lacksEntry: Bool) -> Bool {
             obstacle = self.obstacle(to: order, after: findings, lacksEntry: lacksEntry, at: now)
+            if obstacle == nil, lacksEntry, findings?.expectedKeys.contains([UInt8](copying: key)) == true {
+                obstacle = .refused(.again)
+            }
             if obstacle == nil, let earlierAttempt,
                 earlierAttempt.mayHaveWritten(held)
                     || earlierAttempt.mayHaveWritten(primacy.covered.version(ofKey: key))
@@ -183,15 +186,12 @@ struct OrderJudge: Sendable {
         }
         if !replica.locks.isEmpty, order.decision.isUpdate || order.decision.isTransaction,
             order.decision.isTransaction || !PlantedDefect.ignoredLock.isPlanted,
-            replica.locks.holdsAny(
+            replica.locks.blocksAny(
                 of: order.decision.keys, against: order.decision.locking?.holder ?? 0, at: now.instant)
         {
             return .locked
         }
-        if let findings {
-            let isCurrent = primacy.goes(by: findings.ownership) && !(lacksEntry && findings.expectsEntries)
-            return isCurrent ? nil : .refused(.again)
-        }
+        if let findings { return primacy.goes(by: findings.ownership) ? nil : .refused(.again) }
         guard isConfirmed(order) else { return .needs(.takeover) }
         guard lacksEntry, !replica.slots.isAlone, !PlantedDefect.trustedMiss.isPlanted else { return nil }
         if PlantedDefect.skippedTombstone.isPlanted, order.decision.isRepeatable { return nil }

@@ -35,8 +35,8 @@ struct WitnessPoll: ~Copyable {
         let ownership: Ownership
         /// Former owners that still hold a key: they are sent its change, so that they never hand an outdated value back.
         var holders: [(key: [UInt8], node: UInt16)] = []
-        /// Whether all keys have entries that may be borrowed, which another order can give up before the decision.
-        var expectsEntries = false
+        /// The keys with entries that may be borrowed, which another order can give up before the decision.
+        var expectedKeys: [[UInt8]] = []
     }
 
     struct Poll: Sendable {
@@ -138,13 +138,13 @@ struct WitnessPoll: ~Copyable {
             if testimony.mayHaveReplaced { poll.doubtful.append(index) }
             let name = poll.inquiries[index].key
             let slot = KeySlot(of: name.span)
-            if testimony.holdsKey, !poll.round.ownership.table.owns(node, slot) {
-                poll.findings.holders.append((name, node))
-            }
-            // What was evicted here may have replaced the entry of a witness that has missed changes.
+            let ownership = poll.round.ownership
+            let isOwner = ownership.table.owns(node, slot)
+            if testimony.holdsKey, !isOwner { poll.findings.holders.append((name, node)) }
+            // What was evicted here may have replaced the entry of a witness that has missed changes, or is not sent them.
             let isDoubted =
                 poll.inquiries[index].known == nil
-                && poll.round.ownership.outboxes[Int(node)]?.isDoubted(slot) == true
+                && (!isOwner || ownership.outboxes[Int(node)]?.isDoubted(slot) == true)
             func isBelieved(_ version: Version) -> Bool {
                 (testimony.marks.isEmpty || kinship.trusts(testimony.marks))
                     && (!isDoubted || version.timestamp.packed > store.evictedStamp(in: slot))
@@ -324,11 +324,10 @@ struct WitnessPoll: ~Copyable {
             poll.tally.confirm(order.slots, at: replica)
         }
         var findings = poll.findings
-        findings.expectsEntries =
-            replica.slots.isIncomplete(order.slot)
-            && zip(poll.inquiries, poll.entries).allSatisfy {
-                $1?.metadata.isLive(at: now.wall) ?? ($0.known != nil)
-            }
+        findings.expectedKeys = zip(poll.inquiries, poll.entries).filter {
+            replica.slots.isIncomplete(KeySlot(of: $0.key.span))
+                && ($1?.metadata.isLive(at: now.wall) ?? ($0.known != nil))
+        }.map(\.0.key)
         return .decide(order, after: findings)
     }
 

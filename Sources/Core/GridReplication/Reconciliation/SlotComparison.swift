@@ -12,6 +12,8 @@ package struct SlotDifference: Hashable, Sendable {
     package var doubtful = SlotSelection.nothing
     /// The reverse: what only this one holds, and is not sent because of what the other one has evicted.
     package var withheld = SlotSelection.nothing
+    /// The latest stamp that the other one has evicted, if anything is withheld.
+    package var evictedStamp = HybridTimestamp.zero
 
     package init(toSend: SlotSelection = .nothing, toRequest: SlotSelection = .nothing) {
         self.toSend = toSend
@@ -165,6 +167,7 @@ package struct SlotComparison: Sendable {
             toRequest: SlotSelection(Self.news(in: theirs, to: mine, floor: ownEvictedStamp)))
         difference.doubtful = Self.unwanted(in: theirs, by: mine, floor: ownEvictedStamp)
         difference.withheld = Self.unwanted(in: mine, by: theirs, floor: floor)
+        if difference.withheld != .nothing { difference.evictedStamp = HybridTimestamp(packed: floor) }
         return difference
     }
 
