@@ -15,7 +15,7 @@ struct ExpirySweep {
         budget: Int, at now: WallTime, result: inout SweepResult,
         _ evictor: inout Evictor, _ table: inout EntryTable
     ) -> Bool {
-        defer { table.reclaimAll() }
+        defer { if result.visitedCount > 0 { table.reclaimAll() } else { table.reclaimIfIdle() } }
         evictor.noteSweep(at: now)
         guard evictor.sweepFlushed(budget: budget, result: &result, &table) else { return true }
         let bounds = PageEnds(

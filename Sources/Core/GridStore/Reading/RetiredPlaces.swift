@@ -26,6 +26,8 @@ struct RetiredPlaces: ~Copyable {
     /// About how many bytes wait for readers.
     private(set) var waitingByteCount = 0
     private var closedByteCount = 0
+    /// ``waitingByteCount`` at the latest call of ``areInDemand()``.
+    private var reviewedByteCount = 0
 
     var isEmpty: Bool { open.isEmpty && closed.isEmpty && unseen.isEmpty }
 
@@ -71,6 +73,17 @@ struct RetiredPlaces: ~Copyable {
         closedByteCount = waitingByteCount
         dueCount = readers.hasOtherThreads ? Self.dueCountAmongReaders : Self.dueCountAlone
         gracePeriod = readers.beginGracePeriod(inShard: shardNumber)
+    }
+
+    /// Whether the next writes are likely to use these places: there were writes since the last call, and all are reusable.
+    mutating func areInDemand() -> Bool {
+        exchange(&reviewedByteCount, with: waitingByteCount) != waitingByteCount
+            && Self.areReusable(open) && Self.areReusable(closed) && Self.areReusable(unseen)
+    }
+
+    private static func areReusable(_ places: borrowing RawTable<Place>) -> Bool {
+        for index in 0..<places.count where places[index].sizeClass == 0 { return false }
+        return true
     }
 
     /// Takes a place that nobody can see.

@@ -336,6 +336,9 @@ struct EntryTable: ~Copyable {
         if retired.isEmpty { index.releasePages(budget: &budget) }
     }
 
+    /// The same, unless the shard is being written to: reusing a place is cheaper than allocating one.
+    mutating func reclaimIfIdle() { if !retired.areInDemand() { reclaimAll() } }
+
     /// Frees every place that was given up, however long its readers take.
     mutating func waitForPlaces() {
         while !retired.isEmpty {
