@@ -19,7 +19,7 @@ extension TCPStream {
         if byteCount > 0, case .open = phase {
             // `open` has just written that many bytes there.
             let plaintext = unsafe UnsafeRawBufferPointer(rebasing: loop.plaintextBuffer[..<byteCount])
-            unsafe onRead?(plaintext.assumingMemoryBound(to: UInt8.self).span)
+            unsafe deliver(plaintext.assumingMemoryBound(to: UInt8.self).span)
         }
         switch outcome {
         case .done, .needsRoom: break

@@ -268,7 +268,12 @@ extension TCPStream: LoopHandleOwner, LoopStream {
     /// Only the socket of an open stream reads.
     @inline(__always)
     func received(_ bytes: Span<UInt8>) {
-        if let encryption { return decrypt(bytes, with: encryption) }
+        if let encryption { decrypt(bytes, with: encryption) } else { deliver(bytes) }
+    }
+
+    /// Calls ``onRead``.
+    @inline(__always)
+    func deliver(_ bytes: Span<UInt8>) {
         // Moved out, because a copy takes two atomic operations. The call may replace it, or end the reading.
         var current = reader.take()
         isReaderReplaced = false
