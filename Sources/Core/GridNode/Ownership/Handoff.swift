@@ -81,7 +81,7 @@ struct Handoff: Sendable {
         if !hasLeft {
             effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently, strays: strays)
         }
-        let regained = SlotSet(gained.filter { replica.slots.lapse(of: $0) != nil })
+        let regained = replica.slots.lapsedSlots.intersection(SlotSet(gained))
         if !regained.isEmpty { effects.wokenOutboxes += new.enqueue(new.shares(of: regained), for: .doubt) }
         ownedRecently.formUnion(strays.union(new.localSlots))
         effects.wokenOutboxes += change.rerouteCarried(by: replica, at: now.wall)

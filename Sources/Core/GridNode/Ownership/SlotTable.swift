@@ -86,6 +86,9 @@ package struct SlotTable: ~Copyable, Sendable {
 
     func isIncomplete(_ slot: KeySlot) -> Bool { incomplete.contains(slot) }
 
+    /// The slots that have a ``lapse(of:)``.
+    var lapsedSlots: SlotSet { lapsed.withLock { $0.slots } }
+
     /// Since when the copy of a slot may have missed changes, because others owned it; `nil` if it has been checked since.
     func lapse(of slot: KeySlot) -> HybridTimestamp? {
         lapsed.withLock { $0.slots.contains(slot) ? $0.since : nil }

@@ -98,15 +98,13 @@ struct OrderJudge: Sendable {
         guard !primacy.hasResigned else { return .refused(.notPrimary) }
         if order.terms.deadline.packed != .max { _ = replica.clock.stamp(at: now.wall) }
         // Asked once without the lock, so that no value is compressed in vain.
-        var obstacle = obstacle(to: order, after: findings, lacksEntry: false, at: now)
+        var obstacle = obstacle(to: order, after: findings, lacking: nil, at: now)
         if let obstacle { return obstacle }
         let (order, earlierAttempt) = (copy order, EarlierAttempt(of: order, at: replica))
         let notesCovered = findings != nil && order.decision.isUpdate
         func isPermitted(_ key: Span<UInt8>, held: Version?, lacksEntry: Bool) -> Bool {
-            obstacle = self.obstacle(to: order, after: findings, lacksEntry: lacksEntry, at: now)
-            if obstacle == nil, lacksEntry, findings?.expectedKeys.contains([UInt8](copying: key)) == true {
-                obstacle = .refused(.again)
-            }
+            obstacle = self.obstacle(
+                to: order, after: findings, lacking: lacksEntry ? [UInt8](copying: key) : nil, at: now)
             if obstacle == nil, let earlierAttempt,
                 earlierAttempt.mayHaveWritten(held)
                     || earlierAttempt.mayHaveWritten(primacy.covered.version(ofKey: key))
@@ -173,8 +171,9 @@ struct OrderJudge: Sendable {
         return replica.watchedAbsences.watch(key, in: slot, now: replica.clock.stamp(at: wall))
     }
 
+    /// `lacking`: a key on which the order depends, and whose entry may have been evicted.
     private func obstacle(
-        to order: borrowing Order, after findings: WitnessPoll.Findings?, lacksEntry: Bool, at now: Moment
+        to order: borrowing Order, after findings: WitnessPoll.Findings?, lacking: [UInt8]?, at now: Moment
     ) -> Verdict? {
         if replica.clock.latest > order.terms.deadline, order.decision.isUpdate,
             !PlantedDefect.lateOrder.isPlanted
@@ -191,9 +190,12 @@ struct OrderJudge: Sendable {
         {
             return .locked
         }
-        if let findings { return primacy.goes(by: findings.ownership) ? nil : .refused(.again) }
+        if let findings {
+            let hasLostEntry = lacking.map(findings.expectedKeys.contains) ?? false
+            return primacy.goes(by: findings.ownership) && !hasLostEntry ? nil : .refused(.again)
+        }
         guard isConfirmed(order) else { return .needs(.takeover) }
-        guard lacksEntry, !replica.slots.isAlone, !PlantedDefect.trustedMiss.isPlanted else { return nil }
+        guard lacking != nil, !replica.slots.isAlone, !PlantedDefect.trustedMiss.isPlanted else { return nil }
         if PlantedDefect.skippedTombstone.isPlanted, order.decision.isRepeatable { return nil }
         return .needs(.eviction)
     }
