@@ -68,6 +68,7 @@ extension ShardedStore {
     /// Evicts what the store, or the key space of a key that was just written, takes too much; no shard may be locked.
     @inline(__always)
     func trim(afterWriting key: Span<UInt8>, at now: WallTime) {
+        if _slowPath(shared.pins.pinsAny) { shared.removals.makeRoom(in: self, at: now) }
         memory.repayOverdraft(at: now)
         let space = KeySpace(of: key)
         if shared.keySpaces.isOverLimit(space) {

@@ -19,6 +19,7 @@ CASES = {
         commands.tag_rights,
         commands.script_clock,
         churn.capped_collections,
+        churn.churn_without_eviction,
         churn.limiter_memory,
         eviction.locks_on_full_cache,
         eviction.tag_indexes,

@@ -5,6 +5,7 @@ import time
 from collections.abc import Sequence
 
 from Tests.System.cases.stage import Stage
+from Tests.System.rig.cluster import SMALL_MEMORY
 from Tests.System.rig.resp import Command, ErrorReply
 from Tests.System.soak.churn import LIMITER
 
@@ -46,6 +47,26 @@ def capped_collections(stage: Stage) -> None:
         length = client.number(LENGTHS[kind], kind)
         figure = f"{kind}, {count} elements of {size} bytes: {length} left, {len(errors)} errors {errors[:1]}"
         stage.report(figure, holds=not errors and length == CAP)
+
+
+def churn_without_eviction(stage: Stage) -> None:
+    """Under noeviction, with a member dead, 32 MiB pass through small sets; no write is refused."""
+    cluster = stage.cluster(flags=[*SMALL_MEMORY, "--storage-eviction-policy", "noeviction"])
+    cluster.kill(cluster.nodes[3])
+    cluster.settle()
+    client, size = stage.client(cluster.nodes[0]), stage.vary(2000)
+    keys = [f"set:{number}" for number in range(100)]
+    client.perform(("SADD", key, "kept") for key in keys)
+    members = [
+        _element(number, size) for number in range(2 * int(SMALL_MEMORY[1]) * 2**20 // size // len(keys))
+    ]
+    replies = client.pipeline(
+        ((verb, key, m) for m in members for key in keys for verb in ("SADD", "SREM")), depth=50
+    )
+    stage.report(f"{replies.count(1)} of {len(replies)} changes made", holds=replies.count(1) == len(replies))
+    lengths = set(client.perform(("SCARD", key) for key in keys))
+    stage.report(f"members of a set: {lengths}", holds=lengths == {1})
+    stage.report(f"{(short := cluster.total('incomplete_slots'))} incomplete slots", holds=short == 0)
 
 
 def _request(key: str, number: int, way: int) -> Sequence[Command]:

@@ -109,12 +109,11 @@ struct HeldCollection {
         if body.header.removalCount > 0, body.byteCount > limit(in: shard) { body.forgetRemovals(upTo: .max) }
     }
 
-    /// Forgets the removals that no other copy needs and gives their memory back; what the collection shows, and its version, stay.
-    func forgetRemovals(in shard: inout Shard) throws(StoreError) {
+    /// Forgets the removals up to a packed stamp and gives their memory back; what the collection shows, and its version, stay.
+    func forgetRemovals(upTo stamp: UInt64, in shard: inout Shard) throws(StoreError) {
         guard let entry = location?.entry, var body = entry.collectionBody() else { return }
         let (metadata, count) = (entry.metadata, body.header.removalCount)
-        body.forgetRemovals(
-            upTo: shard.table.shared.horizon.forgottenRemovalStamp(in: fingerprint.slot, at: now))
+        body.forgetRemovals(upTo: stamp)
         guard body.header.removalCount < count else { return noteRemovals(at: location, in: &shard) }
         try storeAnew(&body, metadata.version, metadata.expiry, in: &shard)
     }

@@ -1,27 +1,43 @@
 private import GridCollections
 import GridDeterminism
+import GridIdentity
 
 /// Takes the removal records that nobody needs any more out of collections, which need not be written again for that.
 ///
 /// It looks only at pages on which a write has left a collection with many of them.
 struct RemovalSweep {
     private var pageNumber = 0
+    /// The key space that loses its records even if another copy may need them.
+    private var fullSpace: KeySpace?
+
+    /// Drops the records of a key space without waiting for other owners, and frees their memory.
+    static func dropAll(of space: KeySpace, in shard: inout Shard, at now: WallTime) {
+        var (sweep, result) = (RemovalSweep(), SweepResult())
+        sweep.fullSpace = space
+        _ = sweep.sweep(&shard, budget: .max, at: now, result: &result)
+        shard.table.reclaimAll()
+        shard.table.releaseMemory()
+    }
 
     /// Goes on until the result counts `budget` entries; returns `true` at the end of the shard.
     mutating func sweep(_ shard: inout Shard, budget: Int, at now: WallTime, result: inout SweepResult)
         -> Bool
     {
-        guard shard.table.shared.horizon.hasSeenRemovals else { return true }
-        let stamp = shard.table.shared.horizon.forgottenRemovalStamp(in: nil, at: now)
+        let horizon = shard.table.shared.horizon
+        guard horizon.hasSeenRemovals else { return true }
+        let stamp = fullSpace == nil ? horizon.forgottenRemovalStamp(in: nil, at: now) : .max
         while let number = shard.table.arena.firstPage(from: pageNumber, where: { $0.removals < stamp }) {
             guard result.visitedCount < budget else { return false }
             pageNumber = number + 1
             // Storing one collection anew may move the others.
             for (key, fingerprint) in takeKeys(ofPage: number, &shard.table, at: now, result: &result) {
+                let bound =
+                    KeySpace(of: key.span) == fullSpace
+                    ? .max : horizon.forgottenRemovalStamp(in: fingerprint.slot, at: now)
                 // Without room for the smaller copy the collection counts as evicted.
                 try? shard.withCollection(key.span, fingerprint, at: now) {
                     (held, _, shard) throws(StoreError) in
-                    try held.forgetRemovals(in: &shard)
+                    try held.forgetRemovals(upTo: bound, in: &shard)
                 }
             }
         }

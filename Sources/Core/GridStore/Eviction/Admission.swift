@@ -48,6 +48,11 @@ package struct Admission {
             && store.shared.reserve.shortfall <= limit / 128
     }
 
+    /// Whether users would be refused after another sixteenth of the limit of the store, or of the key space.
+    func isNearlyFull(_ space: KeySpace) -> Bool {
+        !hasRoom(for: min(store.memory.limitInBytes, store.shared.keySpaces[limitOf: space]) / 16, in: space)
+    }
+
     /// Whether the store is so far from its limit that copies which it has refused are worth another try.
     package var hasRoomForRefill: Bool { pinnedByteCount <= store.memory.limitInBytes / 8 * 7 }
 

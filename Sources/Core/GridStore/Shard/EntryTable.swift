@@ -274,8 +274,9 @@ struct EntryTable: ~Copyable {
         location.bucket.replace(at: location.lane, with: place)
         arena.noteEnd(of: location.entry, at: place)
         if location.entry.isLabelled { noteLabel(of: location.entry) }
-        let spaces = arena.pages[number].keySpaces
-        arena.pages[arena.pageNumber(of: place)].keySpaces |= spaces
+        let (spaces, target) = (arena.pages[number].keySpaces, arena.pageNumber(of: place))
+        arena.pages[target].keySpaces |= spaces
+        arena.pages[target].removals = min(arena.pages[target].removals, arena.pages[number].removals)
         retire(location.entry, at: reference, isReusable: false)
         return place
     }
@@ -284,6 +285,7 @@ struct EntryTable: ~Copyable {
     mutating func noteRemovals(at location: HashIndex.Location) {
         let number = arena.pageNumber(of: location.reference)
         arena.pages[number].removals = min(arena.pages[number].removals, location.entry.timestamp)
+        shared.removals.note(in: location.entry.keySpace, ofShard: self.number)
     }
 
     mutating func forgetRemovals(inPage number: Int) { arena.pages[number].removals = .max }

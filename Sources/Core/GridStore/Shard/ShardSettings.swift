@@ -56,6 +56,7 @@ struct SharedLedgers: Sendable {
     let keySpaces = KeySpaceLedger()
     let tagIndexes = TagIndexLedger()
     let pins = PinLedger()
+    let removals = RemovalLedger()
     let fences = FenceLedger()
     let tags = TagFences()
     let collections = CollectionPolicy()
