@@ -43,8 +43,8 @@ extension ShardedStore {
                 !metadata.isTombstone
             {
                 return try compressAndMerge(
-                    stored, forKey: key, in: slot, version: metadata.version, expiry: metadata.expiry,
-                    refillsEvicted: refillsEvicted, at: now)
+                    stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now
+                )
             }
             return try mergeChecked(
                 stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now)
@@ -123,13 +123,13 @@ extension ShardedStore {
 
     @inline(never)
     private func compressAndMerge(
-        _ value: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, version: Version, expiry: WallTime?,
-        refillsEvicted: Bool = true, at now: WallTime
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata,
+        refillsEvicted: Bool, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         try compressor.withStoredForm(of: value) { (stored, encoding) throws(StoreError) in
-            let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
-            return try mergeChecked(
-                stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted, at: now)
+            try mergeChecked(
+                stored, forKey: key, in: slot, metadata: metadata.encoded(as: encoding),
+                refillsEvicted: refillsEvicted, at: now)
         }
     }
 

@@ -74,7 +74,7 @@ struct MixedVersionTests {
 
     @Test(
         "An entry with an unknown field is served, or skipped together with the older value",
-        arguments: [(UInt8(2), "new"), (1, nil)])
+        arguments: [(UInt8(100), "new"), (1, nil)])
     func extendedEntry(field: UInt8, held: String?) {
         let cluster = PlaneCluster()
         let (key, next) = (cluster.key(ownedBy: [0, 1]), cluster.key(ownedBy: [0, 1], "next"))

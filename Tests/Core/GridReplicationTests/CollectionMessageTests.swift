@@ -43,6 +43,38 @@ struct CollectionMessageTests {
     }
 
     @Test(
+        "An entry keeps the mark of a lock",
+        arguments: [EntryMetadata.Encoding.raw, .lz4(uncompressedByteCount: 9), .labelled(valueByteCount: 9)])
+    func claim(encoding: EntryMetadata.Encoding) {
+        let metadata = EntryMetadata(version: version(1), expiry: start, encoding: encoding, isClaimed: true)
+        let form = StoredForm(metadata: metadata, bytes: [7])
+
+        check(
+            form, { $0.writeStoredForm(metadata: metadata, stored: form.bytes.span) },
+            { reader throws(WireError) in try reader.readStoredForm() })
+    }
+
+    @Test("A member of wire 1.0 gets a lock without its mark, in a batch and in an answer")
+    func claimForOlderMember() {
+        let (outbox, key) = (makeOutbox(), bytes("lock"))
+        let marked = StoredForm(metadata: EntryMetadata(version: version(1), isClaimed: true), bytes: [7])
+        let plain = StoredForm(metadata: EntryMetadata(version: version(1)), bytes: [7])
+        _ = outbox.enqueue(key, in: slot(of: key), carrying: marked)
+
+        let batch = write { writer in
+            _ = outbox.writeBatch(1, from: makeStore(), byteLimit: 1_000, allowsLabels: false, into: &writer)
+            { $0 }
+        }
+
+        #expect(
+            batch
+                == write {
+                    $0.writeBatch(ofKey: key.span, metadata: plain.metadata, stored: plain.bytes.span)
+                })
+        #expect(marked.withoutLabel == plain)
+    }
+
+    @Test(
         "An operation arrives, and only what changes nothing is a read",
         arguments: [
             (CollectionOperation(.put, of: .hash).appending([1], []), false),

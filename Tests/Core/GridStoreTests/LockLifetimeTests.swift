@@ -15,6 +15,8 @@ enum LockForm: CaseIterable {
     /// The same with a long token, and renewed.
     case renewedLongClaim
     /// As another owner gets it.
+    case replicatedClaim
+    /// The same from an older member.
     case copy
     case copyWithoutExpiry
     case counter
@@ -33,6 +35,11 @@ enum LockForm: CaseIterable {
         case .renewedLongClaim:
             try change(.claim(version: version(1), expiry: expiry), noise(byteCount: 500, seed: 3))
             try change(.changeExpiry(version: version(2), expiry: expiry))
+        case .replicatedClaim:
+            let primary = makeStore(shardCount: 1)
+            try LockForm.claim.write(key, to: primary)
+            let sent = try #require(primary.sent(key))
+            try store.merge(sent.stored, key, sent.metadata)
         case .copy: try store.merge(token, key, EntryMetadata(version: version(1), expiry: expiry))
         case .copyWithoutExpiry: try store.merge(token, key, EntryMetadata(version: version(1)))
         case .counter: try store.merge(bytes("17"), key, EntryMetadata(version: version(1), expiry: expiry))
@@ -77,7 +84,8 @@ struct LockLifetimeTests {
 
     @Test(
         "They stay among values of their own size, and among other counters",
-        arguments: [LockForm.claim, .counter], [noise(byteCount: 36, seed: 1), bytes("ab"), bytes("12")])
+        arguments: [LockForm.claim, .replicatedClaim, .counter],
+        [noise(byteCount: 36, seed: 1), bytes("ab"), bytes("12")])
     func amongLookalikes(form: LockForm, value: [UInt8]) throws {
         try store.fill("old", percentage: 150, with: value, reading: false)
 

@@ -22,6 +22,7 @@ CASES = {
         churn.churn_without_eviction,
         churn.limiter_memory,
         eviction.locks_on_full_cache,
+        eviction.locks_among_lookalikes,
         eviction.tag_indexes,
         large_collections.large_collections,
         membership.expired_events,

@@ -1,5 +1,6 @@
 """Cases of keys that must outlive others on a full cache."""
 
+import itertools
 import time
 from collections.abc import Callable
 from contextlib import closing
@@ -54,6 +55,35 @@ def locks_on_full_cache(stage: Stage) -> None:
         stage.report(f"{kind}: {count} of {LOCK_COUNT} were free again", holds=count == 0)
     kept = third.count_present(old)
     stage.report(f"{kept} of {len(old)} older values stay", holds=0 < kept < len(old))
+
+
+def locks_among_lookalikes(stage: Stage) -> None:
+    """Locks outlive values of their own size at every owner, also after a leave and a join."""
+    cluster = stage.cluster(flags=SMALL_MEMORY)
+    clients = [stage.client(node) for node in cluster.nodes[:3]]
+    token, value = stage.dice.randbytes(stage.vary(36)), stage.dice.randbytes(1000)
+    capacity, numbers = CAPACITY_IN_BYTES // len(value), itertools.count()
+    keys = [f"l:{number:06}" for number in range(LOCK_COUNT)]
+
+    def flood(count: int) -> None:
+        clients[0].perform(
+            ("SET", f"v:{next(numbers):06}", each, "EX", 600) for _ in range(count) for each in (token, value)
+        )
+
+    def take_locks(node: int) -> int:
+        return clients[node].perform(("SET", key, token, "NX", "EX", 600) for key in keys).count("OK")
+
+    flood(capacity)
+    stage.report(f"taken: {(taken := take_locks(1))}", holds=taken == LOCK_COUNT)
+    cluster.leave(cluster.nodes[3])
+    cluster.settle()
+    flood(capacity // 6)
+    cluster.join("joiner", stage.binaries)
+    cluster.settle()
+    flood(capacity // 12)
+    missed = [LOCK_COUNT - client.count_present(keys) for client in clients]
+    stage.report(f"missed by reads at each node: {missed}", holds=not any(missed))
+    stage.report(f"{(free := take_locks(2))} of {LOCK_COUNT} were free again", holds=free == 0)
 
 
 def tag_indexes(stage: Stage) -> None:

@@ -41,6 +41,8 @@ def random_change(dice: random.Random, key: str, old: Record) -> tuple[Command, 
             (("PEXPIREAT", key, expiry), Record(old.value, expiry)),
             (("APPEND", key, "+"), Record(old.value + b"+", old.expiry)),
         ]
+    else:
+        choices.append((("SET", key, value, "NX"), Record(value, NO_EXPIRY)))
     return dice.choice(choices)
 
 

@@ -14,7 +14,7 @@ package import GridWire
 /// The fields in brackets are there when the flags say so. With the flag `extended` a counted extension area precedes the value: a
 /// list of fields, each a number and counted bytes. A reader ignores an even field that it does not know; with an odd one it
 /// cannot serve the entry, and skips it. Field 1 has the ``CollectionKind`` of a collection as one byte, and field 3, which is empty, says that the bytes begin with
-/// an ``EntryLabel``; the full count is then that of the value behind it.
+/// an ``EntryLabel``; the full count is then that of the value behind it. Field 2, also empty, marks a possible lock.
 private enum EntryFlags {
     static let tombstone: UInt8 = 1
     static let expires: UInt8 = 2
@@ -22,6 +22,7 @@ private enum EntryFlags {
     static let extended: UInt8 = 8
     static let known: UInt8 = 15
     static let kindField: UInt8 = 1
+    static let claimField: UInt8 = 2
     static let labelField: UInt8 = 3
 }
 
@@ -48,19 +49,21 @@ extension WireWriter {
         case .labelled: flags |= EntryFlags.compressed | EntryFlags.extended
         case .collection: flags |= EntryFlags.extended
         }
+        if metadata.isClaimed { flags |= EntryFlags.extended }
         write(flags)
         if let expiry = metadata.expiry { write(expiry.milliseconds) }
         if flags & EntryFlags.compressed != 0 {
             writeCount(metadata.valueByteCount(storedByteCount: stored.count))
         }
-        if flags & EntryFlags.extended != 0 {
-            let area: [UInt8] =
-                metadata.collectionKind.map { [EntryFlags.kindField, 1, $0.rawValue] } ?? [
-                    EntryFlags.labelField, 0,
-                ]
-            writeCountedBytes(area.span)
-        }
+        if flags & EntryFlags.extended != 0 { writeExtensionArea(of: metadata) }
         writeCountedBytes(stored)
+    }
+
+    private mutating func writeExtensionArea(of metadata: EntryMetadata) {
+        var area: [UInt8] = metadata.collectionKind.map { [EntryFlags.kindField, 1, $0.rawValue] } ?? []
+        if metadata.isClaimed { area += [EntryFlags.claimField, 0] }
+        if metadata.isLabelled { area += [EntryFlags.labelField, 0] }
+        writeCountedBytes(area.span)
     }
 }
 
@@ -89,25 +92,26 @@ extension WireReader {
         }
         var expiry: WallTime?
         if flags & EntryFlags.expires != 0 { expiry = WallTime(milliseconds: try readUInt64()) }
-        var encoding = EntryMetadata.Encoding.raw
+        var (encoding, isClaimed) = (EntryMetadata.Encoding.raw, false)
         if flags & EntryFlags.compressed != 0 {
             let byteCount = try readCount(of: "uncompressed value", maximum: maximumStoredByteCount)
             encoding = .lz4(uncompressedByteCount: byteCount)
         }
-        if flags & EntryFlags.extended != 0, try !readExtensionArea(amending: &encoding) {
+        if flags & EntryFlags.extended != 0, try !readExtensionArea(amending: &encoding, &isClaimed) {
             // What is held under the key is outdated all the same.
             return .tombstone(version: version.predecessor)
         }
-        let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
+        let metadata = EntryMetadata(
+            version: version, expiry: expiry, encoding: encoding, isClaimed: isClaimed)
         return flags & EntryFlags.tombstone == 0
             ? metadata : .tombstone(version: version, emptying: metadata.collectionKind)
     }
 
     /// Returns whether the entry can be served without the fields of its extension area that are not known.
     @_lifetime(self: copy self)
-    private mutating func readExtensionArea(amending encoding: inout EntryMetadata.Encoding) throws(WireError)
-        -> Bool
-    {
+    private mutating func readExtensionArea(
+        amending encoding: inout EntryMetadata.Encoding, _ isClaimed: inout Bool
+    ) throws(WireError) -> Bool {
         var area = WireReader(try readCountedBytes("entry extension", maximum: maximumStoredByteCount))
         while area.remainingByteCount > 0 {
             let field = try area.readVariableInteger()
@@ -119,6 +123,8 @@ extension WireReader {
             }
             if field == EntryFlags.labelField, case .lz4(let byteCount) = encoding {
                 encoding = .labelled(valueByteCount: byteCount)
+            } else if field == EntryFlags.claimField {
+                isClaimed = true
             } else if !field.isMultiple(of: 2) {
                 return false
             }

@@ -112,8 +112,8 @@ struct BatchComposer {
         guard !allowsLabels, metadata.isExtended else {
             return entries.writeEntry(key: key, metadata: metadata, stored: stored)
         }
-        entries.writeEntry(
-            key: key, metadata: .tombstone(version: metadata.version.predecessor), stored: Span())
+        let plain = metadata.withoutExtensions
+        entries.writeEntry(key: key, metadata: plain, stored: plain.isTombstone ? Span() : stored)
     }
 
     private mutating func noteChange(_ version: Version) {

@@ -37,9 +37,17 @@ package struct StoredForm: Hashable, Sendable {
         return metadata.expiry.map { EntryLabel.end(beginning: bytes.span, expiringAt: $0) }
     }
 
-    /// What a member is told that knows neither labels nor collections: that its own copy is outdated.
+    /// What a member of wire 1.0 is told.
     package var withoutLabel: StoredForm {
-        metadata.isExtended
-            ? StoredForm(metadata: .tombstone(version: metadata.version.predecessor), bytes: []) : self
+        let plain = metadata.withoutExtensions
+        return StoredForm(metadata: plain, bytes: plain.isTombstone ? [] : bytes)
+    }
+}
+
+extension EntryMetadata {
+    /// What a member of wire 1.0 is told; of a labelled entry or a collection only that its own copy is outdated.
+    var withoutExtensions: EntryMetadata {
+        guard !isLabelled, !isCollection else { return .tombstone(version: version.predecessor) }
+        return isClaimed ? EntryMetadata(version: version, expiry: expiry, encoding: encoding) : self
     }
 }

@@ -185,7 +185,8 @@ import Synchronization
                 ? .raw
                 : isLabelled
                     ? .labelled(valueByteCount: uncompressedByteCount)
-                    : .lz4(uncompressedByteCount: uncompressedByteCount))
+                    : .lz4(uncompressedByteCount: uncompressedByteCount),
+            isClaimed: marks.contains(.claimed))
     }
 
     private var collectionMetadata: EntryMetadata {
@@ -280,7 +281,7 @@ import Synchronization
         unsafe base.storeBytes(of: UInt32(stored.count), toByteOffset: 20, as: UInt32.self)
         unsafe base.storeBytes(of: flags, toByteOffset: 24, as: UInt8.self)
         unsafe base.storeBytes(of: slotIndex, toByteOffset: 26, as: UInt16.self)
-        self.marks = marks
+        self.marks = metadata.isClaimed ? marks.union(.claimed) : marks
         writeVersion(metadata.version, expiry: metadata.expiry, keyByteCount: key.count)
         unsafe key.withUnsafeBytes {
             unsafe grid_copy_key(base + Self.headerByteCount, $0.baseAddress, $0.count)

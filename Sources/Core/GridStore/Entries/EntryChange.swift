@@ -26,8 +26,10 @@ package enum EntryChange: Hashable, Sendable {
 
     /// Whether it may take or renew a lock; a swap that brings a label is a loader's.
     @inline(__always)
-    func mayTakeLock(isLabelled: Bool) -> Bool {
-        if case .claim = self { true } else if case .swap = self { !isLabelled } else { false }
+    func mayTakeLock(storedAs encoding: EntryMetadata.Encoding) -> Bool {
+        if case .claim = self { return true }
+        if case .labelled = encoding { return false }
+        return if case .swap = self { true } else { false }
     }
 
     /// Asks `decide` about what is held, within the lock of its shard.

@@ -41,10 +41,17 @@ package struct EntryMetadata: Hashable, Sendable {
     ///
     /// A tombstone has no value and no expiry.
     package private(set) var isTombstone = false
+    /// Whether the value is small and was written on a condition, so that it may be a lock; see ``Reprieves``.
+    ///
+    /// Only eviction reads it. A copy that came through an older member lacks it.
+    package let isClaimed: Bool
     package let encoding: Encoding
 
     @inline(__always)
-    package init(version: Version, expiry: WallTime? = nil, encoding: Encoding = .raw) {
+    package init(
+        version: Version, expiry: WallTime? = nil, encoding: Encoding = .raw, isClaimed: Bool = false
+    ) {
+        self.isClaimed = isClaimed
         self.version = version
         self.expiry = expiry == .maximum ? nil : expiry
         self.encoding = encoding
@@ -73,9 +80,14 @@ package struct EntryMetadata: Hashable, Sendable {
     @inline(__always)
     package var isCollection: Bool { if case .collection = encoding { true } else { false } }
 
-    /// Whether a member of wire 1.0 cannot hold the entry.
+    /// Whether it says more than a member of wire 1.0 understands.
     @inline(__always)
-    package var isExtended: Bool { isLabelled || isCollection }
+    package var isExtended: Bool { isLabelled || isCollection || isClaimed }
+
+    /// The same value in another encoding.
+    func encoded(as encoding: Encoding) -> EntryMetadata {
+        EntryMetadata(version: version, expiry: expiry, encoding: encoding, isClaimed: isClaimed)
+    }
 
     /// The length of the value, of which `storedByteCount` bytes are stored if it is not compressed.
     package func valueByteCount(storedByteCount: Int) -> Int {

@@ -30,7 +30,7 @@ struct StoredEntry: ~Escapable, Sendable {
             let bytes = labelAndValue
             return try body(metadata, bytes.span)
         }
-        let expanded = EntryMetadata(version: metadata.version, expiry: metadata.expiry)
+        let expanded = metadata.encoded(as: .raw)
         return try withValue { (value) throws(Failure) in try body(expanded, value) }
     }
 

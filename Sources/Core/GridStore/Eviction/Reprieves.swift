@@ -5,8 +5,8 @@ import GridCollections
 /// Such an entry is passed over three times where another would go, so the hand completes two rounds after its last use. By then
 /// every entry that was last used before it has gone: the first round takes its mark of use, and the second one drops it.
 ///
-/// A counter is known by its value, and a lock at its primary by the condition of the write. Other owners see only the entry.
-/// For them every small entry counts whose shape is rare among those that have to go; so a scan of small values gets no reprieves.
+/// A counter is known by its value, and a lock by ``EntryMetadata/isClaimed``. Locks in collections, and those from older members,
+/// lack that mark. So every small entry counts whose shape is rare among those that have to go; a scan of small values gets none.
 struct Reprieves {
     /// The largest entry that is taken for a lock.
     static var maximumLockByteCount: Int { 1_024 }

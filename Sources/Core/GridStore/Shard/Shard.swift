@@ -132,10 +132,13 @@ struct Shard: ~Copyable {
         case .none, .operate:
             return nil
         case .store(let version, let expiry), .claim(let version, let expiry), .swap(let version, let expiry):
-            let metadata = EntryMetadata(version: version, expiry: expiry, encoding: encoding)
-            let outcome = try admit(stored, metadata, forKey: key, fingerprint, at: now)
-            if change.mayTakeLock(isLabelled: metadata.isLabelled) { markClaimed(key, fingerprint) }
-            return outcome
+            let isClaimed =
+                change.mayTakeLock(storedAs: encoding)
+                && Entry.byteCount(keyByteCount: key.count, storedByteCount: stored.count, encoding: encoding)
+                    <= Reprieves.maximumLockByteCount
+            let metadata = EntryMetadata(
+                version: version, expiry: expiry, encoding: encoding, isClaimed: isClaimed)
+            return try admit(stored, metadata, forKey: key, fingerprint, at: now)
         case .rewrite(let value, let version, let expiry):
             let metadata = EntryMetadata(version: version, expiry: expiry, encoding: .raw)
             return try admit(value.span, metadata, forKey: key, fingerprint, at: now)
@@ -172,13 +175,6 @@ struct Shard: ~Copyable {
             return try admit(bytes.span, revised.metadata, forKey: key, fingerprint, at: now)
         }
         return try make(change, ofKey: key, fingerprint, newValue, storedAs: stored, encoding, at: now)
-    }
-
-    private func markClaimed(_ key: Span<UInt8>, _ fingerprint: KeyFingerprint) {
-        guard let entry = table.directory.find(key, fingerprint)?.entry,
-            entry.byteCount <= Reprieves.maximumLockByteCount
-        else { return }
-        entry.add(.claimed)
     }
 
     private func liveLocation(of key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime)
