@@ -259,6 +259,9 @@ runs:
   - scenario: Simulator/regressions/random-400550.json
     seed: 400550
     cause: while four members left, a read asked the former holders one by one, each behind large batches, and timed out
+  - scenario: Simulator/regressions/random-400550.json
+    seed: 27
+    cause: members that left together handed large collections to each other before their notices arrived, and a read timed out
   - scenario: Simulator/regressions/random-121426.json
     seed: 11
     cause: a former owner regained a slot with a value whose successor all owners had evicted

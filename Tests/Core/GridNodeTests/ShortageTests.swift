@@ -131,8 +131,8 @@ struct ShortageTests {
         offer(.doubt)
         #expect(UnfinishedHandOver(outbox)?.refusedSlotCount == 1)
         var departure = Departure(at: .zero, patience: .zero)
-        let steps = (0..<3).map { _ in departure.nextStep(sendingThrough: [outbox], at: .zero) }
-        #expect(steps[2] == .announce(unfinished: [try #require(UnfinishedHandOver(outbox))]))
+        let steps = (0..<4).map { _ in departure.nextStep(sendingThrough: [outbox], at: .zero) }
+        #expect(steps[3] == .announce(unfinished: [try #require(UnfinishedHandOver(outbox))]))
 
         limit(to: nil)
         pass(.seconds(1))

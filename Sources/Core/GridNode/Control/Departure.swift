@@ -4,18 +4,21 @@ import GridReplication
 
 /// How the departure of a node stands: it hands over first, serving its users all the while, and then says good-bye.
 ///
-///     handing over ──► refusing users ──► resigned as primary ──► delivering ──► announced
+///     gathering notices ──► handing over ──► refusing users ──► resigned as primary ──► delivering ──► announced
 struct Departure: Sendable {
     /// What the node has to do.
     enum Step: Hashable, Sendable {
         /// To tell all members that a handoff is under way.
         case giveNotice
+        /// To place the slots on the members that stay.
+        case beginHandoff
         case refuseRequests
         case resign
         case announce(unfinished: [UnfinishedHandOver])
     }
 
     private enum Phase: Hashable, Sendable {
+        case gathering(until: Instant)
         case handingOver
         case refusing(since: Instant)
         case resigned(since: Instant)
@@ -27,6 +30,8 @@ struct Departure: Sendable {
     private static let interval = Duration.milliseconds(5)
     /// How often it gives notice.
     static let noticeInterval = Duration.milliseconds(500)
+    /// How long it waits for the notices of members that leave with it: whatever it hands to them has to move again.
+    private static let gatheringTime = Duration.milliseconds(50)
     /// How long answers may take to the requests of users that were accepted last: whoever hears of the end answers no more.
     private static let answerTime = Duration.milliseconds(80)
     /// How long the answers to the last orders of peers may take; writes to the slots of this node wait meanwhile.
@@ -37,7 +42,7 @@ struct Departure: Sendable {
     private let servesUntil: Instant
     private var looksAt: Instant
     private var noticeDueAt = Instant.zero
-    private var phase = Phase.handingOver
+    private var phase: Phase
     /// What the outboxes have to deliver in this phase; what comes later does not count, or steady load would keep the node.
     private var marks: [(outbox: Outbox, mark: UInt64)]?
 
@@ -45,7 +50,11 @@ struct Departure: Sendable {
         patienceEndsAt = now + patience
         servesUntil = now + patience * 3 / 4
         looksAt = now
+        phase = .gathering(until: now + min(Self.gatheringTime, patience / 8))
     }
+
+    /// Whether the slots are placed without this node.
+    var hasBegunHandoff: Bool { if case .gathering = phase { false } else { true } }
 
     /// Whether the others have been told.
     var isAnnounced: Bool { phase == .announced }
@@ -70,6 +79,10 @@ struct Departure: Sendable {
             return .giveNotice
         }
         switch phase {
+        case .gathering(let end):
+            guard !mayWait || end <= now else { return nil }
+            phase = .handingOver
+            return .beginHandoff
         case .handingOver:
             guard undelivered(of: outboxes).isEmpty || servesUntil <= now else { return nil }
             phase = .refusing(since: now)

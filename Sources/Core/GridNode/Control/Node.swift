@@ -179,7 +179,6 @@ package struct Node: ~Copyable, LinkOwner {
         guard departure == nil else { return }
         replica.slots.advance(by: .beginLeaving)
         departure = Departure(at: now.instant, patience: patience)
-        place(at: now, into: &effects)
         continueDeparture(at: now, into: &effects)
     }
 
@@ -195,6 +194,7 @@ package struct Node: ~Copyable, LinkOwner {
                     tell(outbox.address, kind: MessageKind.departure, at: now, into: &effects) { _ in }
                 }
                 links.flush(into: &effects.links)
+            case .beginHandoff: place(at: now, into: &effects)
             case .refuseRequests: replica.refuseRequests()
             case .resign: replica.resign()
             case .announce(let unfinished):
@@ -279,7 +279,7 @@ package struct Node: ~Copyable, LinkOwner {
             try tombstones.receiveHorizon(&reader, from: links.peer(of: link))
         case MessageKind.departure:
             handoff.keepStrays(until: now.instant + Departure.noticeInterval * 6)
-            guard let leaver = links.peer(of: link), placer.noteDeparture(of: leaver), departure != nil else {
+            guard let leaver = links.peer(of: link), placer.noteDeparture(of: leaver), isHandingOff else {
                 return
             }
             place(at: now, into: &effects)
@@ -414,6 +414,8 @@ package struct Node: ~Copyable, LinkOwner {
 
     // MARK: Placement
 
+    private var isHandingOff: Bool { departure?.hasBegunHandoff ?? false }
+
     /// Lets the slots be placed anew when the changes that come together have come.
     private mutating func placeSoon(onceMemberIs state: MemberState = .alive, at now: Instant) {
         schedule.membersChanged(to: state, in: membership, at: now)
@@ -424,7 +426,7 @@ package struct Node: ~Copyable, LinkOwner {
     private mutating func place(at now: Moment, into effects: inout NodeEffects) {
         schedule.placed()
         defer { replica.isPlacementDue = false }
-        guard refusal == nil, let new = placer.place(on: &membership, isLeaving: departure != nil, at: now)
+        guard refusal == nil, let new = placer.place(on: &membership, isLeaving: isHandingOff, at: now)
         else { return }
         tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
         // A node that leaves has nobody to ask for its users.
