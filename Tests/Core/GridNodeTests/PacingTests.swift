@@ -106,7 +106,7 @@ struct PacingTests {
         "Batches of slots grow on a link of any latency, and shrink when a queue forms", arguments: [1, 200])
     func window(latency: Int) {
         var window = HandoffWindow()
-        window.sentSlots(at: .zero)
+        window.sentSlots(byteCount: 10, in: .init(rawValue: 1), at: .zero)
 
         let limits = [0, 5, 0, 0, 0, 0, 0, 0, 50, 50, 50, 50, 0].map { delay in
             window.confirmed(after: .milliseconds(latency + delay), at: .zero)
@@ -116,6 +116,32 @@ struct PacingTests {
 
         #expect(limits == [20, 30, 40, 50, 60, 70, 80, 80, 40, 20, 10, 10, 20])
         #expect(window.byteLimit(atMost: 80) == 10)
+    }
+
+    @Test("A large entry of a handoff is confirmed before the next is sent, and single changes do not wait")
+    func largeEntries() throws {
+        let cluster = PlaneCluster(2)
+        let large = String(repeating: "x", count: 1 << 20)
+        for number in 0..<6 { cluster.plant(large, bytes("\(number)"), at: 0) }
+        var byteCount = 0
+        cluster.wire.onWritten = { [wire = cluster.wire] in
+            byteCount += $1.count
+            if byteCount > 1 << 20 { wire.stations[1].isDeaf = true }
+        }
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
+        _ = outbox.enqueue(.all, for: .handOver)
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+
+        cluster.wire.advance(by: .milliseconds(20))
+        #expect(byteCount >> 20 == 1)
+        _ = cluster.write("new", bytes("key"), .local, at: 0)
+        cluster.wire.advance(by: .milliseconds(5))
+        #expect(outbox.statistics.waitingKeyCount == 0 && byteCount >> 20 == 1)
+
+        cluster.wire.onWritten = { _, _ in }
+        cluster.wire.undeafen(1)
+        cluster.wire.advance(by: .seconds(1))
+        #expect(cluster.replicas[1].store.liveEntryCount == 7)
     }
 
     @Test("A new owner pulls no faster than allowed, however many members have slots for it")

@@ -1,10 +1,11 @@
 import GridDeterminism
 
-/// How many bytes of whole slots go into one batch for a peer.
+/// How many bytes of whole slots go into one batch for a peer, and how many may be unconfirmed.
 ///
 /// Requests share connections and threads with a handoff, and wait behind its batches. A rate limit does not bound that wait on a
 /// node or link that cannot keep up with the rate. So batches begin small, and shrink when their round trip exceeds the shortest one.
-struct HandoffWindow: Hashable, Sendable {
+/// A large entry exceeds the size of its batch, and counts as the batches that it would fill.
+struct HandoffWindow: Sendable {
     /// A batch has from one to so many equal parts of its limit.
     private static let partCount = 8
     /// The queueing delay above which batches shrink; a read of a slot that is not synced can take five round trips.
@@ -15,10 +16,22 @@ struct HandoffWindow: Hashable, Sendable {
     private var parts = 1
     private var shortestRoundTrip: Duration?
     private var activeUntil = Instant.zero
+    private var unconfirmed: [(batch: PeerRequest.Key, byteCount: Int)] = []
 
     func byteLimit(atMost limit: Int) -> Int { max(1, limit * parts / Self.partCount) }
 
-    mutating func sentSlots(at now: Instant) { activeUntil = now + Self.idleTime }
+    /// Whether more may be sent, if `limit` bytes may be unconfirmed while batches have their full size.
+    func hasRoom(within limit: Int) -> Bool {
+        unconfirmed.reduce(0) { $0 + $1.byteCount } < byteLimit(atMost: limit)
+    }
+
+    mutating func sentSlots(byteCount: Int, in batch: PeerRequest.Key, at now: Instant) {
+        activeUntil = now + Self.idleTime
+        unconfirmed.append((batch, byteCount))
+    }
+
+    /// Any batch was answered or given up.
+    mutating func ended(_ batch: PeerRequest.Key) { unconfirmed.removeAll { $0.batch == batch } }
 
     /// Any batch was confirmed.
     mutating func confirmed(after roundTrip: Duration, at now: Instant) {

@@ -31,6 +31,11 @@ struct ReplicationSender: ~Copyable {
         var detour = Detour()
         var patience = BatchPatience()
         var window = HandoffWindow()
+
+        mutating func ended(_ batch: PeerRequest.Key) {
+            inFlightCount -= 1
+            window.ended(batch)
+        }
     }
 
     private let replica: Replica
@@ -109,7 +114,7 @@ struct ReplicationSender: ~Copyable {
             flushes[index].patience.confirmed(after: roundTrip)
             flushes[index].window.confirmed(after: roundTrip, at: now.instant)
             flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
-            flushes[index].inFlightCount -= 1
+            flushes[index].ended(batch)
             // Otherwise every confirmation would send the one or two changes that came during its round trip.
             let windowEnd = flushes[index].sentAt + configuration.batchWindow
             if now.instant < windowEnd, outbox.holdsFewKeys {
@@ -120,7 +125,7 @@ struct ReplicationSender: ~Copyable {
             outbox.retry(batch.rawValue, only: answer.missing)
             rpc.statistics.retriedBatchCount += 1
             guard let index else { return }
-            flushes[index].inFlightCount -= 1
+            flushes[index].ended(batch)
             flush(index, over: &rpc, at: now)
         case .clockTooFarAhead, .tooOld:
             // Until it is welcome there is no hurry.
@@ -224,6 +229,8 @@ struct ReplicationSender: ~Copyable {
 
     private mutating func maySendSlots(at index: Int, at now: Instant) -> Bool {
         handOverBytes.pause(at: now) == nil && flushes[index].slotsAreWantedAt <= now
+            && flushes[index].window.hasRoom(
+                within: configuration.batchByteLimit * configuration.maximumBatchesInFlight)
     }
 
     /// The member that the next batch of an outbox is handed to: its owner, or one that may reach it while this node does not.
@@ -274,7 +281,6 @@ struct ReplicationSender: ~Copyable {
             flushes[index].hintCount = 0
             return nil
         }
-        if content.remarks.slotByteCount > 0 { flushes[index].window.sentSlots(at: now.instant) }
         handOverBytes.spend(flushes[index].hintCount > 0 ? batch.bytes.count : content.remarks.slotByteCount)
         flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
         let (source, placement) = (rpc.links.local.node, placement)
@@ -296,6 +302,10 @@ struct ReplicationSender: ~Copyable {
             outbox.retry(request.rawValue)
             return false
         }
+        if content.remarks.slotByteCount > 0 {
+            flushes[index].window.sentSlots(
+                byteCount: content.remarks.slotByteCount, in: request, at: now.instant)
+        }
         let timeout = flushes[index].patience.timeout(atMost: configuration.batchTimeout)
         rpc.set(.request(request), at: now.instant + timeout)
         rpc.statistics.sentBatchCount += 1
@@ -309,7 +319,7 @@ struct ReplicationSender: ~Copyable {
         rpc.statistics.retriedBatchCount += 1
         guard let index = index(of: outbox) else { return }
         flushes[index].hintCount = outbox.statistics.waitingKeyCount
-        flushes[index].inFlightCount -= 1
+        flushes[index].ended(batch)
         schedule(index, after: configuration.retryDelay, at: now)
     }
 
