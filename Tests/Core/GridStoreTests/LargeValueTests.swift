@@ -27,6 +27,17 @@ struct LargeValueTests {
         return found
     }
 
+    @Test("A large value that is replaced again and again takes its memory once")
+    func replaced() throws {
+        let store = makeStore()
+        let large = noise(byteCount: 2 << 20, seed: 1)
+
+        for number in 1...20 as ClosedRange<UInt64> { try store.put(large, key, version(number)) }
+
+        #expect(store.statistics.peakByteCount < 3 << 20)
+        store.checkInvariants()
+    }
+
     @Test("A value stays compressed when its beginning or its length is read, and not when its end is")
     func parts() {
         #expect(read(ValuePart(start: 2, end: 4)) == [2, 3, 4])

@@ -186,13 +186,14 @@ struct EntryTable: ~Copyable {
         retire(location.entry, at: reference)
     }
 
-    /// Removes an entry that is too large to be held twice.
+    /// Removes and frees an entry that is too large to be held twice.
     ///
     /// Readers who miss it ask under the lock, until `directory.endHiding()`.
     mutating func hide(_ location: HashIndex.Location, _ fingerprint: KeyFingerprint) {
         directory.beginHiding(fingerprint)
         remove(location.reference, fingerprint)
         shared.readers.waitForReaders(ofShard: number)
+        reclaimAll()
     }
 
     /// Removes the entries of a slot from the buckets that one call looks at; returns where to go on.
