@@ -80,13 +80,15 @@ struct PacingTests {
         #expect(cluster.replicas[1].store.liveEntryCount == 65)
     }
 
-    @Test("A slot that is handed to its future owner does not travel back to the present ones")
-    func handOverAhead() throws {
+    @Test(
+        "A slot that is handed to its future owner does not travel back to the present ones",
+        arguments: [Duration.seconds(5), .zero])
+    func handOverAhead(age: Duration) throws {
         let cluster = PlaneCluster()
         let key = cluster.key(ownedBy: [0, 2])
         cluster.warmUp()
         for owner in [0, 2] {
-            cluster.plant(String(repeating: "x", count: 100_000), key, at: owner, age: .seconds(5))
+            cluster.plant(String(repeating: "x", count: 100_000), key, at: owner, age: age)
         }
         cluster.place(0, on: 2)
         var byteCount = 0
@@ -100,6 +102,22 @@ struct PacingTests {
         let state = cluster.replicas[1].slots.state(of: KeySlot(of: key.span))
         #expect(cluster.held(key, at: 1)?.count == 100_000 && state == .draining)
         #expect(byteCount < 110_000)
+    }
+
+    @Test("A present owner that lacks a large value which was written just now gets it from the future one")
+    func offerAhead() throws {
+        let cluster = PlaneCluster()
+        let key = cluster.key(ownedBy: [0, 2])
+        cluster.warmUp()
+        cluster.plant(String(repeating: "x", count: 100_000), key, at: 0)
+        cluster.place(0, on: 2)
+
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
+        _ = outbox.enqueue(key, in: KeySlot(of: key.span))
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(cluster.held(key, at: 2)?.count == 100_000)
     }
 
     @Test(

@@ -80,11 +80,13 @@ struct ReplicationReceiver: ~Copyable {
             let isKept = replica.store.metadata(forKey: key, in: slot) != nil
             guard isKept || now.wall < metadata.version.timestamp.wall + relayLimit else { return }
             let isNews = held.map { $0 < metadata.version } ?? true
-            guard isPatch || isKept && metadata.isCollection && stored.count > CollectionExtent.briefByteCount
+            guard isPatch || isKept && stored.count > CollectionExtent.briefByteCount
             else { return relayed += relay.passOn(key, metadata, stored, isNews: isNews) }
-            // The owners mostly have a large collection already, so they are offered no more than what has changed here.
+            // The owners mostly have a large entry already, so they are offered no more than what has changed here.
             let base = isPatch || !isNews ? held ?? metadata.version : metadata.version
-            relayed += relay.passOn(key, metadata.version, as: .ofCollection(since: base), isNews: isNews)
+            let delta: ValueDelta =
+                metadata.isCollection ? .ofCollection(since: base) : .offering(metadata.version)
+            relayed += relay.passOn(key, metadata.version, as: delta, isNews: isNews)
         }
         if !missing.isEmpty {
             // Without names all of the batch is sent again.
