@@ -103,7 +103,7 @@ public final class GridCache: Sendable {
 
     /// Tells the others that this member leaves, then ends its threads and closes its port.
     ///
-    /// Its slots are handed off to their next owners for up to half of `timeout`. Requests are served
+    /// Its slots are handed off to their next owners within `timeout`. Requests are served
     /// meanwhile; afterwards they fail with ``GridCacheError/shutDown``. Repeated calls do nothing. If all members
     /// shut down together and keep snapshots, they save one instead, within ``SnapshotOptions/shutdownTimeout``.
     ///

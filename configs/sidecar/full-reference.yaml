@@ -44,8 +44,8 @@ insecure: false
 # Allowed: an integer from 0 to 64.
 io_threads: 0
 
-# Time limit for a graceful shutdown; handoff takes at most half of it, and the other replicas copy
-# what remains.
+# Time limit for a graceful shutdown, handoff included; entries that were not handed off and have no
+# other replica are lost.
 # Allowed: a duration from 0 to 1h.
 leave_timeout: 10s
 

@@ -164,7 +164,7 @@ extension World {
         note("\(members[member].name) leaves", .life, by: member)
         disturb([members[member]], until: now + timeout)
         driveNode(of: life) { node, moment, effects in
-            node.leave(handingOverFor: timeout / 2, at: moment, into: &effects)
+            node.leave(handingOverFor: Node.handoffTime(within: timeout), at: moment, into: &effects)
         }
         live(until: now + timeout) { life.isOver || life.node.hasLeft }
         guard !life.isOver else { return }

@@ -214,7 +214,8 @@ final class ControlDriver: @unchecked Sendable {
                 timer.arm(at: loop.now + timeout)
                 // It begins by placing the slots.
                 loop.withoutHurry {
-                    driver.run { $0.leave(handingOverFor: timeout / 2, at: $1, into: &$2) }
+                    let patience = Node.handoffTime(within: timeout)
+                    driver.run { $0.leave(handingOverFor: patience, at: $1, into: &$2) }
                 }
             }
             if !isTaken { continuation.resume() }

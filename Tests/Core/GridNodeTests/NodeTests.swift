@@ -239,28 +239,6 @@ struct NodeTests {
         #expect(cluster.memberNames(0) == ["node-0", "node-2", "node-3"])
     }
 
-    @Test("Nodes that leave together hand nothing to each other", arguments: [0, 20])
-    func leavingTogether(millisecondsApart: Int) {
-        let cluster = NodeCluster(6)
-        cluster.startAll()
-        // Without data planes, the handoffs of the start are still queued.
-        func queued(at number: Int) -> [Int] {
-            cluster.replicas[number].ownership.outboxes.map { $0?.statistics.waitingSlotCount ?? 0 }
-        }
-        let before = (0..<6).map(queued)
-
-        for number in 1...3 {
-            cluster.wire.run(number) { $0.leave(handingOverFor: .seconds(10), at: $1, into: &$2) }
-            if millisecondsApart > 0 { cluster.wire.advance(by: .milliseconds(millisecondsApart)) }
-        }
-        cluster.wire.advance(by: .milliseconds(100))
-
-        for number in 1...3 {
-            let receivers = (0..<6).filter { queued(at: number)[$0] > before[number][$0] }
-            #expect(receivers == [0, 4, 5])
-        }
-    }
-
     @Test("While a member is suspected, what is not held may still come, so nobody becomes settled")
     func suspectedHolder() {
         let cluster = NodeCluster(3) {

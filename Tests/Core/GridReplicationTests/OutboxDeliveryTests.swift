@@ -64,6 +64,23 @@ struct OutboxDeliveryTests {
         #expect(outbox.hasDelivered(before: mark))
     }
 
+    @Test(
+        "A handoff that is cancelled sends nothing, however far it has come, and a later one does",
+        arguments: 0...2)
+    func cancelled(stepCount: Int) throws {
+        try store.put(bytes("1"), a, version(1))
+        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)
+        if stepCount > 0 { _ = outbox.beginComparison() }
+        if stepCount == 2 { outbox.finishComparison(of: commonSlot, isHandOver: true, lacking: .everything) }
+
+        outbox.cancelHandOvers()
+        if stepCount == 1 { outbox.finishComparison(of: commonSlot, isHandOver: true, lacking: .everything) }
+
+        #expect(outbox.hasDelivered(before: outbox.mark))
+        _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)
+        #expect(try outbox.takeBatch(1, from: store)?.keys == [a])
+    }
+
     @Test("The news that a new owner has all of some slots is told again when it was lost")
     func lostNews() throws {
         _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)

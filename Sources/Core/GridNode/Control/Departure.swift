@@ -38,6 +38,8 @@ struct Departure: Sendable {
     private static let resignationTime = Duration.milliseconds(20)
 
     private let patienceEndsAt: Instant
+    /// When it resigns at the latest; the last eighth is for delivering the writes that it has acknowledged as a primary.
+    private let handoffEndsAt: Instant
     /// The last quarter is for what users wrote until then.
     private let servesUntil: Instant
     private var looksAt: Instant
@@ -48,6 +50,7 @@ struct Departure: Sendable {
 
     init(at now: Instant, patience: Duration) {
         patienceEndsAt = now + patience
+        handoffEndsAt = now + max(.zero, patience - max(patience / 8, Self.answerTime))
         servesUntil = now + patience * 3 / 4
         looksAt = now
         phase = .gathering(until: now + min(Self.gatheringTime, patience / 8))
@@ -89,9 +92,7 @@ struct Departure: Sendable {
             return .refuseRequests
         case .refusing(let since):
             // Nobody else orders the changes of its slots before the good-bye, so it goes on while a handoff is unfinished.
-            let isHandedOver =
-                undelivered(of: outboxes).isEmpty && answeredBy <= now
-                || now + Self.answerTime >= patienceEndsAt
+            let isHandedOver = undelivered(of: outboxes).isEmpty && answeredBy <= now || handoffEndsAt <= now
             guard !mayWait || since + Self.answerTime <= now && isHandedOver else { return nil }
             guard !mayWait || closeLocks() || now + Self.answerTime >= patienceEndsAt else { return nil }
             phase = .resigned(since: now)
@@ -102,7 +103,9 @@ struct Departure: Sendable {
             return nextStep(sendingThrough: outboxes, at: now)
         case .delivering:
             let rest = undelivered(of: outboxes)
-            guard !mayWait || rest.isEmpty else { return nil }
+            // Writes to its slots wait meanwhile, so an overdue handoff is not waited for.
+            let isDone = rest.allSatisfy { handoffEndsAt <= now && $0.hasDeliveredKeys(before: mark(of: $0)) }
+            guard !mayWait || isDone else { return nil }
             phase = .announced
             let lacking = outboxes.filter { outbox in
                 outbox.refusedSlotCount > 0 || rest.contains { $0 === outbox }
@@ -114,11 +117,12 @@ struct Departure: Sendable {
     }
 
     private mutating func undelivered(of outboxes: [Outbox]) -> [Outbox] {
-        let marks = marks ?? outboxes.map { ($0, $0.mark) }
-        self.marks = marks
-        return outboxes.filter { outbox in
-            !outbox.hasDelivered(before: marks.first { $0.outbox === outbox }?.mark ?? outbox.mark)
-        }
+        marks = marks ?? outboxes.map { ($0, $0.mark) }
+        return outboxes.filter { !$0.hasDelivered(before: mark(of: $0)) }
+    }
+
+    private func mark(of outbox: Outbox) -> UInt64 {
+        marks?.first { $0.outbox === outbox }?.mark ?? outbox.mark
     }
 }
 

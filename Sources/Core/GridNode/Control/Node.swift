@@ -182,6 +182,11 @@ package struct Node: ~Copyable, LinkOwner {
         continueDeparture(at: now, into: &effects)
     }
 
+    /// How much of the time for leaving a node has for its handoff; the rest is for telling the others.
+    package static func handoffTime(within timeout: Duration) -> Duration {
+        max(timeout / 2, timeout - .seconds(1))
+    }
+
     /// Takes the next step of leaving, if it is time for one.
     private mutating func continueDeparture(at now: Moment, into effects: inout NodeEffects) {
         while let step = departure?.nextStep(

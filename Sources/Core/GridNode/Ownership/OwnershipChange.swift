@@ -54,15 +54,22 @@ struct OwnershipChange {
     /// Tells the outboxes what their members need from this node, and returns those to be woken.
     ///
     /// The first of the former owners who is still there hands a slot over; the others look afterwards whether they have more.
+    /// A node that leaves may run out of time. So it begins with the slots of which no owner stays, and sends nothing more to other leavers.
     ///
     /// `ownedRecently`: slots that this node owned before, or of which it was given something before it had joined, and that may
     /// not have reached those who own them. `strays`: slots of which it was given something without owning them; any owner may lack that.
     func enqueueHandOvers(ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet()) -> [Outbox] {
+        let isLeaving = new.ordering !== new.table
+        for (member, outbox) in zip(new.table.members, new.outboxes) where isLeaving && member.weight == 0 {
+            outbox?.cancelHandOvers()
+        }
         let none = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
         var (first, later) = (none, strays.isEmpty ? none : new.shares(of: strays))
         for slot in old.localSlots.union(ownedRecently).sorted {
             let formerOwners = old.table.owners(of: slot)
-            let isFirst = formerOwners.first { laterIndexes[Int($0)] != nil } == old.localIndex
+            let isFirst =
+                formerOwners.first { laterIndexes[Int($0)] != nil } == old.localIndex
+                && (!isLeaving || newOwners(of: slot).count == new.table.owners(of: slot).count)
             for owner in new.table.owners(of: slot)
             where owner != new.localIndex && !isFormerOwner(owner, formerOwners) {
                 if isFirst { first[Int(owner)].insert(slot) } else { later[Int(owner)].insert(slot) }

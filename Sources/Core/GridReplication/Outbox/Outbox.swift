@@ -101,6 +101,9 @@ package final class Outbox: Sendable {
         state.withLock { $0.enqueue(slots, for: reason) }
     }
 
+    /// The member will own nothing: forgets the handoffs that have not been sent, until another one is enqueued.
+    package func cancelHandOvers() { state.withLock { $0.cancelHandOvers() } }
+
     /// Remembers that the owner asked for entries of a slot.
     package func enqueue(_ selection: SlotSelection, of slot: KeySlot) -> Admission {
         state.withLock { $0.enqueue(selection, of: slot) }

@@ -112,6 +112,8 @@ struct OutboxState: Sendable {
     private var scan: OutboxItem?
     private var flights: [Flight] = []
     private var isFlusherAwake = false
+    /// Whether what the current comparison finds for a handoff is not wanted any more.
+    private var isHandOverCancelled = false
     private var overflowCount: UInt64 = 0
     private(set) var mark: UInt64 = 0
     /// What was put in earlier may have come back under any number below this one.
@@ -268,8 +270,16 @@ struct OutboxState: Sendable {
     mutating func enqueue(_ added: SlotSet, for reason: RepairReason) -> Outbox.Admission {
         guard !added.isEmpty else { return .queued }
         slots.insert(added, for: reason)
+        if reason == .handOver || reason == .laterHandOver { isHandOverCancelled = false }
         // The next check comes by itself.
         return reason == .suspicion ? .queued : wake()
+    }
+
+    mutating func cancelHandOvers() {
+        isHandOverCancelled = true
+        slots.removeHandOvers()
+        deliveries.removeHandOvers()
+        if case .slot(let delivery, _) = scan, delivery.isHandOver { scan = nil }
     }
 
     /// The owner asks for these entries of a slot.
@@ -355,6 +365,7 @@ struct OutboxState: Sendable {
     mutating func finishComparison(of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection) {
         slots.finish(slot)
         doubted.remove(slot)
+        if isHandOver, isHandOverCancelled { return }
         if selection != .nothing {
             deliveries.append(SlotDelivery(slot: slot, selection: selection, isHandOver: isHandOver))
         } else if isHandOver {

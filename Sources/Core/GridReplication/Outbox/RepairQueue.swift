@@ -58,6 +58,8 @@ struct RepairQueue: Sendable {
 
     mutating func insert(_ slots: SlotSet, for reason: RepairReason) { self[reason].formUnion(slots) }
 
+    mutating func removeHandOvers() { (self[.handOver], self[.laterHandOver]) = (SlotSet(), SlotSet()) }
+
     mutating func takeGaps() -> SlotSet { exchange(&self[.gap], with: SlotSet()) }
 
     // MARK: Checks
@@ -125,6 +127,12 @@ struct Deliveries: Sendable {
     mutating func append(_ delivery: SlotDelivery) {
         waiting.append(delivery)
         entryCount += delivery.selection.count
+    }
+
+    mutating func removeHandOvers() {
+        let rest = waiting[first...].filter { !$0.isHandOver }
+        self = Deliveries()
+        for delivery in rest { append(delivery) }
     }
 
     mutating func popFirst() -> SlotDelivery? {

@@ -65,8 +65,8 @@ extension Setting {
             "Number of I/O threads; 0 means one per CPU core, limited by the cgroup's CPU quota and to 64."),
         Setting(
             "leave_timeout", \.node.leaveTimeout, .duration(in: .zero ... .seconds(3_600)),
-            "Time limit for a graceful shutdown; handoff takes at most half of it, and the other replicas "
-                + "copy what remains."),
+            "Time limit for a graceful shutdown, handoff included; entries that were not handed off and have no "
+                + "other replica are lost."),
     ]
 
     private static let membership = [

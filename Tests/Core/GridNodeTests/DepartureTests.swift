@@ -1,0 +1,85 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridVersioning
+import GridWire
+import Testing
+
+@testable import GridNode
+
+@Suite("Departures")
+struct DepartureTests {
+    @Test("Nodes that leave together hand nothing more to each other", arguments: [0, 20, 200])
+    func leavingTogether(millisecondsApart: Int) {
+        let cluster = NodeCluster(6)
+        cluster.startAll()
+        // Without data planes, the handoffs of the start are still queued.
+        func queued(at number: Int) -> [Int] {
+            cluster.replicas[number].ownership.outboxes.map { $0?.statistics.waitingSlotCount ?? 0 }
+        }
+        let (before, placedBefore) = ((0..<6).map(queued), cluster.ownershipCounts[1])
+
+        for number in 1...3 {
+            cluster.wire.run(number) { $0.leave(handingOverFor: .seconds(10), at: $1, into: &$2) }
+            if millisecondsApart > 0 { cluster.wire.advance(by: .milliseconds(millisecondsApart)) }
+        }
+        cluster.wire.advance(by: .milliseconds(100))
+
+        for number in 1...3 {
+            let receivers = (0..<6).filter { queued(at: number)[$0] > before[number][$0] }
+            #expect(receivers == [0, 4, 5])
+        }
+        #expect(cluster.ownershipCounts[1] - placedBefore == (millisecondsApart < 50 ? 1 : 3))
+    }
+
+    @Test("A node that leaves hands over first the slots of which no owner stays")
+    func soleCopiesFirst() throws {
+        let members = (0..<5).map { identity($0).node }
+        let tables = [0, 2].map { leaverCount in
+            PlacementTable(
+                members: members.enumerated().map { RingMember(id: $1, weight: $0 < leaverCount ? 0 : 1) },
+                configuration: PlacementConfiguration(virtualNodeCount: 64, replicaCount: 2))
+        }
+        let old = makeOwnership(local: 0, count: 5)
+        let new = Ownership(
+            table: tables[1], localIndex: 0, addresses: old.addresses, outboxes: old.outboxes,
+            ordering: tables[0])
+
+        _ = OwnershipChange(from: old, to: new).enqueueHandOvers()
+
+        let first = try #require(new.outboxes[2]?.beginComparison()).slots.sorted
+        #expect(!first.isEmpty && first.allSatisfy { Array(old.table.owners(of: $0)) == [0, 1] })
+        #expect(try #require(new.outboxes[2]).statistics.waitingSlotCount > first.count)
+    }
+
+    @Test("A node whose handoff is overdue says good-bye only when its last writes are delivered")
+    func lastWrites() throws {
+        let outbox = try #require(makeOwnership(local: 0, count: 2).outboxes[1])
+        _ = outbox.enqueue(SlotSet([KeySlot(index: 0)]), for: .handOver)
+        var departure = Departure(at: .zero, patience: .seconds(8))
+        var now = Instant.zero
+        func steps(until end: Duration) -> [Departure.Step] {
+            var steps: [Departure.Step] = []
+            while now < .zero + end {
+                if let step = departure.nextStep(sendingThrough: [outbox], at: now), step != .giveNotice {
+                    steps.append(step)
+                }
+                now = now + .milliseconds(5)
+            }
+            return steps
+        }
+        #expect(steps(until: .milliseconds(6_900)) == [.beginHandoff, .refuseRequests])
+
+        _ = outbox.enqueue(bytes("key"), in: KeySlot(index: 1))
+        #expect(steps(until: .milliseconds(7_500)) == [.resign])
+        var batch = WireWriter()
+        _ = outbox.writeBatch(1, from: makeReplica(0).store, byteLimit: 1_000, into: &batch) { $0 }
+        outbox.confirm(1, at: WallTime(milliseconds: 0))
+
+        let unfinished = try #require(UnfinishedHandOver(outbox))
+        #expect(unfinished.keyCount == 0)
+        #expect(steps(until: .milliseconds(7_510)) == [.announce(unfinished: [unfinished])])
+    }
+}
