@@ -28,19 +28,20 @@ CASES = {
         membership.expired_events,
         membership.one_way_cut,
         membership.leave_together,
+        membership.leave_with_large_values,
     )
 }
 
 
 def parse_options() -> argparse.Namespace:
     parser = program.bare_parser(__doc__)
-    parser.epilog = "cases:\n" + "\n".join(f"  {name:<21}{case.__doc__}" for name, case in CASES.items())
+    parser.epilog = "cases:\n" + "\n".join(f"  {name:<25}{case.__doc__}" for name, case in CASES.items())
     add = parser.add_argument
     add("cases", nargs="*", metavar="CASE", help="the cases to run (default: all)")
     add("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
     add("--runs", type=program.positive, default=1, help="of each, with consecutive seeds (default: 1)")
     add("--seed", type=int, default=1, help="varies sizes and choices; 1 gives those stated below (default)")
-    add("--transport", choices=TRANSPORTS, help="of one-way-cut and leave-together (default: both)")
+    add("--transport", choices=TRANSPORTS, help="of one-way-cut and the leaves (default: both)")
     add("--cut-seconds", type=program.positive, default=40, help="of one-way-cut (default: %(default)s)")
     options = parser.parse_args()
     if unknown := set(options.cases) - CASES.keys():

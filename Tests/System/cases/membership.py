@@ -14,7 +14,7 @@ from Tests.System.cases.traffic import Traffic
 from Tests.System.faults.cases import DETOUR_SECONDS
 from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.listener import Listener
-from Tests.System.rig.resp import Command, Reply, RESPClient
+from Tests.System.rig.resp import Command, ErrorReply, Reply, RESPClient
 
 LONGEST_TTL_MILLISECONDS = 6000
 # An event follows its expiry within about a second; the rest is for a busy machine.
@@ -98,13 +98,16 @@ def _count(client: RESPClient, _: int, dice: random.Random) -> Sequence[Reply]:
     return [client.call(*dice.choice(counts))]
 
 
-def leave_together(stage: Stage) -> None:
-    """Three of five nodes leave together, with up to 60 MB of data; nothing fails at the other two."""
+def _leaving_flags(stage: Stage, transport: str) -> Sequence[str]:
     secret = stage.enter_context(tempfile.NamedTemporaryFile("w", prefix="gridcache-"))  # noqa: SIM115
     print(secrets.token_hex(32), file=secret, flush=True)
+    return ["--network-type", transport, "--network-secret-file", secret.name, "--http-drain-delay", "200ms"]
+
+
+def leave_together(stage: Stage) -> None:
+    """Three of five nodes leave together, with up to 60 MB of data; nothing fails at the other two."""
     for transport, megabytes in itertools.product(stage.transports, (0, 20, 40, 60)):
-        flags = ["--network-type", transport, "--network-secret-file", secret.name]
-        with Cluster(2, [*flags, "--http-drain-delay", "200ms"]) as cluster:
+        with Cluster(2, _leaving_flags(stage, transport)) as cluster:
             cluster.start(stage.binaries, 5)
             first, second, *leaving = stage.dice.sample(cluster.nodes, 5)
             with closing(first.resp()) as client:
@@ -129,3 +132,38 @@ def _mixture(client: RESPClient, number: int, dice: random.Random) -> Sequence[R
     if dice.random() < 0.3:
         return _count(client, number, dice)
     return client.pipeline(dice.sample(commands, dice.choice([1, 1, 4])))
+
+
+def leave_with_large_values(stage: Stage) -> None:
+    """Three of five leave up to 0.3 s apart, with growing values of 1 to 8 MB; nothing fails or is lost."""
+    for transport in stage.transports:
+        with Cluster(2, _leaving_flags(stage, transport)) as cluster:
+            cluster.start(stage.binaries, 5)
+            _leave_while_growing(stage, cluster, transport)
+
+
+def _leave_while_growing(stage: Stage, cluster: Cluster, title: str) -> None:
+    first, second, *leaving = stage.dice.sample(cluster.nodes, 5)
+    loader, prefix = stage.client(first), stage.dice.randrange(10**6)
+    # For each key, the command that adds 1 to what it answers.
+    steps: dict[str, Command] = {f"count:{n}": ("INCR", f"count:{n}") for n in range(40)}
+    for number in range(20):
+        key, megabytes = f"{prefix}:{number}", [1, 2, 3, 5, 8][number % 5]
+        steps[key] = (verb := "APPEND" if number % 2 else "RPUSH", key, "x")
+        loader.perform((verb, key, stage.dice.randbytes(100_000)) for _ in range(megabytes * 10))
+    keys, acknowledged, unknown = list(steps), list[str](), list[str]()
+    before = {key: loader.number(*step) for key, step in steps.items()}
+
+    def grow(client: RESPClient, _: int, dice: random.Random) -> Sequence[Reply]:
+        reply = client.call(*steps[key := dice.choice(keys)])
+        (unknown if isinstance(reply, ErrorReply) else acknowledged).append(key)
+        return [reply]
+
+    with Traffic([first, second] * 3, grow, stage.dice, pause=0.003) as traffic:
+        time.sleep(1)
+        cluster.leave(*leaving, seconds_apart=stage.dice.choice([0, 0.1, 0.3]))
+        time.sleep(1.5)
+    stage.report(f"{title}: {traffic}", holds=not traffic.failures)
+    surplus = {key: loader.number(*steps[key]) - before[key] - 1 - acknowledged.count(key) for key in keys}
+    wrong = {key: count for key, count in surplus.items() if not 0 <= count <= unknown.count(key)}
+    stage.report(f"{title}: {len(wrong)} keys with lost or repeated changes {wrong}", holds=not wrong)
