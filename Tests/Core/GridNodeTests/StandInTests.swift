@@ -98,6 +98,21 @@ struct StandInTests {
         #expect(cluster.held(key, at: 0) == "2")
     }
 
+    @Test("An increment is not made again when a third member has written the key since its first attempt")
+    func coveredByThirdMember() {
+        cluster.wire.stations[0].isDeaf = true
+        let operation = cluster.begin(incrementing(key), at: 2)
+        cluster.wire.advance(by: .milliseconds(100))
+        // As if that member had added one to the result of the attempt.
+        cluster.plant("3", key, at: 1)
+
+        cluster.wire.advance(by: .seconds(1))
+
+        let timeout = OperationFailure.timedOut(answered: 0, required: 1, silent: [identity(0).node])
+        #expect(cluster.answer(to: operation, at: 2) == .failed(timeout))
+        #expect(cluster.held(key, at: 1) == "3")
+    }
+
     @Test("A primary that is back asks for what the stand-in has decided")
     func returns() {
         cluster.wire.stations[0].isDeaf = true

@@ -7,20 +7,23 @@ struct EarlierAttempt: Sendable {
     private let doubt: OrderTerms.Doubt
     /// A member that has left, or that is not the primary here, may have passed the order on to any other.
     private let mayHavePassedOn: Bool
+    private let local: OriginTag
 
     /// `nil` when the order has had no such attempt.
     init?(of order: borrowing Order, at replica: Replica) {
         guard let doubt = order.history.doubt(inheriting: order.terms) else { return nil }
         let (ownership, slot) = (replica.ownership, order.slot)
-        self.doubt = doubt
+        (self.doubt, local) = (doubt, replica.origin)
         mayHavePassedOn =
             ownership.table.members.firstIndex { OriginTag(of: $0.id) == doubt.suspect }
             .map { UInt16($0) != ownership.ordering.primary(of: slot) }
             ?? !replica.completeness.absentees.contains { OriginTag(of: $0) == doubt.suspect }
     }
 
+    /// A version of a third member may have covered that of the attempt; what this node covers, it remembers in ``CoveredVersions``.
     func mayHaveWritten(_ version: Version?) -> Bool {
         guard let version else { return false }
-        return (mayHavePassedOn || version.origin == doubt.suspect) && version.timestamp > doubt.since
+        return (mayHavePassedOn || version.origin == doubt.suspect || version.origin != local)
+            && version.timestamp > doubt.since
     }
 }
