@@ -61,7 +61,7 @@ extension TestCluster {
         ///
         /// - Precondition: the member's process has ended, if it is to be restarted now.
         public func restart(after delay: Duration = .zero) {
-            precondition(
+            require(
                 delay != .zero || state == .down,
                 "member \(index) (\(name)) is running; crash it or make it leave before restarting it")
             cluster.undergo(.restart([index]), after: delay)
@@ -73,7 +73,7 @@ extension TestCluster {
         ///
         /// - Precondition: the member's process has not ended, if it is to be paused now, and `duration` is not negative.
         public func pause(for duration: Duration, after delay: Duration = .zero) {
-            precondition(duration >= .zero, "a pause of \(duration)")
+            require(duration >= .zero, "a pause of \(duration)")
             undergo(.pause([index], duration), after: delay, as: "be paused")
         }
 
@@ -81,7 +81,7 @@ extension TestCluster {
         ///
         /// - Precondition: the member's process has not ended, if it is to be slowed down now, and no duration is negative.
         public func slowDown(by step: Duration, for duration: Duration, after delay: Duration = .zero) {
-            precondition(step >= .zero && duration >= .zero, "slower by \(step) for \(duration)")
+            require(step >= .zero && duration >= .zero, "slower by \(step) for \(duration)")
             undergo(.slow([index], step: step, duration), after: delay, as: "be slowed down")
         }
 
@@ -89,7 +89,7 @@ extension TestCluster {
         ///
         /// - Precondition: `duration` is not negative.
         public func clog(for duration: Duration, after delay: Duration = .zero) {
-            precondition(duration >= .zero, "clogged for \(duration)")
+            require(duration >= .zero, "clogged for \(duration)")
             cluster.undergo(.clog([index], duration), after: delay)
         }
 
@@ -113,7 +113,7 @@ extension TestCluster {
         /// Expiry follows the wall clock. The versions of writes follow a jump ahead only when other members have made it, too.
         public func stepClock(by duration: Duration, after delay: Duration = .zero) {
             let (seconds, attoseconds) = duration.components
-            precondition(abs(seconds) < 1 << 40, "a step of the clock by \(duration)")
+            require(abs(seconds) < 1 << 40, "a step of the clock by \(duration)")
             let milliseconds = seconds * 1_000 + attoseconds / 1_000_000_000_000_000
             cluster.undergo(.clockStep([index], milliseconds: milliseconds), after: delay)
         }
@@ -124,7 +124,7 @@ extension TestCluster {
         ///
         /// - Precondition: `share` lies between -0.5 and 0.5.
         public func driftClock(by share: Double, after delay: Duration = .zero) {
-            precondition(-0.5...0.5 ~= share, "a clock that gains \(share) of the time")
+            require(-0.5...0.5 ~= share, "a clock that gains \(share) of the time")
             cluster.undergo(
                 .clockDrift([index], partsPerMillion: Int((share * 1e6).rounded())), after: delay)
         }
@@ -135,7 +135,7 @@ extension TestCluster {
         }
 
         private func requireProcess(_ deed: String) {
-            precondition(
+            require(
                 state != .down,
                 "member \(index) (\(name)) cannot \(deed): its process has ended; restart it first")
         }

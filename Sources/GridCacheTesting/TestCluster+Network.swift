@@ -20,7 +20,7 @@ extension TestCluster {
         let all = groups.flatMap { $0 }
         requireMembers(all)
         for (place, index) in all.enumerated() {
-            precondition(
+            require(
                 !all[..<place].contains(index), "member \(index) is in the partition twice: \(groups)")
         }
         undergo(.partition(groups), after: delay)
@@ -39,7 +39,7 @@ extension TestCluster {
 
     /// Lets something go wrong now, or when `delay` has passed, also in the middle of a call.
     func undergo(_ fault: Fault, after delay: Duration) {
-        precondition(delay >= .zero, "nothing can happen \(delay) from now")
+        require(delay >= .zero, "nothing can happen \(delay) from now")
         world.use { $0.undergo(fault, after: delay) }
     }
 
@@ -74,11 +74,11 @@ extension TestCluster {
         }
 
         var simulated: GridSimulator.NetworkConditions {
-            precondition(
+            require(
                 minimumDelay >= .zero && meanDelay >= minimumDelay,
                 "delays must satisfy 0 <= minimum (\(minimumDelay)) <= mean (\(meanDelay))")
-            precondition(0...1 ~= lossRate, "the loss rate must be between 0 and 1, not \(lossRate)")
-            precondition(
+            require(0...1 ~= lossRate, "the loss rate must be between 0 and 1, not \(lossRate)")
+            require(
                 0...1 ~= corruptionRate, "the corruption rate must be between 0 and 1, not \(corruptionRate)")
             var conditions = GridSimulator.NetworkConditions()
             conditions.minimumDelay = minimumDelay

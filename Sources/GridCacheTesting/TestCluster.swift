@@ -51,7 +51,7 @@ public final class TestCluster: Sendable {
         memberCount: Int = 3, seed: UInt64 = 1, options: GridCache.Options = GridCache.Options(),
         network: NetworkConditions = NetworkConditions()
     ) throws {
-        precondition(memberCount > 0, "a cluster of \(memberCount) members")
+        require(memberCount > 0, "a cluster of \(memberCount) members")
         try self.init(
             members: Array(repeating: options, count: memberCount), seed: seed, network: network)
     }
@@ -67,7 +67,7 @@ public final class TestCluster: Sendable {
         members options: [GridCache.Options], seed: UInt64 = 1,
         network: NetworkConditions = NetworkConditions()
     ) throws {
-        precondition(!options.isEmpty, "a cluster of no members")
+        require(!options.isEmpty, "a cluster of no members")
         self.seed = seed
         self.options = options
         memberCount = options.count
@@ -89,7 +89,7 @@ public final class TestCluster: Sendable {
     ///
     /// - Precondition: there is such a member.
     public subscript(index: Int) -> Member {
-        precondition(
+        require(
             0..<memberCount ~= index, "no member \(index): the cluster has members 0 to \(memberCount - 1)")
         return Member(cluster: self, index: index)
     }
@@ -129,7 +129,7 @@ public final class TestCluster: Sendable {
     ///
     /// - Precondition: `duration` is not negative.
     public func advance(by duration: Duration) {
-        precondition(duration >= .zero, "time cannot go back by \(duration)")
+        require(duration >= .zero, "time cannot go back by \(duration)")
         world.use { $0.advance(by: duration) }
     }
 
@@ -146,7 +146,7 @@ public final class TestCluster: Sendable {
     /// - Throws: ``TestClusterError/notSettled(after:disagreements:account:)`` when that takes longer than `patience`,
     ///   for example because nobody has healed a partition.
     public func settle(within patience: Duration = .seconds(60)) throws(TestClusterError) {
-        precondition(patience >= .zero, "a negative time to settle: \(patience)")
+        require(patience >= .zero, "a negative time to settle: \(patience)")
         let (disagreements, account) = world.use { world in
             let disagreements = world.settle(within: patience)
             return (disagreements, disagreements.isEmpty ? [] : world.account)

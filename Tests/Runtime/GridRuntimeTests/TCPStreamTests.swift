@@ -287,7 +287,7 @@ struct TCPStreamTests {
         loop.stop()
 
         #expect(endings.all == Array(repeating: .loopStopped, count: 10))
-        _ = consume clients
+        withExtendedLifetime(clients) {}
     }
 
     @Test("A connection that is tried while its loop stops stays silent")
