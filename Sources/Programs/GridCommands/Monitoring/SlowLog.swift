@@ -7,17 +7,32 @@ package final class SlowLog: Sendable {
     /// As Redis shortens them.
     private static let maximumArgumentCount = 32
     private static let maximumArgumentByteCount = 128
+    private static let maximumSpellingByteCount = 1_024
 
     struct Entry: Hashable, Sendable {
         let number: Int64
         let beganAt: WallTime
         let duration: Duration
-        let arguments: [[UInt8]]
+        fileprivate let request: Request
         let remoteAddress: String
         let clientName: [UInt8]
+
+        var arguments: [[UInt8]] {
+            switch request {
+            case .arguments(let arguments): arguments
+            case .spelling(let bytes): SlowLog.arguments(spelled: bytes.span, limits: RESPLimits())
+            }
+        }
+    }
+
+    /// An overloaded node logs every request, and few are ever read: a short one is parsed only then.
+    fileprivate enum Request: Hashable, Sendable {
+        case arguments([[UInt8]])
+        case spelling([UInt8])
     }
 
     private struct State {
+        /// Up to twice as many as count, so that the oldest are dropped together.
         var entries: [Entry] = []
         var nextNumber: Int64 = 0
         var maximumCount = 128
@@ -46,32 +61,59 @@ package final class SlowLog: Sendable {
         get { state.withLock { $0.maximumCount } }
         set {
             state.withLock { state in
+                state.entries = Array(state.entries.suffix(min(state.maximumCount, newValue)))
                 state.maximumCount = newValue
-                state.entries = Array(state.entries.suffix(newValue))
             }
         }
     }
 
     /// Remembers the command that `client` began, if it took long until `now`.
     func note(_ request: RESPRequest, of client: ClientState, at now: WallTime) {
-        let duration = now.elapsed(since: client.now)
-        let threshold = thresholdInMicroseconds
-        guard threshold >= 0, duration >= .microseconds(threshold), request.count > 0 else { return }
-        let arguments = (0..<min(request.count, Self.maximumArgumentCount)).map { index in
-            Array(request.publicBytes(at: index).prefix(Self.maximumArgumentByteCount))
-        }
-        state.withLock { state in
-            state.entries.append(
-                Entry(
-                    number: state.nextNumber, beganAt: client.now, duration: duration, arguments: arguments,
-                    remoteAddress: client.connection.remoteAddress, clientName: client.name))
-            state.nextNumber += 1
-            if state.entries.count > state.maximumCount { state.entries.removeFirst() }
+        guard request.count > 0 else { return }
+        note(of: client, at: now) { .arguments(Self.arguments(of: request)) }
+    }
+
+    /// The same for a command on keys as it was received.
+    func note(spelled bytes: Span<UInt8>, of client: borrowing ClientState, at now: WallTime) {
+        let limits = client.configuration.limits
+        note(of: client, at: now) {
+            bytes.count <= Self.maximumSpellingByteCount
+                ? .spelling([UInt8](copying: bytes))
+                : .arguments(Self.arguments(spelled: bytes, limits: limits))
         }
     }
 
+    private func note(of client: borrowing ClientState, at now: WallTime, _ request: () -> Request) {
+        let (start, threshold) = (client.now, thresholdInMicroseconds)
+        let duration = now.elapsed(since: start)
+        guard threshold >= 0, duration >= .microseconds(threshold) else { return }
+        let (request, address, name) = (request(), client.connection.remoteAddress, client.name)
+        state.withLock { state in
+            state.entries.append(
+                Entry(
+                    number: state.nextNumber, beganAt: start, duration: duration, request: request,
+                    remoteAddress: address, clientName: name))
+            state.nextNumber += 1
+            let surplus = state.entries.count - state.maximumCount
+            if surplus > state.maximumCount { state.entries.removeFirst(surplus) }
+        }
+    }
+
+    private static func arguments(of request: RESPRequest) -> [[UInt8]] {
+        (0..<min(request.count, maximumArgumentCount)).map {
+            Array(request.publicBytes(at: $0).prefix(maximumArgumentByteCount))
+        }
+    }
+
+    private static func arguments(spelled bytes: Span<UInt8>, limits: RESPLimits) -> [[UInt8]] {
+        var parser = RESPParser(limits: limits)
+        parser.receive(bytes)
+        // It was parsed before.
+        return (try? parser.nextRequest()) == true ? arguments(of: parser.request) : []
+    }
+
     /// What is remembered, the latest first.
-    var entries: [Entry] { state.withLock { $0.entries.reversed() } }
+    var entries: [Entry] { state.withLock { $0.entries.suffix($0.maximumCount).reversed() } }
 
     func removeAll() { state.withLock { $0.entries = [] } }
 }

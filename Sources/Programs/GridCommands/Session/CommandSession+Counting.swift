@@ -41,15 +41,9 @@ extension ClientState {
         facilities.latencies.note(end.elapsed(since: now), at: end)
     }
 
-    /// The same for a request as it was received, which is parsed again only if it is remembered.
+    /// The same for a request as it was received.
     func noteDuration(ofReceived bytes: Span<UInt8>, at end: WallTime) {
-        let (duration, threshold) = (end.elapsed(since: now), facilities.slowLog.thresholdInMicroseconds)
-        guard threshold >= 0, duration >= .microseconds(threshold) else {
-            return facilities.latencies.note(duration, at: end)
-        }
-        var parser = RESPParser(limits: configuration.limits)
-        parser.receive(bytes)
-        // It was parsed before.
-        if (try? parser.nextRequest()) == true { noteDuration(of: parser.request, at: end) }
+        facilities.slowLog.note(spelled: bytes, of: self, at: end)
+        facilities.latencies.note(end.elapsed(since: now), at: end)
     }
 }
