@@ -66,9 +66,9 @@ final class PlanePair {
     /// That of the member at which requests begin.
     var replica: Replica { ends[0].plane.replica }
 
-    func begin(_ request: CacheRequest, part: ValuePart, named id: OperationID) -> BegunOperation {
+    func begin(_ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID) {
         let end = ends[0]
-        return end.plane.begin(request, part: part, named: id, at: now, into: &end.effects)
+        end.plane.begin(request, key: key, operand: operand, named: id, at: now, into: &end.effects)
     }
 
     /// Lets the members talk until nothing is left to say, and hands the answers to `body`.

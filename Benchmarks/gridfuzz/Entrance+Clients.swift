@@ -44,7 +44,10 @@ final class ClientHost {
             switch session.next(at: now, using: replica) {
             case .perform(let request): session.resume(with: answer(request))
             case .performAll(let requests): session.resume(with: requests.map(answer))
-            case .dispatch(let request, _, let ticket): _ = session.resume(with: answer(request), for: ticket)
+            case .dispatch:
+                for (request, ticket) in session.takeRequests() {
+                    _ = session.resume(with: answer(request), for: ticket)
+                }
             case .survey: session.resume(with: .success(SurveyFindings()))
             case .administer: session.resume(with: AdministrativeAnswer.done)
             case .resubscribe, .track, .monitor: break

@@ -337,12 +337,6 @@ public final class GridCache: Sendable {
     func write(
         _ update: EntryUpdate, _ concern: WriteConcern?
     ) async throws(GridCacheError) -> EntryVersion {
-        do throws(OperationFailure) {
-            let concern = (concern ?? options.writeConcern).core
-            if let version = try host.performLocally(update, concern) { return EntryVersion(version) }
-        } catch {
-            throw GridCacheError(error)
-        }
         guard let version = try await decide(update, concern).version else {
             preconditionFailure("a blind write was not made")
         }

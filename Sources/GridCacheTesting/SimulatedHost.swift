@@ -75,16 +75,6 @@ final class SimulatedHost: NodeHost {
         return world.use { [rest] in $0.waitUntilReady(life: life, of: member, within: rest) }
     }
 
-    func performLocally(
-        _ update: EntryUpdate, _ concern: GridReplication.WriteConcern
-    ) throws(OperationFailure) -> Version? {
-        let version = try world.use { (world) throws(OperationFailure) in
-            try world.change(update, concern: concern, life: life, of: member)
-        }
-        if version != nil { deliverNews() }
-        return version
-    }
-
     func storeLocally(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?,
         _ concern: GridReplication.WriteConcern
@@ -93,7 +83,11 @@ final class SimulatedHost: NodeHost {
         let update = EntryUpdate(
             key: [UInt8](copying: key), value: .store([UInt8](copying: value)),
             expiry: expiry.map { .at($0) } ?? .never)
-        return try performLocally(update, concern)
+        let version = try world.use { (world) throws(OperationFailure) in
+            try world.change(update, concern: concern, life: life, of: member)
+        }
+        if version != nil { deliverNews() }
+        return version
     }
 
     func perform(_ request: CacheRequest, _ completion: @escaping @Sendable (CacheAnswer) -> Void) {

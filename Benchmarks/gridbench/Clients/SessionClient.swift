@@ -54,14 +54,13 @@ final class SessionClient {
         var pendingCount = 0
         for _ in 0..<Self.maximumStepCount {
             switch session.next(at: now, using: replica) {
-            case .dispatch(let request, let part, let ticket):
-                guard
-                    case .pending = pair?.begin(
-                        request, part: part, named: OperationID(rawValue: UInt64(ticket)))
-                else {
-                    throw CommandProblem(message: "a request was neither answered at once nor forwarded")
+            case .dispatch:
+                guard let pair else { throw CommandProblem(message: "a request was not answered at once") }
+                session.takeRequests { request, key, operand, ticket in
+                    pair.begin(
+                        request, key: key, operand: operand, named: OperationID(rawValue: UInt64(ticket)))
+                    pendingCount += 1
                 }
-                pendingCount += 1
             case .needsInput:
                 guard pendingCount > 0 else { return }
                 pair?.exchange { completed in

@@ -47,12 +47,11 @@ extension World {
     ) throws(OperationFailure) -> Version? {
         waitOutPause(of: member)
         guard let life = askedLife(number, of: member) else { throw .shuttingDown }
-        life.isStoreUsed = true
-        let write = try life.replica.writeLocally(update, concern, at: members[member].wall(at: now))
-        guard let write else { return nil }
         let request = CacheRequest.update(update, concern: concern)
+        let answer = answerDirectly(request, by: life)
+        if case .failed(let failure) = answer { throw failure }
+        guard case .updated(let write) = answer else { return nil }
         record(.request, life, machine: .plane(0), text: request.account)
-        for outbox in write.wokenOutboxes { post(.wokenOutbox(outbox), of: life) }
         remember(request)
         note("\(members[member].name): \(request.sentence): applied", .other, by: member)
         return write.version

@@ -105,7 +105,7 @@ extension World {
         life.isStoreUsed = true
         var woken: [Outbox] = []
         defer { for outbox in woken { post(.wokenOutbox(outbox), of: life) } }
-        return LocalJudge(replica).answer(request, at: wall, waking: &woken)
+        return Executor(replica).answer(request, at: wall, waking: &woken)
     }
 
     /// A client is told the answer.

@@ -27,8 +27,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private var reads: ReadCoordinator
     private var boundedReads: BoundedReadCoordinator
     private var writes: WriteCoordinator
-    private var courier: Courier
-    private var bundles: BundleServer
+    private var batcher: RequestBatcher
+    private var batchServer: RequestBatchServer
     private(set) var sender: ReplicationSender
     private var receiver: ReplicationReceiver
     private var queries: ClusterQueries
@@ -46,12 +46,12 @@ package struct DataPlane: ~Copyable, LinkOwner {
         self.replica = replica
         self.configuration = configuration
         rpc = PeerRPC(local: local, clock: replica.clock, configuration: configuration)
-        router = ReadRouter(replica: replica, timeout: configuration.readTimeout)
+        router = ReadRouter(replica: replica)
         reads = ReadCoordinator(replica: replica, configuration: configuration)
         boundedReads = BoundedReadCoordinator(replica: replica, configuration: configuration)
         writes = WriteCoordinator(replica: replica, configuration: configuration)
-        courier = Courier(replica: replica, configuration: configuration)
-        bundles = BundleServer(replica: replica)
+        batcher = RequestBatcher(replica: replica, configuration: configuration)
+        batchServer = RequestBatchServer(replica: replica)
         fences = FlushCoordinator(replica: replica, configuration: configuration)
         invalidations = InvalidationCoordinator(replica: replica, configuration: configuration)
         fenceExchange = FenceExchange(replica: replica, configuration: configuration)
@@ -77,7 +77,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         mutating get {
             rpc.skipObsoleteAlarms()
             var next = min(min(rpc.nextAlarm, sender.nextDeadline), rpc.links.nextDeadline ?? .distantFuture)
-            next = min(min(next, courier.nextDeadline), min(reads.nextDeadline, boundedReads.nextDeadline))
+            next = min(min(next, batcher.nextDeadline), min(reads.nextDeadline, boundedReads.nextDeadline))
             next = min(next, min(writes.nextDeadline, min(fences.nextDeadline, queries.nextDeadline)))
             next = min(
                 min(next, changes.nextDeadline), min(invalidations.nextDeadline, fenceExchange.nextDeadline))
@@ -90,7 +90,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     @inline(__always)
     package var operationCount: Int {
         @inline(__always) get {
-            reads.count + boundedReads.count + writes.count + courier.count + fences.count
+            reads.count + boundedReads.count + writes.count + batcher.count + fences.count
         }
     }
 
@@ -98,12 +98,13 @@ package struct DataPlane: ~Copyable, LinkOwner {
     package mutating func checkInvariants() {
         sender.checkInvariants(over: rpc)
         queries.checkInvariants()
+        batcher.checkInvariants()
         precondition(
             rpc.effects.links.isEmpty && rpc.effects.completed.isEmpty, "effects are kept from the driver")
         let waits = [
             (reads.count, reads.nextDeadline), (boundedReads.count, boundedReads.nextDeadline),
             (writes.count, writes.nextDeadline), (fences.count, fences.nextDeadline),
-            (courier.count, courier.nextDeadline), (invalidations.count, invalidations.nextDeadline),
+            (batcher.count, batcher.nextDeadline), (invalidations.count, invalidations.nextDeadline),
             (changes.count, changes.nextDeadline),
         ]
         precondition(waits.allSatisfy { $0 == 0 || $1 != .distantFuture }, "an operation has no deadline")
@@ -131,7 +132,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         for lost in rpc.links.superviseLinks(at: now.instant, into: &rpc.effects.links) {
             failRequests(on: lost.link, wereSent: lost.wasEstablished, at: now)
         }
-        courier.reachedDeadline(&reads, &writes, over: &rpc, at: now)
+        batcher.reachedDeadline(&reads, &writes, over: &rpc, at: now)
         writes.reachedDeadline(over: &rpc, at: now)
         resumeDegradedReads(at: now)
         reads.reachedDeadline(over: &rpc, at: now)
@@ -151,7 +152,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     package mutating func sendBundles(at now: Moment, into effects: inout DataPlaneEffects) {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
-        courier.dispatch(&reads, &writes, over: &rpc, at: now)
+        batcher.dispatch(&reads, &writes, over: &rpc, at: now)
         resumeDegradedReads(at: now)
         rpc.flush()
     }
@@ -179,7 +180,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         reads.ownershipChanged(to: ownership)
         for address in departed {
             // Answers to orders may be on their way from a member that has left, or to it; without them nobody knows what was decided.
-            if writes.count + courier.count > 0, !rpc.isSilent(address, at: now) {
+            if writes.count + batcher.count > 0, !rpc.isSilent(address, at: now) {
                 let delay =
                     replica.haveLeft(
                         former.nodes(former.others.filter { former.addresses[Int($0)] == address }))
@@ -224,35 +225,98 @@ package struct DataPlane: ~Copyable, LinkOwner {
         named name: OperationID? = nil, at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> BegunOperation {
-        begin(name, at: now, into: &effects) { (plane, id) throws(OperationFailure) in
-            let (decision, concern): (Decision, WriteConcern)
-            var terms = OrderTerms()
-            switch request {
-            case .read(let key, let level, let floor):
-                let query = ReadCoordinator.Query(
-                    id: id, key: key, part: part, level: level, floor: floor, trace: trace)
-                return try plane.beginRead(query, at: now)
-            case .boundedRead(let key, let staleness):
-                if let overload = plane.overload { throw overload }
-                return try plane.boundedReads.begin(
-                    id, key: key, maximumStaleness: staleness, tracedBy: trace, over: &plane.rpc, at: now)
-            case .orderedRead(let key, let watches):
-                (decision, concern) = (.read(key: key, isThorough: true), .one)
-                terms.watches = watches
-            case .update(let update, let asked):
-                (decision, concern) = (.update(update), update.isRead ? .one : asked)
-            case .transaction(let transaction, let asked):
-                (decision, concern) = (.transaction(transaction), asked)
-            }
+        if let (action, operand) = request.action(reading: part) {
+            var options = SingleRequest.Options(trace: trace)
+            if case .read(_, _, let floor) = request { options.floor = floor }
+            if case .orderedRead(_, let watches) = request { options.watches = watches }
+            let key = request.key
+            return begin(
+                KeyRequest(action, replica.fingerprint(of: key.span)), key: key.span, operand: operand.span,
+                options, named: name, at: now, into: &effects
+            ) { (key, operand) }
+        }
+        return begin(name, at: now, into: &effects) { (plane, id) throws(OperationFailure) in
             if let overload = plane.overload { throw overload }
-            if trace == nil, !terms.watches, concern == .one, plane.bundle(decision, as: id, at: now) {
-                return
+            if case .boundedRead(let key, let staleness) = request {
+                try plane.boundedReads.begin(
+                    id, key: key, maximumStaleness: staleness, tracedBy: trace, over: &plane.rpc, at: now)
+            } else if case .transaction(let transaction, let concern) = request {
+                let order = Order(
+                    .transaction(transaction), concern, for: .user(id), tracedBy: trace,
+                    timeout: plane.configuration.writeTimeout, at: now.instant)
+                try plane.writes.begin(order, over: &plane.rpc, at: now)
             }
-            let order = Order(
-                decision, concern, for: .user(id), terms: terms, tracedBy: trace,
-                timeout: plane.configuration.writeTimeout,
-                at: now.instant)
-            try plane.writes.begin(order, over: &plane.rpc, at: now)
+        }
+    }
+
+    /// The same for a request whose bytes are only lent; its answer is always a ``CompletedOperation``.
+    package mutating func begin(
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named name: OperationID,
+        at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) {
+        let begun = begin(
+            request, key: key, operand: operand, SingleRequest.Options(), named: name, at: now, into: &effects
+        ) { ([UInt8](copying: key), [UInt8](copying: operand)) }
+        if case .answered(let answer) = begun {
+            effects.completed.append(CompletedOperation(operation: name, answer: answer))
+        }
+    }
+
+    /// Answers a read from this node's memory, or adds the request to a batch; otherwise it goes on its own, with its `bytes`.
+    @inline(__always)
+    private mutating func begin(
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, _ options: SingleRequest.Options,
+        named name: OperationID?, at now: Moment, into effects: inout DataPlaneEffects,
+        bytes: () -> (key: [UInt8], operand: [UInt8])
+    ) -> BegunOperation {
+        var (request, options) = (request, options)
+        let id = name ?? OperationID(rawValue: nextNumber)
+        // This plane may not have been told of the published ownership yet.
+        let isCurrent = ownership.localIndex != nil && replica.primacy.goes(by: ownership)
+        let ownership = isCurrent ? ownership : replica.ownership
+        do throws(OperationFailure) {
+            try replica.checkIsServing()
+            if case .read(.owners(let level), let part) = request.action {
+                switch try router.route(
+                    key, request.fingerprint, level: level, part: part, floor: options.floor,
+                    under: ownership,
+                    at: now.wall)
+                {
+                case .answered(let answer): return .answered(answer)
+                case .remote(let source, let revision):
+                    (request.action, options.copyRevision) = (.read(source, part), revision)
+                }
+            }
+            if let overload { throw overload }
+        } catch {
+            rpc.statistics.failedOperationCount += 1
+            return .answered(.failed(error))
+        }
+        if options.isEmpty,
+            batcher.take(
+                request, key: key, operand: operand, named: id, under: ownership, at: now, into: &effects)
+        {
+            nextNumber += 1
+            rpc.statistics.remoteOperationCount += 1
+            return .pending(id)
+        }
+        let owned = bytes()
+        return begin(
+            SingleRequest(
+                id: id, action: request.action, key: owned.key, operand: owned.operand, beganAt: now.instant,
+                options: options),
+            at: now, into: &effects)
+    }
+
+    @inline(never)
+    private mutating func begin(_ single: SingleRequest, at now: Moment, into effects: inout DataPlaneEffects)
+        -> BegunOperation
+    {
+        begin(single.id, at: now, into: &effects) { (plane, _) throws(OperationFailure) in
+            try single.begin(
+                at: plane.replica, plane.configuration, &plane.reads, &plane.writes, over: &plane.rpc, at: now
+            )
         }
     }
 
@@ -352,62 +416,6 @@ package struct DataPlane: ~Copyable, LinkOwner {
         return .answered(rpc.effects.completed.removeLast().answer)
     }
 
-    private mutating func beginRead(_ query: consuming ReadCoordinator.Query, at now: Moment)
-        throws(OperationFailure)
-    {
-        let slot = KeySlot(of: query.key.span)
-        switch try router.route(&query, in: slot, unless: overload, at: now) {
-        case .answered(let answer): rpc.complete(query.id, with: answer)
-        case .primary(let ownership):
-            if bundle(query, .readAtPrimary, in: slot, under: ownership, at: now) { return }
-            try writes.begin(router.order(for: query, at: now), over: &rpc, at: now)
-        case .owners(let ownership):
-            if bundle(query, .read, in: slot, under: ownership, at: now) { return }
-            reads.begin(
-                query, under: ownership, until: now.instant + configuration.readTimeout, over: &rpc, at: now)
-        }
-    }
-
-    /// Gives a read to the courier, if that takes it.
-    private mutating func bundle(
-        _ query: borrowing ReadCoordinator.Query, _ task: Errand.Task, in slot: KeySlot,
-        under ownership: Ownership,
-        at now: Moment
-    ) -> Bool {
-        guard configuration.bundlesRequests, query.level == .one, query.floor == nil, query.trace == nil,
-            query.copyRevision == nil, task != .read || !ownership.owns(slot)
-        else { return false }
-        let errand = Errand(id: query.id, task: task, slot: slot, key: query.key, part: query.part)
-        return courier.take(errand, under: ownership, at: now, into: &rpc.effects)
-    }
-
-    /// The same for a decision; not while anybody watches keys, or a write of concern `local` could be overtaken.
-    private mutating func bundle(_ decision: Decision, as id: OperationID, at now: Moment) -> Bool {
-        let key = decision.key
-        guard configuration.bundlesRequests, Replica.isValid(keyByteCount: key.count),
-            !replica.changeWatch.isWatching,
-            !replica.recentWrites.hasUnordered(at: now.wall)
-        else { return false }
-        let (slot, ownership) = (KeySlot(of: key.span), replica.ownership)
-        let errand: Errand
-        switch decision {
-        case .read: errand = Errand(id: id, task: .readThoroughly, slot: slot, key: key)
-        case .update(let update):
-            guard update.labelling == .none,
-                !update.rule.operates || replica.collections.isOpen && !replica.waits.isAwaited(key.span)
-            else { return false }
-            errand = Errand(
-                id: id, task: ownership.owns(slot) ? .updateAndCopy : .update, slot: slot, key: key,
-                rule: update.rule,
-                operand: update.operand)
-        case .transaction: return false
-        }
-        guard errand.operand.count <= replica.store.maximumValueByteCount(forKey: key.span) else {
-            return false
-        }
-        return courier.take(errand, under: ownership, at: now, into: &rpc.effects)
-    }
-
     private mutating func resumeDegradedReads(at now: Moment) {
         while let order = writes.takeDegradedRead() {
             reads.begin(degraded: order, over: &rpc, at: now)
@@ -434,7 +442,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
         switch kind {
         case DataKind.read: try router.serve(message, &reader, over: &rpc, at: now)
-        case DataKind.bundle: try bundles.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.bundle: try batchServer.serve(message, &reader, over: &rpc, at: now)
         case DataKind.replicate, DataKind.replicateWithDeltas:
             try receiver.serveBatch(message, &reader, from: links.peer(of: link), over: &rpc, at: now)
         case DataKind.replicateIndirectly:
@@ -488,7 +496,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 try writes.receive(kind: kind, &reader, message.header, to: question, over: &rpc, at: now)
             else { return }
         case .bundle(let bundle) where kind == DataKind.bundleAnswer:
-            try courier.receive(
+            try batcher.receive(
                 &reader, message.header, sentAt: request.sentAt, for: bundle, &reads, &writes, over: &rpc,
                 at: now)
         case .read(let read, let node) where kind == DataKind.readAnswer:
@@ -537,7 +545,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private mutating func fail(_ request: PeerRequest, _ key: PeerRequest.Key, wasSent: Bool, at now: Moment)
     {
         switch request.purpose {
-        case .bundle(let bundle): courier.fail(bundle, wasSent: wasSent, &reads, &writes, over: &rpc, at: now)
+        case .bundle(let bundle): batcher.fail(bundle, wasSent: wasSent, &reads, &writes, over: &rpc, at: now)
         case .read(let read, let node): reads.fail(node, for: read, over: &rpc, at: now)
         case .boundedRead(let read, let node):
             boundedReads.receive(nil, from: node, for: read, over: &rpc, at: now)
@@ -582,7 +590,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
 extension PeerRequest {
     /// Who is told of the answer; members are named by their index in the ownership that the asker goes by.
     enum Purpose: Sendable {
-        case bundle(Courier.Key)
+        case bundle(RequestBatcher.Key)
         case read(ReadCoordinator.Key, node: UInt16)
         case boundedRead(BoundedReadCoordinator.Key, node: UInt16)
         /// The question of a bounded read to another member.

@@ -95,28 +95,19 @@ extension ShardedStore {
         guard value.count <= maximum else {
             throw .valueTooLarge(byteCount: value.count, maximumByteCount: maximum)
         }
-        return try write(value, forKey: key, fingerprint, at: now, stamp: stamp) {
-            .store(version: $0, expiry: expiry)
-        }
-    }
-
-    /// The same for a deletion.
-    package func delete(
-        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, stamp: Stamping
-    ) throws(StoreError) -> StampedWrite? {
-        try write(Span(), forKey: key, fingerprint, at: now, stamp: stamp, EntryChange.delete)
+        return try write(value, forKey: key, fingerprint, expiry: expiry, at: now, stamp: stamp)
     }
 
     @inline(never)
     private func write(
-        _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime,
-        stamp: Stamping, _ change: (Version) -> EntryChange
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
+        at now: WallTime, stamp: Stamping
     ) throws(StoreError) -> StampedWrite? {
         var version: Version?
         let outcome = try update(forKey: key, fingerprint, at: now, newValue: value, readsValue: false) {
             _, _ in
             version = stamp(key, fingerprint.slot, now)
-            return version.map(change) ?? .none
+            return version.map { .store(version: $0, expiry: expiry) } ?? .none
         }
         return version.map { ($0, outcome ?? .superseded) }
     }

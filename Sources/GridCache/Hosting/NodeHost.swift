@@ -32,13 +32,9 @@ package protocol NodeHost: AnyObject, Sendable {
     /// - Returns: `false` when the node was stopped, the task cancelled, or `timeout` over before that.
     func waitUntilReady(within timeout: Duration) async -> Bool
 
-    /// Makes a change on the calling thread, if no other copy is needed before it is acknowledged.
+    /// Stores a value on the calling thread without copying it first, if no other copy is needed before it is acknowledged.
     ///
-    /// - Returns: the version of the change, or `nil` when other nodes have to confirm; nothing has been done then.
-    func performLocally(_ update: EntryUpdate, _ concern: GridReplication.WriteConcern)
-        throws(OperationFailure) -> Version?
-
-    /// The same for a value that one copy is enough of, without copying it first.
+    /// - Returns: the version of the write, or `nil` when other nodes have a part in it; nothing has been done then.
     func storeLocally(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?,
         _ concern: GridReplication.WriteConcern

@@ -169,22 +169,12 @@ package final class NodeDriver: Sendable {
     {
         var woken: [Outbox] = []
         defer { control.wake(woken) }
-        return LocalJudge(replica).answer(request, part: part, at: wall, waking: &woken)
+        return Executor(replica).answer(request, part: part, at: wall, waking: &woken)
     }
 
-    /// Makes a change on the calling thread, if no other copy is needed before it is acknowledged.
+    /// Stores a value on the calling thread without copying it first, if no other copy is needed before it is acknowledged.
     ///
-    /// - Returns: the version of the change, or `nil` when other nodes have to confirm; nothing has been done then.
-    package func performLocally(_ update: EntryUpdate, _ concern: WriteConcern) throws(OperationFailure)
-        -> Version?
-    {
-        let write = try replica.writeLocally(update, concern, at: replica.wall)
-        guard let write else { return nil }
-        control.wake(write.wokenOutboxes)
-        return write.version
-    }
-
-    /// The same for a value that one copy is enough of, without copying it first.
+    /// - Returns: the version of the write, or `nil`, having done nothing, when a data plane has to do it.
     package func storeLocally(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, expiry: WallTime?, _ concern: WriteConcern
     ) throws(OperationFailure) -> Version? {
@@ -193,7 +183,7 @@ package final class NodeDriver: Sendable {
         guard expiry.map({ $0 > wall }) ?? true else { return nil }
         var woken: [Outbox] = []
         defer { control.wake(woken) }
-        return try replica.storeLocally(
+        return try Executor(replica).store(
             value, forKey: key, replica.store.fingerprint(of: key), expiry: expiry, concern, at: wall,
             waking: &woken)
     }

@@ -76,17 +76,29 @@ package final class PlaneDriver: @unchecked Sendable {
         _ request: CacheRequest, part: ValuePart = .whole, tracedBy trace: TraceContext? = nil,
         _ completion: @escaping (CacheAnswer) -> Void
     ) {
-        perform(request, part: part, tracedBy: trace, for: Completion(completion), ticket: 0)
-    }
-
-    /// The same for whoever has many requests under way.
-    package func perform(
-        _ request: CacheRequest, part: ValuePart, tracedBy trace: TraceContext? = nil,
-        for receiver: any AnswerReceiver, ticket: Int
-    ) {
-        begin(Waiter(receiver: receiver, ticket: ticket, isUpdate: request.isUpdate)) {
+        begin(Waiter(receiver: Completion(completion), ticket: 0, isUpdate: request.isUpdate)) {
             plane, id, now, effects in
             plane.begin(request, part: part, tracedBy: trace, named: id, at: now, into: &effects)
+        }
+    }
+
+    /// Carries out the requests that `feed` hands over; `receiver` gets no answer before `feed` has returned.
+    package func perform(for receiver: any AnswerReceiver, _ feed: (RequestSink) -> Void) {
+        guard let driver else {
+            var tickets: [Int] = []
+            feed { _, _, _, ticket in tickets.append(ticket) }
+            for ticket in tickets { receiver.receive(.failed(.shuttingDown), for: ticket) }
+            return
+        }
+        driver.run(mayWait: isGathering) { plane, now, effects in
+            feed { request, key, operand, ticket in
+                let waiter = waiting.insert(
+                    Waiter(receiver: receiver, ticket: ticket, isUpdate: request.isUpdate))
+                plane.begin(
+                    request, key: key, operand: operand, named: OperationID(rawValue: waiter.rawValue),
+                    at: now,
+                    into: &effects)
+            }
         }
     }
 

@@ -124,12 +124,18 @@ struct BundleTests {
         let key = keys(1)[0]
         var writer = WireWriter()
         writer.write(UInt64.max)
-        writer.write(
-            [Errand.Task.read, .readThoroughly, .updateAndCopy].map {
-                Errand(
-                    id: OperationID(rawValue: 0), task: $0, slot: KeySlot(of: key.span), key: key,
-                    rule: UpdateRule(.overwrite(offset: 3)), operand: [1])
-            })
+        var batch = RequestBatch()
+        let actions: [KeyRequest.Action] = [
+            .read(.owners(.one), .whole), .read(.ordered, .whole),
+            .update(UpdateRule(.overwrite(offset: 3)), .one),
+        ]
+        for action in actions {
+            batch.append(
+                KeyRequest(action, cluster.replicas[0].fingerprint(of: key.span)), key: key.span,
+                operand: key.span,
+                named: OperationID(rawValue: 0), wantsCopy: true)
+        }
+        writer.write(batch)
         let whole = writer.bytes
         for position in whole.indices {
             var changed = whole

@@ -59,7 +59,7 @@ struct ChangeWatchTests {
         let update = EntryUpdate(key: key, value: .store(key))
 
         #expect(try changes { _ = try replica.accept(update, at: start) } == [change])
-        #expect(try changes { _ = try OrderJudge(replica: replica).decide(update, at: start) } == [change])
+        #expect(try changes { _ = try replica.decide(update, at: start) } == [change])
         #expect(changes { merge(1_000_000_000_001) } == [change])
         #expect(changes { merge(1) } == [])
     }

@@ -25,7 +25,7 @@ struct KeyLockTests {
     @Test("All keys are locked or none, and only the holder releases them")
     func allOrNone() {
         #expect(take([a], for: 1, at: 1) && take([a], for: 1, at: 2))
-        #expect(!take([b, a], for: 2, at: 3) && !locks.blocksAny(of: [b], at: time(3)))
+        #expect(!take([b, a], for: 2, at: 3) && !locks.isLocked(b, at: time(3)))
 
         locks.release([a], of: 2, at: time(4))
         #expect(locks.holdsAll(of: [a], for: 1, at: time(4)))
@@ -40,7 +40,7 @@ struct KeyLockTests {
         #expect(!locks.holdsAll(of: [a, b], for: 1, at: time(101)) && take([a], for: 2, at: 101))
         locks.expire(at: time(201))
         #expect(locks.areUndisturbed([b], for: 1) && !locks.areUndisturbed([a], for: 1))
-        #expect(!locks.blocksAny(of: [b], at: time(201)) && !locks.areUndisturbed([b], for: 1))
+        #expect(!locks.isLocked(b, at: time(201)) && !locks.areUndisturbed([b], for: 1))
         locks.expire(at: time(5_201))
         #expect(locks.isEmpty)
     }
@@ -63,7 +63,7 @@ struct KeyLockTests {
             #expect(replica.locks.holdsAll(of: [a], for: holder, at: time(now)))
         }
 
-        #expect(!replica.locks.blocksAny(of: [a], at: time(602)))
+        #expect(!replica.locks.isLocked(a, at: time(602)))
     }
 
     @Test("The oldest waiter that has claimed a key goes first")
@@ -266,4 +266,8 @@ struct CrossSlotTests {
 
         #expect(cluster.answer(to: increment, at: 2) == nil)
     }
+}
+
+extension KeyLocks {
+    fileprivate func isLocked(_ key: [UInt8], at now: Instant) -> Bool { blocks(key.span, at: now) }
 }

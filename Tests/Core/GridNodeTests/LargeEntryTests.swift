@@ -126,7 +126,7 @@ struct LargeEntryTests {
         // Decided without being put into an outbox.
         for number in 1_000..<1_020 {
             guard case .update(let update, _) = adding(number..<number + 1, to: .hash) else { continue }
-            _ = try? OrderJudge(replica: cluster.replicas[0]).decide(
+            _ = try? cluster.replicas[0].decide(
                 update, at: cluster.wire.moment(of: 0).wall)
         }
 

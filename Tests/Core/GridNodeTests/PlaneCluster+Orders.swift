@@ -20,6 +20,27 @@ func deleting(_ key: [UInt8]) -> CacheRequest {
     .update(EntryUpdate(key: key, condition: .ifPresent, value: .delete), concern: .one)
 }
 
+extension Replica {
+    /// Applies an update whoever the primary is, and replicates nothing.
+    func decide(_ update: EntryUpdate, at wall: WallTime) throws -> UpdateResult {
+        let (key, operand, executor) = (update.key, update.operand, Executor(self))
+        var decision = executor.decision(update.rule, operandByteCount: operand.count, at: wall)
+        _ = try executor.apply(
+            &decision, operand: operand.span, forKey: key.span, fingerprint(of: key.span), .unordered)
+        return decision.result
+    }
+
+    /// Stores a value as the thread of a user does.
+    func write(_ value: [UInt8], forKey key: [UInt8], _ concern: WriteConcern, at wall: WallTime) throws
+        -> Version?
+    {
+        var woken: [Outbox] = []
+        return try Executor(self).store(
+            value.span, forKey: key.span, fingerprint(of: key.span), expiry: nil, concern, at: wall,
+            waking: &woken)
+    }
+}
+
 extension PlaneCluster {
     /// The answer to a request, and after how many milliseconds it came; `nil` when there is none within two seconds.
     @discardableResult

@@ -27,7 +27,7 @@ private final class Bench {
     }
 
     func write(_ key: String) throws {
-        _ = try replica.writeLocally(EntryUpdate(key: bytes(key), value: .store([1])), .local, at: now.wall)
+        _ = try replica.write([1], forKey: bytes(key), .local, at: now.wall)
     }
 
     /// Removes the one request that is pending.

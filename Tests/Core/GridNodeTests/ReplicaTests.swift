@@ -21,13 +21,7 @@ struct ReplicaTests {
     }
 
     private func decide(_ update: EntryUpdate, at wall: WallTime? = nil) throws -> UpdateResult {
-        guard
-            case .updated(let result) = try OrderJudge(replica: replica).decide(update, at: wall ?? start)?
-                .answer
-        else {
-            fatalError("an update was not decided")
-        }
-        return result
+        try replica.decide(update, at: wall ?? start)
     }
 
     private func set(_ value: String, expiry: WallTime? = nil) throws {

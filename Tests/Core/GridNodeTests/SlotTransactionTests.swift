@@ -181,9 +181,10 @@ struct SlotTransactionTests {
         let transaction = SlotTransaction(steps: steps)
         let answer = cluster.ask(.transaction(transaction, concern: .one), at: 1)
         let limited = OrderJudge(replica: cluster.replicas[1]).decide(
-            transaction, at: cluster.wire.moment(of: 1).wall, maximumAnswerByteCount: 16 << 20)
+            transaction, at: cluster.wire.moment(of: 1).wall, maximumAnswerByteCount: 16 << 20, .unordered)
+        let limitedAnswer: CacheAnswer? = if case .made(let ruling) = limited { ruling.answer } else { nil }
 
         #expect(texts(answer)?.count { $0 == "failed" } == 0)
-        #expect(texts(limited?.answer)?.count { $0 == "failed" } == 4)
+        #expect(texts(limitedAnswer)?.count { $0 == "failed" } == 4)
     }
 }

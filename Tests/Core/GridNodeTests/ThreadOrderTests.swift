@@ -19,7 +19,7 @@ extension Replica {
     @discardableResult
     fileprivate func apply(_ update: EntryUpdate) -> UpdateResult? {
         var woken: [Outbox] = []
-        let answer = LocalJudge(self).answer(.update(update, concern: .one), at: wall, waking: &woken)
+        let answer = Executor(self).answer(.update(update, concern: .one), at: wall, waking: &woken)
         return if case .updated(let result)? = answer { result } else { nil }
     }
 
@@ -66,7 +66,7 @@ struct ThreadOrderTests {
 
         let undoneCount = await failureCount { number in
             let value = bytes("\(number)") + [UInt8](repeating: 7, count: byteCount)
-            let write = try? replica.writeLocally(EntryUpdate(key: key, value: .store(value)), .one, at: wall)
+            let write = try? replica.write(value, forKey: key, .one, at: wall)
             return write != nil && replica.value(of: key) == value
         } beside: {
             replica.apply(renewal)
@@ -82,7 +82,7 @@ struct ThreadOrderTests {
 
         let undoneCount = await failureCount { _ in
             replica.apply(EntryUpdate(key: key, value: .store(bytes("0"))))
-            let write = try? replica.writeLocally(EntryUpdate(key: key, value: .delete), .one, at: wall)
+            let write = replica.apply(EntryUpdate(key: key, value: .delete))
             return write != nil && replica.value(of: key) == nil
         } beside: {
             replica.apply(edit)

@@ -52,11 +52,6 @@ package final class KeyWaits: Sendable {
         if _slowPath(waits.count > 0) { noteChange(of: HotCache.hash(of: key)) }
     }
 
-    func noteChange(ofKeysOf decision: Decision) {
-        guard waits.count > 0, decision.isUpdate else { return }
-        for key in decision.keys { noteChange(ofKey: key.span) }
-    }
-
     /// The key with this hash has changed.
     func noteChange(of hash: UInt64) {
         for wait in waits[hash] ?? [] { wait.wake(.change) }

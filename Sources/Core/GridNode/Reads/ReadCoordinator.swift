@@ -19,8 +19,6 @@ struct ReadCoordinator: ~Copyable {
     struct Query: Sendable {
         let id: OperationID
         let key: [UInt8]
-        /// What the user needs of the value; it may get all of it.
-        var part = ValuePart.whole
         var level = ReadLevel.one
         /// Nothing older will do.
         var floor: Version?
@@ -74,7 +72,7 @@ struct ReadCoordinator: ~Copyable {
         hedging.delay(after: .ask([node]), ownership)
     }
 
-    /// A member has answered a bundle.
+    /// A member has answered a ``RequestBatch``.
     mutating func noteAnswer(of node: UInt16, in ownership: Ownership, after time: Duration) {
         hedging.noteAnswer(of: node, in: ownership, after: time)
     }

@@ -1,61 +1,49 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
 import GridPlacement
 import GridReplication
 import GridStore
+import GridVersioning
 import GridWire
 
 /// Answers reads from this node's own memory, for its users and for peers, and says who has to be asked otherwise.
 struct ReadRouter {
     enum Route {
         case answered(CacheAnswer)
-        /// Through the ``ReadCoordinator``.
-        case owners(Ownership)
-        /// Through the ``WriteCoordinator``, because no other owner is sure to have what this node's users have written.
-        case primary(Ownership)
+        /// The primary is asked when no other owner is sure to have what this node's users have written.
+        case remote(ReadSource, copyRevision: UInt64?)
     }
 
     let replica: Replica
-    let timeout: Duration
 
-    /// Says how a read of a user is answered; `overload` is thrown if others would have to be asked.
+    /// Says how a read of a user is answered; nothing older than `floor` will do.
     func route(
-        _ query: inout ReadCoordinator.Query, in slot: KeySlot, unless overload: OperationFailure?,
-        at now: Moment
-    )
-        throws(OperationFailure) -> Route
-    {
-        let key = query.key
-        try replica.check(key: key)
-        // As published, because this plane may not have been told yet.
-        let ownership = replica.ownership
+        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, level: ReadLevel, part: ValuePart, floor: Version?,
+        under ownership: Ownership, at wall: WallTime
+    ) throws(OperationFailure) -> Route {
+        if !Replica.isValid(keyByteCount: key.count) { try replica.check(key: [UInt8](copying: key)) }
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
-        // Whoever wants more than one answer, or a certain version, wants no copy either.
-        let isPlain = query.level == .one && query.floor == nil
-        if let answer = localAnswer(to: query, isPlain: isPlain, in: slot, ownership, at: now) {
-            return .answered(answer)
+        // Whoever wants more than one answer, or a certain version, wants no near copy either.
+        let (slot, isPlain) = (fingerprint.slot, level == .one && floor == nil)
+        var copyRevision: UInt64?
+        if !ownership.owns(slot) {
+            let mayCopy = isPlain && replica.hotCache.isEnabled
+            if mayCopy, let entry = replica.nearCopy(ofKey: key, at: wall) { return .answered(.found(entry)) }
+            if replica.changeWatch.isWatching || mayCopy && replica.hotCache.noteRead(of: key) {
+                copyRevision = replica.recentWrites.revision(of: slot)
+            }
+        } else if level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 {
+            switch replica.localAnswer(forKey: key, fingerprint, part: part, at: wall) {
+            case .found(let entry) where floor.map { $0 <= entry.version } ?? true:
+                return .answered(.found(entry))
+            case .missing where floor == nil: return .answered(.missing)
+            case .found, .missing, .updated, .decided, .failed, nil: break
+            }
         }
-        if let overload { throw overload }
-        if !ownership.owns(slot),
-            replica.changeWatch.isWatching || isPlain && replica.hotCache.noteRead(of: key.span)
-        {
-            query.copyRevision = replica.recentWrites.revision(of: slot)
-        }
-        guard isPlain,
-            replica.readsFromPrimary || now.wall < replica.recentWrites.end(of: slot)
-        else { return .owners(ownership) }
-        return .primary(ownership)
-    }
-
-    /// The order for a read that the primary is to answer.
-    func order(for query: ReadCoordinator.Query, at now: Moment) -> Order {
-        var order = Order(
-            .read(key: query.key, isThorough: false), .one, for: .user(query.id), tracedBy: query.trace,
-            timeout: timeout, at: now.instant)
-        order.copyRevision = query.copyRevision
-        order.terms.wantsNews = query.copyRevision != nil
-        return order
+        let needsPrimary = isPlain && (replica.readsFromPrimary || wall < replica.recentWrites.end(of: slot))
+        return .remote(needsPrimary ? .primary : .owners(level), copyRevision: copyRevision)
     }
 
     /// Tells a peer what this node holds of a key.
@@ -85,23 +73,6 @@ struct ReadRouter {
             $0.write(answer)
             $0.write(ownerMark: isOwner)
             if isOld { $0.write(marks: marks) }
-        }
-    }
-
-    private func localAnswer(
-        to query: borrowing ReadCoordinator.Query, isPlain: Bool, in slot: KeySlot, _ ownership: Ownership,
-        at now: Moment
-    ) -> CacheAnswer? {
-        let (key, floor) = (query.key, query.floor)
-        guard ownership.owns(slot) else {
-            return isPlain && replica.hotCache.isEnabled
-                ? replica.nearCopy(ofKey: key.span, at: now.wall).map { .found($0) } : nil
-        }
-        guard query.level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 else { return nil }
-        switch replica.localAnswer(forKey: key.span, part: query.part, at: now.wall) {
-        case .found(let entry) where floor.map { $0 <= entry.version } ?? true: return .found(entry)
-        case .missing where floor == nil: return .missing
-        case .found, .missing, .updated, .decided, .failed, nil: return nil
         }
     }
 }

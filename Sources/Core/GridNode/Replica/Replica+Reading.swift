@@ -63,11 +63,11 @@ extension Replica {
     }
 
     /// A copy of the entry of `key`, or that there is none; `nil` when other nodes have to be asked.
-    package func localAnswer(forKey key: Span<UInt8>, part: ValuePart = .whole, at wall: WallTime)
-        -> CacheAnswer?
-    {
+    package func localAnswer(
+        forKey key: Span<UInt8>, _ known: KeyFingerprint? = nil, part: ValuePart = .whole, at wall: WallTime
+    ) -> CacheAnswer? {
         var (answer, hasItemMark) = (CacheAnswer.missing, false)
-        let visit = visitLocalEntry(forKey: key, fingerprint(of: key), part: part, at: wall) {
+        let visit = visitLocalEntry(forKey: key, known ?? fingerprint(of: key), part: part, at: wall) {
             answer = .found(FoundEntry($0, of: $1))
             hasItemMark = $1.hasItemMark
         }

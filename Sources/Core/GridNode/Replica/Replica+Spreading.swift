@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridPlacement
@@ -20,6 +21,19 @@ extension Replica {
         guard !holders.isEmpty else { return [] }
         let news = ChangeNews(keyHash: hash, version: version)
         return holders.filter { $0.enqueue(news) == .wakesFlusher }
+    }
+
+    /// Puts a write that was stored here into the outboxes of all other owners.
+    func replicate(
+        _ version: Version, _ delta: ValueDelta?, ofKey key: Span<UInt8>, in slot: KeySlot,
+        waking woken: inout [Outbox]
+    ) throws(OperationFailure) {
+        var write = acceptedWrite(ofKey: key, version: version, in: slot, carried: nil)
+        write.delta = delta
+        let hasOthers = write.owners.count != 1 || write.owners[0] != write.ownership.localIndex
+        let outboxes =
+            hasOthers ? try replicate(write, key: [UInt8](copying: key), to: write.owners) : write.wokenByNews
+        if !outboxes.isEmpty { woken += outboxes }
     }
 
     /// Puts an accepted write into the outboxes of the owners that are named, and of those who became owners after it

@@ -4,28 +4,76 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Takes the answer to an order into the entry node, so that it reads its own writes.
+/// Takes the answer to a forwarded request into the entry node, so that it reads its own writes.
 struct AnswerAdoption {
     let replica: Replica
+
+    /// A write in the slot has ended, and may have been applied.
+    ///
+    /// Call it before ``merges(_:)``: a slot that is gained meanwhile is then read at its primary.
+    func noteWrite(in slot: KeySlot, mayRemove: Bool, at wall: WallTime) {
+        replica.recentWrites.note(slot, at: wall)
+        if mayRemove { replica.recentWrites.noteRemoval() }
+    }
+
+    /// Whether this node has to hold a new entry of the slot before its user is told.
+    func merges(_ slot: KeySlot) -> Bool { replica.owns(slot) && !PlantedDefect.unappliedOwnWrite.isPlanted }
+
+    /// Merges an ``EntryNodeCopy``; returns `false` when it needs a base that is not held here.
+    func merge(
+        _ delta: ValueDelta?, _ metadata: EntryMetadata, _ stored: Span<UInt8>, forKey key: Span<UInt8>,
+        in slot: KeySlot, at wall: WallTime
+    ) -> Bool {
+        guard let delta else {
+            return replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: wall)
+                != .lacksBase
+        }
+        return DeltaMerger(replica: replica).merge(delta, metadata, stored, forKey: key, at: wall)
+    }
+
+    /// An ordered read has found `form`: what follows must not see less.
+    func keep(_ form: StoredForm, ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) {
+        if replica.owns(slot) {
+            _ = merge(nil, form.metadata, form.bytes.span, forKey: key, in: slot, at: wall)
+        }
+    }
+
+    /// Tells those at this node who follow the key of a write that another member has decided; a merge tells the watchers itself.
+    func announce(_ answer: CacheAnswer, ofKey key: Span<UInt8>, isMerged: Bool, wakesWaiters: Bool = true) {
+        guard _slowPath(replica.audience.exists) else { return }
+        // A blocked client must not be woken by its own attempt that has found nothing.
+        if wakesWaiters, !answer.leavesCollectionUnchanged { replica.waits.noteChange(ofKey: key) }
+        guard case .updated(let result) = answer else { return }
+        guard let version = result.version else { return replica.hotCache.removeCopy(ofKey: key) }
+        replica.hotCache.hearNews(ofKey: key, version)
+        if !isMerged { replica.changeWatch.noteChange(ofKey: key, to: version) }
+    }
+
+    // MARK: Orders
 
     /// Lets every reader at this node see what its user is about to be told of an order; returns that.
     func adopt(_ answer: OrderAnswer, of order: borrowing Order, isDecidedHere: Bool, at wall: WallTime)
         -> CacheAnswer?
     {
-        // Before ownership is looked at: a slot that is gained meanwhile is then read at its primary.
-        if !order.decision.isPlainRead, !isDecidedHere || !replica.owns(order.slot) {
-            replica.recentWrites.note(order.slot, at: wall)
+        let decision = order.decision
+        if !decision.isPlainRead, !isDecidedHere || !replica.owns(order.slot) {
+            noteWrite(in: order.slot, mayRemove: decision.mayRemove, at: wall)
+        } else if decision.mayRemove {
+            replica.recentWrites.noteRemoval()
         }
-        if order.decision.mayRemove { replica.recentWrites.noteRemoval() }
         switch answer {
         case .decided(let decided, let copies):
-            // A blocked client must not be woken by its own attempt that has found nothing.
-            if !isDecidedHere, order.decision.labelling != .leasing, !decided.leavesCollectionUnchanged {
-                replica.waits.noteChange(ofKeysOf: order.decision)
+            guard !isDecidedHere, decision.isUpdate else { return decided }
+            let isMerged = !copies.isEmpty && merges(order.slot)
+            for copy in copies where isMerged { _ = merge(copy, of: order, at: wall) }
+            let steps: [CacheAnswer]? = if case .decided(let steps) = decided { steps } else { nil }
+            let isLeasing = decision.labelling == .leasing
+            for step in 0..<decision.stepCount {
+                guard let key = decision.update(atStep: step)?.key else { continue }
+                announce(
+                    steps?[step] ?? decided, ofKey: key.span, isMerged: isMerged,
+                    wakesWaiters: !isLeasing)
             }
-            guard !isDecidedHere, !PlantedDefect.unappliedOwnWrite.isPlanted else { return decided }
-            for copy in copies where replica.owns(order.slot) { _ = merge(copy, of: order, at: wall) }
-            hearNews(of: order.decision, decided, isWatchTold: !copies.isEmpty)
             return decided
         case .read(let form, _, let absentSince):
             let absence = absentSince.map { stamp in
@@ -36,10 +84,7 @@ struct AnswerAdoption {
             }
             guard let form else { return absence ?? .missing }
             let key = order.decision.key
-            // What follows such a read must not see less.
-            if !isDecidedHere, !order.decision.isPlainRead, replica.owns(order.slot) {
-                _ = replica.merge(key: key.span, metadata: form.metadata, stored: form.bytes.span, at: wall)
-            }
+            if !isDecidedHere, !decision.isPlainRead { keep(form, ofKey: key.span, in: order.slot, at: wall) }
             // What the primary found live is watched by its version: a later read may still see it there.
             let isWatchedLive = order.terms.watches && absentSince == nil
             let found = replica.answer(
@@ -67,28 +112,7 @@ struct AnswerAdoption {
         guard let update = order.decision.update(atStep: copy.step) else { return true }
         let sent: [UInt8]? = if case .store(let value) = update.value { value } else { nil }
         guard let stored = copy.bytes ?? sent else { return true }
-        guard let delta = copy.delta else {
-            return replica.merge(key: update.key.span, metadata: copy.metadata, stored: stored.span, at: wall)
-                != .lacksBase
-        }
-        return DeltaMerger(replica: replica).merge(
-            delta, copy.metadata, stored.span, forKey: update.key.span, at: wall)
-    }
-
-    /// Near copies of what was changed elsewhere are out of date.
-    private func hearNews(of decision: Decision, _ answer: CacheAnswer, isWatchTold: Bool) {
-        guard replica.hotCache.isEnabled || replica.changeWatch.isWatching else { return }
-        let answers = if case .decided(let steps) = answer { steps ?? [] } else { [answer] }
-        for case (let step, .updated(let result)) in answers.enumerated() {
-            guard let key = decision.update(atStep: step)?.key else { continue }
-            if let version = result.version {
-                replica.hotCache.hearNews(ofKey: key.span, version)
-            } else {
-                replica.hotCache.removeCopy(ofKey: key.span)
-            }
-            if result.isApplied, !isWatchTold {
-                replica.changeWatch.noteChange(ofKey: key.span, to: result.version)
-            }
-        }
+        return merge(
+            copy.delta, copy.metadata, stored.span, forKey: update.key.span, in: order.slot, at: wall)
     }
 }

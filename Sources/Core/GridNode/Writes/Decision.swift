@@ -49,6 +49,10 @@ enum Decision: Hashable, Sendable {
         }
     }
 
+    var access: Authority.Access {
+        isUpdate ? isBlind ? .blindWrite : .conditionalWrite : isTransaction ? .isolatedRead : .read
+    }
+
     /// Whether it may leave a key without a value.
     var mayRemove: Bool {
         guard case .update(let update) = self else { return isUpdate }
@@ -118,6 +122,8 @@ enum Decision: Hashable, Sendable {
         }
     }
 
+    var stepCount: Int { if case .transaction(let transaction) = self { transaction.steps.count } else { 1 } }
+
     /// The update of a step, which is 0 unless this is a transaction; `nil` when there is no such update.
     func update(atStep step: Int) -> EntryUpdate? {
         switch self {
@@ -137,7 +143,7 @@ enum Decision: Hashable, Sendable {
     func isAnswered(by answer: CacheAnswer) -> Bool {
         switch (self, answer) {
         case (_, .failed), (.transaction, .decided(nil)): true
-        case (.update(let update), .updated(let result)): result.isApplied || !update.isBlind
+        case (.update(let update), _): update.rule.isAnswered(by: answer)
         case (.transaction(let transaction), .decided(let answers?)):
             answers.count == transaction.steps.count
                 && zip(transaction.steps, answers).allSatisfy { step, answer in
@@ -146,8 +152,7 @@ enum Decision: Hashable, Sendable {
                     case (.read, _), (.update, _): false
                     }
                 }
-        case (.update, .found), (.update, .missing), (.update, .decided), (.transaction, .found),
-            (.transaction, .missing), (.transaction, .updated), (.read, _):
+        case (.transaction, .found), (.transaction, .missing), (.transaction, .updated), (.read, _):
             false
         }
     }

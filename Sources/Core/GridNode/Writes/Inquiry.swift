@@ -94,7 +94,7 @@ extension Testimony {
         }
         // A lock from the time when this node was the primary holds up everybody but its holder, which 0.2.0 does not name.
         if !inquiry.isOfLockHolder, testimony.primary != .witness(isConfirmed: true),
-            locks.blocksAny(of: [inquiry.key], against: inquiry.lockHolder ?? 0, at: now.instant)
+            locks.blocks(inquiry.key.span, against: inquiry.lockHolder ?? 0, at: now.instant)
         {
             testimony.primary = .witness(isConfirmed: false)
         }

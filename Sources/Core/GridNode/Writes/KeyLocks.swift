@@ -48,30 +48,22 @@ package final class KeyLocks: Sendable {
         UInt64(origin.rawValue | 1) << 32 | UInt64(holderCount.wrappingAdd(1, ordering: .relaxed).newValue)
     }
 
-    /// Whether a change of the key has to go through a data plane, which knows what time it is.
-    @inline(__always)
-    func mayHold(_ key: Span<UInt8>) -> Bool {
-        _slowPath(locks.count > 0) && locks.mayContain(HotCache.hash(of: key))
-    }
-
     var isEmpty: Bool { locks.count == 0 }
 
     func mayHoldAny(in slot: KeySlot, at now: Instant) -> Bool {
         !isEmpty && grants.withLock { !$0.slotEnds.isEmpty && now < $0.slotEnds[Int(slot.index)] }
     }
 
-    /// Whether a lock of somebody else than `holder` stops a request for the keys; it passes, and so ends, those that have timed out.
-    func blocksAny(of keys: [[UInt8]], against holder: UInt64 = 0, at now: Instant) -> Bool {
-        keys.contains { key in
-            let hash = HotCache.hash(of: key.span)
-            guard locks.mayContain(hash) else { return false }
-            var isHeld = false
-            locks.update(hash) { lock in
-                guard let end = lock?.end, lock?.holder != holder else { return }
-                if now < end { isHeld = true } else { lock?.end = .zero }
-            }
-            return isHeld
+    /// Whether a lock of somebody else than `holder` stops a request for the key; it passes, and so ends, one that has timed out.
+    func blocks(_ key: Span<UInt8>, against holder: UInt64 = 0, at now: Instant) -> Bool {
+        let hash = HotCache.hash(of: key)
+        guard locks.mayContain(hash) else { return false }
+        var isHeld = false
+        locks.update(hash) { lock in
+            guard let end = lock?.end, lock?.holder != holder else { return }
+            if now < end { isHeld = true } else { lock?.end = .zero }
         }
+        return isHeld
     }
 
     /// Whether nobody else has come by the keys since `holder` locked them, even if its time is over.
@@ -125,7 +117,7 @@ package final class KeyLocks: Sendable {
     /// It claims nothing above the lowest locked slot: the holder of that may be waiting for a higher one.
     func noteWaiter(for keys: [[UInt8]], since start: Instant, at now: Instant) {
         guard start + Self.patience <= now else { return }
-        let obstacle = keys.filter { blocksAny(of: [$0], at: now) }.map { KeySlot(of: $0.span) }.min()
+        let obstacle = keys.filter { blocks($0.span, at: now) }.map { KeySlot(of: $0.span) }.min()
         for key in keys where obstacle.map({ KeySlot(of: key.span) <= $0 }) ?? true {
             locks.update(HotCache.hash(of: key.span)) { lock in
                 var claimed = lock ?? Lock()

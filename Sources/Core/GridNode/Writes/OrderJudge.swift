@@ -22,11 +22,6 @@ struct OrderJudge: Sendable {
         let writes: [DecidedWrite]
     }
 
-    /// Says within the lock of a key's shard whether a decision may be made on the version that is `held`.
-    ///
-    /// It `lacksEntry` if it depends on one that may have been evicted.
-    typealias Permission = (_ key: Span<UInt8>, _ held: Version?, _ lacksEntry: Bool) -> Bool
-
     /// What came of trying to decide an order here.
     enum Verdict: Sendable {
         case made(Ruling)
@@ -37,6 +32,16 @@ struct OrderJudge: Sendable {
         case refused(OrderAnswer)
         /// Nothing was done, because a transaction over several primaries has locked a key.
         case locked
+
+        fileprivate init(_ obstacle: Authority.Obstacle) {
+            switch obstacle {
+            case .again: self = .refused(.again)
+            case .inDoubt: self = .refused(.inDoubt)
+            case .locked: self = .locked
+            case .unconfirmed: self = .needs(.takeover)
+            case .evicted: self = .needs(.eviction)
+            }
+        }
 
         fileprivate static var busy: Verdict { .made(Ruling(answer: SlotTransaction.busyAnswer, writes: [])) }
     }
@@ -59,6 +64,10 @@ struct OrderJudge: Sendable {
     func judge(_ order: borrowing Order, after findings: WitnessPoll.Findings?, at now: Moment)
         throws(OperationFailure) -> Verdict
     {
+        var findings = findings
+        if PlantedDefect.hastyTakeover.isPlanted, findings == nil, !primacy.confirmed.contains(order.slot) {
+            findings = WitnessPoll.Findings(ownership: replica.ownership)
+        }
         guard case .transaction(let transaction) = order.decision, let locking = transaction.locking else {
             return try judgeUnlessLocked(order, after: findings, at: now)
         }
@@ -68,7 +77,9 @@ struct OrderJudge: Sendable {
             Ruling(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
         let takesLocks = locking.act == .attempt || locking.act == .wait
         // The former primary may have granted the lock, and a second one here would hold up the commit of its holder.
-        if takesLocks, findings == nil, !isConfirmed(order) { return .needs(.takeover) }
+        if takesLocks, findings == nil, !transaction.slots.allSatisfy(primacy.confirmed.contains) {
+            return .needs(.takeover)
+        }
         // A waiter renews its lock with its next attempt. Those of a crashed coordinator must not add up their times.
         let end = (locking.act == .wait ? order.beganAt : now.instant) + lockTime
         if takesLocks,
@@ -97,27 +108,17 @@ struct OrderJudge: Sendable {
     {
         guard !primacy.hasResigned else { return .refused(.notPrimary) }
         if order.terms.deadline.packed != .max { _ = replica.clock.stamp(at: now.wall) }
-        // Asked once without the lock, so that no value is compressed in vain.
-        var obstacle = obstacle(to: order, after: findings, lacking: nil, at: now)
-        if let obstacle { return obstacle }
-        let (order, earlierAttempt) = (copy order, EarlierAttempt(of: order, at: replica))
-        let notesCovered = findings != nil && order.decision.isUpdate
-        func isPermitted(_ key: Span<UInt8>, held: Version?, lacksEntry: Bool) -> Bool {
-            obstacle = self.obstacle(
-                to: order, after: findings, lacking: lacksEntry ? [UInt8](copying: key) : nil, at: now)
-            if obstacle == nil, let earlierAttempt,
-                earlierAttempt.mayHaveWritten(held)
-                    || earlierAttempt.mayHaveWritten(primacy.covered.version(ofKey: key))
-            {
-                obstacle = .refused(.inDoubt)
-            }
-            if obstacle == nil, notesCovered, let held { noteCovered(held, ofKey: key, at: now) }
-            return obstacle == nil
+        var authority = Authority(
+            deadline: order.terms.deadline, now: now.instant, lockHolder: order.decision.locking?.holder ?? 0)
+        let earlierAttempt = EarlierAttempt(of: order, at: replica)
+        if findings != nil || earlierAttempt != nil {
+            authority.recovery = .init(findings, earlierAttempt, at: now.wall, writeTimeout: writeTimeout)
         }
-        let ruling: Ruling?
+        // Asked once without the lock, so that no value is compressed in vain.
+        if let obstacle = obstacle(to: order.decision, authority) { return Verdict(obstacle) }
         switch order.decision {
         case .update(let update):
-            ruling = try decide(update, at: now.wall, if: isPermitted)
+            return try decide(update, at: now.wall, authority)
         case .transaction(let transaction):
             guard hasRoom(for: transaction) else { throw .outOfMemory }
             let isValidated =
@@ -127,23 +128,21 @@ struct OrderJudge: Sendable {
             let limit =
                 order.isForUser
                 ? SlotTransaction.maximumAnswerByteCount : store.configuration.maximumValueByteCount
-            ruling = decide(
-                transaction, at: now.wall, maximumAnswerByteCount: limit, isValidated: isValidated,
-                asksForEachKey: earlierAttempt != nil || notesCovered, if: isPermitted)
+            return decide(
+                transaction, at: now.wall, maximumAnswerByteCount: limit, isValidated: isValidated, authority)
         case .read(let key, let isThorough):
             let absentSince = order.terms.watches ? watchAbsence(of: key, in: order.slot, at: now.wall) : nil
-            let (marks, held) = (
-                replica.kinship.marks, replica.answer(forKey: key.span, in: order.slot, readAt: now.wall)
-            )
-            let lacksEntry = isThorough && held.form == nil && store.hasEvicted(near: order.slot)
-            guard isPermitted(key.span, held: nil, lacksEntry: lacksEntry) else {
-                return obstacle ?? .refused(.again)
-            }
-            guard isThorough || held != .nothing(isSettled: false) else { return .read(.unsettled) }
-            let isOld = held.form.map { replica.kinship.isOld($0.metadata.version, at: now.wall) } ?? false
-            return .read(.read(held.form, marks: isOld ? marks : [], absentSince: absentSince))
+            let marks = replica.kinship.marks
+            var form: StoredForm?
+            let result = Executor(replica).read(
+                key.span, store.fingerprint(of: key.span), from: isThorough ? .ordered : .primary, authority,
+                at: now.wall
+            ) { metadata, stored, _ in form = StoredForm(metadata: metadata, copying: stored) }
+            if case .obstructed(let obstacle) = result { return Verdict(obstacle) }
+            guard result != .unsettled else { return .read(.unsettled) }
+            let isOld = form.map { replica.kinship.isOld($0.metadata.version, at: now.wall) } ?? false
+            return .read(.read(form, marks: isOld ? marks : [], absentSince: absentSince))
         }
-        return ruling.map(Verdict.made) ?? obstacle ?? .refused(.again)
     }
 
     /// Whether a transaction is admitted as a whole; one with several primaries is asked about when it locks, and then commits at all.
@@ -171,47 +170,12 @@ struct OrderJudge: Sendable {
         return replica.watchedAbsences.watch(key, in: slot, now: replica.clock.stamp(at: wall))
     }
 
-    /// `lacking`: a key on which the order depends, and whose entry may have been evicted.
-    private func obstacle(
-        to order: borrowing Order, after findings: WitnessPoll.Findings?, lacking: [UInt8]?, at now: Moment
-    ) -> Verdict? {
-        if replica.clock.latest > order.terms.deadline, order.decision.isUpdate,
-            !PlantedDefect.lateOrder.isPlanted
-        {
-            return .refused(.again)
-        }
-        if primacy.isHeld(at: now.instant), order.decision.isUpdate, !order.decision.isBlind {
-            return .refused(.again)
-        }
-        if !replica.locks.isEmpty, order.decision.isUpdate || order.decision.isTransaction,
-            order.decision.isTransaction || !PlantedDefect.ignoredLock.isPlanted,
-            replica.locks.blocksAny(
-                of: order.decision.keys, against: order.decision.locking?.holder ?? 0, at: now.instant)
-        {
-            return .locked
-        }
-        if let findings {
-            let hasLostEntry = lacking.map(findings.expectedKeys.contains) ?? false
-            return primacy.goes(by: findings.ownership) && !hasLostEntry ? nil : .refused(.again)
-        }
-        guard isConfirmed(order) else { return .needs(.takeover) }
-        guard lacking != nil, !replica.slots.isAlone, !PlantedDefect.trustedMiss.isPlanted else { return nil }
-        if PlantedDefect.skippedTombstone.isPlanted, order.decision.isRepeatable { return nil }
-        return .needs(.eviction)
-    }
-
-    private func isConfirmed(_ order: borrowing Order) -> Bool {
-        guard !PlantedDefect.hastyTakeover.isPlanted else { return true }
-        guard case .transaction(let transaction) = order.decision else {
-            return primacy.confirmed.contains(order.slot)
-        }
-        return transaction.slots.allSatisfy(primacy.confirmed.contains)
-    }
-
-    /// The key is about to be changed; what another member has just written may be the first attempt of an order that is yet to come.
-    private func noteCovered(_ held: Version, ofKey key: Span<UInt8>, at now: Moment) {
-        guard held.origin != replica.origin, now.wall < held.timestamp.wall + writeTimeout * 2 else { return }
-        primacy.covered.note(held, ofKey: key, until: now.instant + writeTimeout)
+    /// What stops a decision whatever its entries are.
+    private func obstacle(to decision: Decision, _ authority: Authority) -> Authority.Obstacle? {
+        let access = decision.access
+        return decision.keys.lazy.compactMap {
+            authority.obstacle(to: access, ofKey: $0.span, in: KeySlot(of: $0.span), at: replica)
+        }.min()
     }
 
     /// The entries that a ruling made, as far as they fit into one answer; of the others the entry node drops what is older.
@@ -221,111 +185,107 @@ struct OrderJudge: Sendable {
         var copiedKeys = OrderedKeyMap<Bool>()
         // The first change of a key brings all that follow.
         return ruling.writes.filter { copiedKeys.insert(true, forKey: $0.key) }.map { made in
-            var copy: OrderedCopy?
-            store.visitStoredEntry(
-                forKey: made.key.span, in: made.write.slot, extent: made.write.delta.extent
-            ) {
-                metadata, stored in
-                if metadata.version == made.write.version, metadata.encoding == .raw, !metadata.isTombstone,
-                    case .store = decision.update(atStep: made.step)?.value
-                {
+            var copy = OrderedCopy(
+                step: made.step, metadata: .tombstone(version: made.write.version), bytes: [])
+            EntryNodeCopy.visit(
+                made.write.version, made.write.delta, ofKey: made.key.span, in: made.write.slot,
+                isOperand: decision.update(atStep: made.step)?.rule.stores == true, takesDeltas: takesDeltas,
+                room: room, from: store
+            ) { form, metadata, stored in
+                switch form {
+                case .asSent:
                     copy = OrderedCopy(step: made.step, metadata: metadata, bytes: nil)
-                    return
-                }
-                if takesDeltas, metadata.version == made.write.version, let delta = made.write.delta,
-                    delta.canBeTaken(from: metadata, storedByteCount: stored.count)
-                {
+                case .whole:
+                    room -= stored.count
+                    copy = OrderedCopy(step: made.step, metadata: metadata, bytes: [UInt8](copying: stored))
+                case .delta(let delta):
                     copy = OrderedCopy(
                         step: made.step,
                         metadata: EntryMetadata(version: metadata.version, expiry: metadata.expiry),
                         bytes: [UInt8](copying: stored.extracting(delta.range)), delta: delta)
-                    return
                 }
-                guard stored.count <= room else { return }
-                room -= stored.count
-                copy = OrderedCopy(
-                    step: made.step, metadata: metadata,
-                    bytes: StoredForm(metadata: metadata, copying: stored).bytes)
             }
             return copy
-                ?? OrderedCopy(
-                    step: made.step, metadata: .tombstone(version: made.write.version.predecessor), bytes: [])
         }
     }
 
     // MARK: Deciding
 
-    /// Decides an update and makes it; returns `nil`, having done nothing, when that is not permitted.
-    func decide(
-        _ update: EntryUpdate, at wall: WallTime, if isPermitted: Permission = { _, _, _ in true }
-    ) throws(OperationFailure) -> Ruling? {
-        let operand = update.operand
-        let judge = LocalJudge(replica)
-        var decision = judge.decision(update.rule, operandByteCount: operand.count, at: wall)
-        let fingerprint = store.fingerprint(of: update.key.span)
-        guard
-            try judge.make(
-                &decision, operand: operand.span, forKey: update.key.span, fingerprint, if: isPermitted)
-        else { return nil }
-        let answer = CacheAnswer.updated(decision.result)
-        return Ruling(
-            answer: answer,
-            writes: decision.written.map {
-                [write(of: update.key, $0, delta: decision.delta, step: 0, decision.effect)]
-            } ?? [])
+    func decide(_ update: EntryUpdate, at wall: WallTime, _ authority: Authority) throws(OperationFailure)
+        -> Verdict
+    {
+        let (key, operand, executor) = (update.key, update.operand, Executor(replica))
+        let fingerprint = store.fingerprint(of: key.span)
+        var decision = executor.decision(update.rule, operandByteCount: operand.count, at: wall)
+        if let obstacle = try executor.apply(
+            &decision, operand: operand.span, forKey: key.span, fingerprint, authority)
+        {
+            return Verdict(obstacle)
+        }
+        let writes = decision.written.map {
+            [write(of: key, in: fingerprint.slot, $0, decision.delta, step: 0)]
+        }
+        return .made(Ruling(answer: .updated(decision.result), writes: writes ?? []))
     }
 
-    /// Carries out a transaction with no other write in between; returns `nil`, having done nothing, when that is not permitted.
+    /// Carries out a transaction with no other write in between.
     ///
     /// A step that fails changes nothing; the others are carried out all the same. The answer has hardly more than
     /// `maximumAnswerByteCount` bytes of values.
     func decide(
         _ transaction: SlotTransaction, at wall: WallTime, maximumAnswerByteCount: Int,
-        isValidated: Bool = false, asksForEachKey: Bool = false,
-        if isPermitted: Permission = { _, _, _ in true }
-    ) -> Ruling? {
-        if Decision.transaction(transaction).needsCollections { replica.collections.noteUse() }
+        isValidated: Bool = false, _ authority: Authority
+    ) -> Verdict {
+        let decision = Decision.transaction(transaction)
+        if decision.needsCollections { replica.collections.noteUse() }
         var course = TransactionCourse(
             transaction, watching: replica.watchedAbsences, validatedIn: isValidated ? store : nil, at: wall,
             maximumValueByteCount: store.configuration.maximumValueByteCount,
             maximumAnswerByteCount: maximumAnswerByteCount)
         // Once a step has been taken it is too late to find that a later one lacks its entry.
         let mayLack = transaction.slots.contains(where: store.hasEvicted)
-        let consulted = mayLack ? Decision.transaction(transaction).consultedKeys : []
-        let looks = (consulted + (asksForEachKey ? transaction.keys : [])).map {
+        let consulted = mayLack ? decision.consultedKeys : []
+        let looks = (consulted + (authority.recovery == nil ? [] : transaction.keys)).map {
             PlannedUpdate(key: $0, readsValue: false)
         }
-        var isAllowed: Bool?
+        let access = decision.access
+        var (isChecked, obstacle) = (false, Authority.Obstacle?.none)
         let failures = JointUpdate(of: store).make(looks + course.plannedUpdates, at: wall) {
             course.conclude($0)
         } decide: { index, held, value in
-            if isAllowed != false, index < looks.count {
+            if !exchange(&isChecked, with: true) { obstacle = self.obstacle(to: decision, authority) }
+            guard obstacle == nil else { return .none }
+            guard index >= looks.count else {
                 let key = looks[index].key
-                isAllowed = isPermitted(key.span, held?.version, index < consulted.count && held == nil)
+                obstacle = authority.obstacle(
+                    to: access, ofKey: key.span, in: KeySlot(of: key.span), held: held?.version,
+                    lacksEntry: index < consulted.count && held == nil, at: replica)
+                return .none
             }
-            if isAllowed == nil { isAllowed = isPermitted(Span(), nil, false) }
-            guard isAllowed == true, index >= looks.count else { return .none }
             return course.decide(index - looks.count, held: held, value: value) {
                 replica.nextVersion(at: wall)
             }
         }
         // Locks without requirements look at no entry.
-        guard isAllowed ?? isPermitted(Span(), nil, false) else { return nil }
+        if let obstacle = isChecked ? obstacle : self.obstacle(to: decision, authority) {
+            return Verdict(obstacle)
+        }
         let answers = course.answers(
             failures: failures.dropFirst(looks.count).map { $0.map(OperationFailure.init) })
-        guard let answers else { return Ruling(answer: .decided(nil), writes: []) }
+        guard let answers else { return .made(Ruling(answer: .decided(nil), writes: [])) }
         let writes = course.written.compactMap { step, version, effect, delta -> DecidedWrite? in
             if case .failed = answers[step] { return nil }
-            return write(of: transaction.steps[step].key, version, delta: delta, step: step, effect)
+            let key = transaction.steps[step].key
+            let slot = KeySlot(of: key.span)
+            replica.commit(version, ofKey: key.span, in: slot, as: effect)
+            return write(of: key, in: slot, version, delta, step: step)
         }
-        return Ruling(answer: .decided(answers), writes: writes)
+        return .made(Ruling(answer: .decided(answers), writes: writes))
     }
 
-    private func write(
-        of key: [UInt8], _ version: Version, delta: ValueDelta? = nil, step: Int, _ effect: ChangeEffect
-    ) -> DecidedWrite {
-        let slot = KeySlot(of: key.span)
-        replica.commit(version, ofKey: key.span, in: slot, as: effect)
+    private func write(of key: [UInt8], in slot: KeySlot, _ version: Version, _ delta: ValueDelta?, step: Int)
+        -> DecidedWrite
+    {
         var write = replica.acceptedWrite(ofKey: key.span, version: version, in: slot, carried: nil)
         write.delta = delta
         return DecidedWrite(step: step, key: key, write: write)

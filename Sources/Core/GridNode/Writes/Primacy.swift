@@ -85,11 +85,8 @@ final class Primacy: Sendable {
     /// Whether changes that depend on an entry have to wait: they could carry its value over the fence of a flush.
     func isHeld(at now: Instant) -> Bool { now.nanoseconds < holdEnd.load(ordering: .acquiring) }
 
-    /// The same for whoever has no monotonic clock at hand: a hold that has run out counts until ``endHolds(at:)``.
-    var mayBeHeld: Bool { holdEnd.load(ordering: .acquiring) != 0 }
-
     func endHolds(at now: Instant) {
-        if mayBeHeld, !isHeld(at: now) { hold(for: .zero, until: now, at: now) }
+        if isHeld(at: .zero), !isHeld(at: now) { hold(for: .zero, until: now, at: now) }
     }
 
     /// Holds such changes until `end` for a flush; an instant that has passed releases them.

@@ -82,6 +82,15 @@ package struct UpdateRule: Hashable, Sendable {
         }
     }
 
+    /// Whether `answer` is of the kind that this gets, whatever a peer says.
+    package func isAnswered(by answer: CacheAnswer) -> Bool {
+        switch answer {
+        case .updated(let result): result.isApplied || !isBlind
+        case .failed: true
+        case .found, .missing, .decided: false
+        }
+    }
+
     /// Whether the change can be made without looking at the current entry.
     package var isBlind: Bool {
         guard case .always = condition, !reportsPrevious else { return false }

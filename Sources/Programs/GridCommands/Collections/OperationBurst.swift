@@ -6,7 +6,7 @@ import GridStore
 
 /// Answers requests for ``PlainOperation``s on keys that this node owns, where they lie; their look-ups wait for memory together.
 struct OperationBurst: ~Copyable {
-    private let judge: LocalJudge
+    private let executor: Executor
     private let maximumByteCount: Int
     private var requests = InlineArray<16, OperationRequest?> { _ in nil }
     private var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
@@ -27,7 +27,7 @@ struct OperationBurst: ~Copyable {
                 in: bytes, at: start, of: table, upTo: limits.plainRequestByteCount, ownedBy: replica)
         else { return nil }
         operand = CollectionOperation(.count, of: .hash, reserving: 160)
-        (judge, position, maximumByteCount) = (LocalJudge(replica), start, limits.plainRequestByteCount)
+        (executor, position, maximumByteCount) = (Executor(replica), start, limits.plainRequestByteCount)
         (requests[0], fingerprints[0], count) = (request, fingerprint, 1)
     }
 
@@ -71,14 +71,14 @@ struct OperationBurst: ~Copyable {
         var hasSeveralKeys = false
         while count < requests.count,
             let (request, fingerprint) = Self.request(
-                in: bytes, at: end, of: table, upTo: maximumByteCount, ownedBy: judge.replica)
+                in: bytes, at: end, of: table, upTo: maximumByteCount, ownedBy: executor.replica)
         {
             hasSeveralKeys =
                 hasSeveralKeys || count > 0 && fingerprint.slot.index != fingerprints[0].slot.index
             (requests[count], fingerprints[count]) = (request, fingerprint)
             (count, end) = (count + 1, request.items.upperBound)
         }
-        if hasSeveralKeys { judge.replica.prefetch(fingerprints.span.extracting(first: count)) }
+        if hasSeveralKeys { executor.replica.prefetch(fingerprints.span.extracting(first: count)) }
     }
 
     /// Writes the reply to the next request; returns `false`, having done nothing, when it has to go the usual way.
@@ -93,7 +93,7 @@ struct OperationBurst: ~Copyable {
             request.spell(in: bytes, into: &operand)
         else { return false }
         let (isRead, reply) = (request.operation.isRead, request.operation.reply)
-        let answer = judge.answer(
+        let answer = executor.answer(
             UpdateRule(.operate(isRead: isRead), expiry: client.keptExpiry), operand: operand.span,
             forKey: bytes.extracting(request.key), fingerprints.span[index], client.concern(isRead: isRead),
             at: client.now, waking: &woken)

@@ -55,6 +55,12 @@ struct KeyedCommand: Sendable {
         }
     }
 
+    /// What it asks of each key.
+    func action(for client: borrowing ClientState) -> KeyRequest.Action {
+        guard let rule else { return .read(.owners(client.configuration.readLevel), part) }
+        return .update(rule, client.concern(isRead: rule.isRead))
+    }
+
     func keyCount(in request: borrowing RESPRequest) -> Int {
         if case .single = reply { 1 } else { (request.count - 1) / (1 + operandDistance) }
     }
@@ -78,7 +84,7 @@ struct KeyedCommand: Sendable {
     }
 
     /// The request to the cache for the key at `index`, with bytes of its own.
-    func cacheRequest(
+    private func cacheRequest(
         forKeyAt index: Int, in request: borrowing RESPRequest, of client: borrowing ClientState
     ) -> CacheRequest {
         guard let rule else { return client.read(request.bytes(at: index)) }

@@ -3,39 +3,91 @@ package import GridNode
 import GridReplication
 import GridStore
 
-/// Plain reads and writes of keys that this node owns.
+/// Plain reads and writes, taken where they lie among the received bytes.
 ///
-/// They are most of what a cache is asked, so they take no detour through a request to the cache. Those that a client sends without
+/// They are most of what a cache is asked, so they bypass the parser and the command table. Those that a client sends without
 /// waiting for the answers are found ahead, and their look-ups wait for memory together.
 extension CommandSession {
     /// How long a plain request may be; zero for a client whose requests are never plain.
     @inline(__always)
     var plainByteCount: Int { client.actsPlainly ? parser.limits.plainRequestByteCount : 0 }
 
-    /// Answers the plain requests with which `bytes` begin where they lie, and keeps the rest as ``receive(_:)`` does.
+    /// Answers or queues the plain requests with which `bytes` begin, and keeps the rest as ``receive(_:)`` does.
     ///
     /// Afterwards ``wokenOutboxes`` are to be woken.
     ///
-    /// - Returns: whether that was all; otherwise go on with ``next(at:using:)``.
+    /// - Returns: whether all are answered; otherwise go on with ``next(at:using:)``.
     package mutating func receive(_ bytes: Span<UInt8>, at now: WallTime, using replica: Replica) -> Bool {
-        let end =
-            answerPlainRequests(in: bytes, from: 0, upTo: directByteCount, by: replica, at: now)
+        var end = answerPlainRequests(in: bytes, from: 0, upTo: directByteCount, by: replica, at: now)
         guard end < bytes.count else { return true }
+        if end == 0 {
+            end = queuePlainRequests(in: bytes, from: 0, upTo: directByteCount, by: replica, at: now)
+        }
         receive(bytes.extracting(droppingFirst: end))
         return false
     }
 
-    /// Answers the plain requests that the parser would find next; returns whether there were any.
-    mutating func answerBufferedRequests(by replica: Replica, at now: WallTime) -> Bool {
-        guard pipeline.isEmpty, parser.isBetweenRequests, !parser.isDrained,
+    /// Answers or queues the plain requests that the parser would find next; returns whether there were any.
+    mutating func takeBufferedRequests(by replica: Replica, at now: WallTime) -> Bool {
+        guard parser.isBetweenRequests, !parser.isDrained,
             PlainRequest.mayBegin(in: parser.request.buffer.span, at: parser.position)
         else { return false }
         // A second reference to the same memory, so that the session can change while the bytes are borrowed.
-        let (buffer, start) = (parser.request.buffer, parser.position)
-        let end = answerPlainRequests(
-            in: buffer.span, from: start, upTo: plainByteCount, by: replica, at: now)
+        let (buffer, start, limit) = (parser.request.buffer, parser.position, plainByteCount)
+        var end = start
+        if pipeline.isEmpty {
+            end = answerPlainRequests(in: buffer.span, from: start, upTo: limit, by: replica, at: now)
+        }
+        if end == start {
+            end = queuePlainRequests(in: buffer.span, from: start, upTo: limit, by: replica, at: now)
+        }
         if end > start { parser.skip(to: end) }
         return end > start
+    }
+
+    /// Adds plain requests to the pipeline; returns where the first request begins that is left.
+    @inline(never)
+    private mutating func queuePlainRequests(
+        in bytes: Span<UInt8>, from start: Int, upTo maximumByteCount: Int, by replica: Replica,
+        at now: WallTime
+    ) -> Int {
+        // A client that follows redirections may have to be sent elsewhere.
+        guard maximumByteCount > 0, !client.followsRedirections, client.facilities.supervision.isIdle,
+            replica.servesUsers, client.reply.byteCount < client.configuration.outputHighWaterByteCount
+        else { return start }
+        var (request, position) = (PlainRequest(), start)
+        while request.read(bytes, at: position), request.end - position <= maximumByteCount,
+            Replica.isValid(keyByteCount: request.key.count), pipeline.hasRoom(forStepCount: 1)
+        {
+            let (key, spelling) = (bytes.extracting(request.key), bytes.extracting(position..<request.end))
+            let (place, isRead) = (table.place(of: request.command), request.command == .get)
+            let began = tally.startOfPlainCall(of: place, at: now)
+            let action: KeyRequest.Action =
+                isRead
+                ? .read(.owners(client.configuration.readLevel), .whole)
+                : .update(
+                    UpdateRule(.store, expiry: expiry(of: request, at: now).map { .at($0) } ?? .never),
+                    client.configuration.writeConcern)
+            pipeline.beginCommand(spelling: spelling)
+            pipeline.add(
+                KeyRequest(action, replica.fingerprint(of: key)), key: key,
+                operand: bytes.extracting(isRead ? 0..<0 : request.value), spelling: spelling,
+                by: Executor(replica),
+                at: now, waking: &wokenOutboxes)
+            pipeline.endCommand(
+                replying: .single(isRead ? .value : .okay), of: place, since: began, spelling: spelling,
+                at: now)
+            (client.now, client.latestCommand, commandCount) = (now, place, commandCount + 1)
+            position = request.end
+        }
+        return position
+    }
+
+    @inline(__always)
+    private func expiry(of request: PlainRequest, at now: WallTime) -> WallTime? {
+        request.lifetimeInMilliseconds > 0
+            ? WallTime(milliseconds: now.milliseconds + request.lifetimeInMilliseconds)
+            : client.configuration.defaultTimeToLive.map { now + $0 }
     }
 
     /// Returns where the first request begins that is not answered.
@@ -140,13 +192,10 @@ extension CommandSession {
             if case .elsewhere = visit { return false }
             return true
         }
-        let expiry =
-            request.lifetimeInMilliseconds > 0
-            ? WallTime(milliseconds: now.milliseconds + request.lifetimeInMilliseconds)
-            : client.configuration.defaultTimeToLive.map { now + $0 }
+        let expiry = expiry(of: request, at: now)
         do throws(OperationFailure) {
             // The value lies within the bytes, too.
-            let version = try replica.storeLocally(
+            let version = try Executor(replica).store(
                 unsafe bytes.extracting(unchecked: request.value), forKey: key, fingerprint, expiry: expiry,
                 client.configuration.writeConcern, at: now,
                 waking: &wokenOutboxes)

@@ -14,7 +14,7 @@ package import GridStore
 ///         switch session.next(at: now) {
 ///         case .perform(let request): …; session.resume(with: answer)
 ///         case .performAll(let requests): …; session.resume(with: answers)
-///         case .dispatch(let request, let part, let ticket): begin it and go on; later session.resume(with: answer, for: ticket)
+///         case .dispatch: session.takeRequests(begin), go on; later session.resume(with: answer, for: ticket)
 ///         case .resubscribe(let changes): …
 ///         case .track(let keys): …
 ///         case .monitor: …
@@ -145,9 +145,7 @@ package struct CommandSession: ~Copyable {
                 return .deliverOutput
             }
             if !pipeline.isEmpty {
-                if let (request, part, ticket) = pipeline.takeRequest() {
-                    return .dispatch(request, part: part, ticket: ticket)
-                }
+                if pipeline.findRequest() { return .dispatch }
                 if pipeline.hasReply {
                     // A client that loses its connection finds another node; an error it may pass on to its user.
                     if replica?.acceptsRequests == false, pipeline.isRefused {
@@ -177,7 +175,7 @@ package struct CommandSession: ~Copyable {
                 phase = .closing
                 continue
             }
-            if let replica, answerBufferedRequests(by: replica, at: now) { continue }
+            if let replica, takeBufferedRequests(by: replica, at: now) { continue }
             if let replica { lookAhead.advance(parser, in: replica) }
             do throws(RESPProtocolError) {
                 guard try parser.nextRequest() else {
@@ -302,12 +300,13 @@ package struct CommandSession: ~Copyable {
     private mutating func carryOut(_ outcome: CommandOutcome, by replica: Replica?, at now: WallTime)
         -> SessionStep?
     {
-        let judge = client.decidesAtOnce ? replica.map(LocalJudge.init) : nil
+        let executor = client.decidesAtOnce ? replica.map(Executor.init) : nil
         if case .rehearse(let rehearsal) = outcome {
-            return carryOut(rehearsal.begun(&client, by: judge, waking: &wokenOutboxes), by: replica, at: now)
+            return carryOut(
+                rehearsal.begun(&client, by: executor, waking: &wokenOutboxes), by: replica, at: now)
         }
         guard case .proceed(let requests, let continuation) = outcome, requests.count == 1,
-            let answer = judge?.answer(requests[0], at: now, waking: &wokenOutboxes)
+            let answer = executor?.answer(requests[0], at: now, waking: &wokenOutboxes)
         else { return carryOut(outcome) }
         goOn(continuation, after: [answer], isUpdate: requests[0].isUpdate)
         return nil
@@ -390,7 +389,17 @@ package struct CommandSession: ~Copyable {
         client.write(reply, answer)
     }
 
-    /// Takes the answer to a ``SessionStep/dispatch(_:part:ticket:)``; returns whether to go on with ``next(at:using:)``.
+    /// Hands over the requests of a ``SessionStep/dispatch``; `begin` must not call the session.
+    package mutating func takeRequests(_ begin: RequestSink) { pipeline.takeRequests(begin) }
+
+    /// The same with bytes of their own.
+    package mutating func takeRequests() -> [(request: CacheRequest, ticket: Int)] {
+        var requests: [(request: CacheRequest, ticket: Int)] = []
+        pipeline.takeRequests { requests.append((CacheRequest($0, key: $1, operand: $2), $3)) }
+        return requests
+    }
+
+    /// Takes the answer to a request that was dispatched; returns whether to go on with ``next(at:using:)``.
     package mutating func resume(with answer: consuming CacheAnswer, for ticket: Int) -> Bool {
         pipeline.receive(answer, for: ticket)
     }

@@ -9,10 +9,10 @@ struct KeyedRun: ~Copyable {
     let place: CommandPlace
     private let command: KeyedCommand
     private let request: RESPRequest
-    private let judge: LocalJudge
+    private let executor: Executor
     private let now: WallTime
 
-    private var replica: Replica { judge.replica }
+    private var replica: Replica { executor.replica }
 
     /// Recognises the request that the parser holds; `nil` when it has to go on its own, as has every request that gets an error.
     @inline(__always)
@@ -32,7 +32,7 @@ struct KeyedRun: ~Copyable {
         self.place = place
         self.command = command
         self.request = request
-        judge = LocalJudge(replica)
+        executor = Executor(replica)
         now = client.now
     }
 
@@ -52,10 +52,14 @@ struct KeyedRun: ~Copyable {
         switch command.reply {
         case .single(let reply):
             let fingerprint = replica.fingerprint(of: key)
-            guard command.rule == nil else {
-                guard let answer = change(keyAt: 1, fingerprint, for: client, waking: &woken) else {
-                    return false
+            if let rule = command.rule {
+                guard replica.owns(fingerprint.slot) else { return false }
+                let concern = client.concern(isRead: rule.isRead)
+                let answer = withOperand(ofKeyAt: 1) {
+                    executor.answer(
+                        rule, operand: $0, forKey: key, fingerprint, concern, at: now, waking: &woken)
                 }
+                guard let answer else { return false }
                 client.write(reply, answer)
                 return true
             }
@@ -72,47 +76,25 @@ struct KeyedRun: ~Copyable {
     }
 
     /// Adds the command to a pipeline; returns `false`, having done nothing, when there is no room.
-    ///
-    /// A key gets its answer at once where this node has one and nothing earlier is in the way.
     func join(
         _ pipeline: inout Pipeline, from parser: borrowing RESPParser, since start: Instant?,
         for client: borrowing ClientState, waking woken: inout [Outbox]
     ) -> Bool {
-        let stepCount = command.keyCount(in: request)
-        guard pipeline.hasRoom(forStepCount: stepCount) else { return false }
-        addSteps(to: &pipeline, for: client, waking: &woken)
-        let (buffer, bytes) = parser.spelling
-        pipeline.add(
-            Pipeline.Command(
-                byteCount: bytes.count, reply: command.reply, place: place, beganAt: now, start: start,
-                stepCount: stepCount),
-            as: buffer.span.extracting(bytes))
-        return true
-    }
-
-    private func addSteps(
-        to pipeline: inout Pipeline, for client: borrowing ClientState, waking woken: inout [Outbox]
-    ) {
-        let (isUpdate, part) = (command.rule?.isRead == false, command.part)
+        guard pipeline.hasRoom(forStepCount: command.keyCount(in: request)) else { return false }
+        let (buffer, range) = parser.spelling
+        let (spelling, action) = (buffer.span.extracting(range), command.action(for: client))
+        pipeline.beginCommand(spelling: spelling)
         _ = forEachKey { index, fingerprint in
-            let isBlocked = pipeline.blocks(fingerprint.hash, isUpdate: isUpdate)
-            var answer: CacheAnswer?
-            if !isBlocked {
-                answer =
-                    command.rule != nil
-                    ? change(keyAt: index, fingerprint, for: client, waking: &woken)
-                    : read(keyAt: index, fingerprint, part, for: client)
-            }
-            if let answer {
-                pipeline.add(answer)
-            } else {
+            withOperand(ofKeyAt: index) {
                 pipeline.add(
-                    command.cacheRequest(forKeyAt: index, in: request, of: client), hash: fingerprint.hash,
-                    isUpdate: isUpdate,
-                    part: part, isBlocked: isBlocked)
+                    KeyRequest(action, fingerprint), key: request.span(at: index), operand: $0,
+                    spelling: spelling,
+                    by: executor, at: now, waking: &woken)
             }
             return true
         }
+        pipeline.endCommand(replying: command.reply, of: place, since: start, spelling: spelling, at: now)
+        return true
     }
 
     private func writeValues(to client: inout ClientState) -> Bool {
@@ -132,33 +114,10 @@ struct KeyedRun: ~Copyable {
         return isComplete
     }
 
-    private func read(
-        keyAt index: Int, _ fingerprint: KeyFingerprint, _ part: ValuePart, for client: borrowing ClientState
-    ) -> CacheAnswer? {
-        guard client.readsOneCopy else { return nil }
-        var answer = CacheAnswer.missing
-        let visit = replica.visitLocalEntry(forKey: request.span(at: index), fingerprint, part: part, at: now)
-        {
-            answer = .found(FoundEntry($0, of: $1))
-        }
-        return visit.isAnswer ? answer : nil
-    }
-
-    private func change(
-        keyAt index: Int, _ fingerprint: KeyFingerprint, for client: borrowing ClientState,
-        waking woken: inout [Outbox]
-    ) -> CacheAnswer? {
-        guard let rule = command.rule, replica.owns(fingerprint.slot) else { return nil }
-        if let operand = command.operation {
-            return judge.answer(
-                rule, operand: operand.span, forKey: request.span(at: index), fingerprint,
-                client.concern(isRead: rule.isRead),
-                at: now, waking: &woken)
-        }
-        return judge.answer(
-            rule, operand: request.buffer.span.extracting(command.operand(ofKeyAt: index, in: request)),
-            forKey: request.span(at: index), fingerprint, client.configuration.writeConcern, at: now,
-            waking: &woken)
+    @inline(__always)
+    private func withOperand<Result>(ofKeyAt index: Int, _ body: (Span<UInt8>) -> Result) -> Result {
+        if let operation = command.operation { return body(operation.span) }
+        return body(request.buffer.span.extracting(command.operand(ofKeyAt: index, in: request)))
     }
 
     /// Calls `body` for the keys in their order until it returns `false`; their look-ups wait for memory together.

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridNode
 package import GridReplication
 import GridStore
 
@@ -10,9 +11,10 @@ import GridStore
 /// Memory is bounded: reads are begun by what the latest values weighed, and a value that comes too early is read again.
 struct Pipeline: Sendable {
     /// A command whose reply is not written yet.
-    struct Command: Sendable {
-        /// How long its request is.
+    private struct Command: Sendable {
+        /// How long its request is, and how many bytes of the transcript it takes with keys and operands that are not part of that.
         let byteCount: Int
+        let keptByteCount: Int
         let reply: KeyedCommand.Reply
         let place: CommandPlace
         let beganAt: WallTime
@@ -20,7 +22,7 @@ struct Pipeline: Sendable {
         let start: Instant?
         let stepCount: Int
         /// Whether the client had sent nothing behind it, and so may be waiting for it.
-        fileprivate(set) var endsBurst = false
+        var endsBurst = false
     }
 
     private enum State: UInt8, Sendable {
@@ -28,12 +30,16 @@ struct Pipeline: Sendable {
     }
 
     private struct Step: Sendable {
-        let hash: UInt64
+        let request: KeyRequest
         let isUpdate: Bool
         var state: State
         var mayRepeat = true
         var byteCount = 0
-        var part = ValuePart.whole
+        /// Where they lie among all bytes that the transcript has ever had.
+        var key = 0..<0
+        var operand = 0..<0
+
+        var hash: UInt64 { request.fingerprint.hash }
     }
 
     static var maximumStepCount: Int { 256 }
@@ -44,12 +50,15 @@ struct Pipeline: Sendable {
 
     private var commands: [Command] = []
     private var firstCommand = 0
-    /// The requests of the commands as they were received, for the slow log.
+    /// The requests of the commands as they were received: the steps borrow their bytes from it, and so does the slow log.
     private var transcript = ReplyBuffer()
     private var firstByte = 0
-    // Side by side; the requests and answers apart, so that a search through the steps touches no references.
+    /// How many bytes have been removed from the front of the transcript.
+    private var removedTranscriptCount = 0
+    /// Where the command that is being added begins in the transcript, and its first step.
+    private var adding = (byte: 0, step: 0)
+    // Side by side; the answers apart, so that a search through the steps touches no references.
     private var steps: [Step] = []
-    private var requests: [CacheRequest?] = []
     private var answers: [CacheAnswer] = []
     private var firstStep = 0
     /// The ticket of the step at index 0.
@@ -79,7 +88,7 @@ struct Pipeline: Sendable {
     }
 
     /// Whether a request for the key with this hash has to wait for an earlier one.
-    func blocks(_ hash: UInt64, isUpdate: Bool) -> Bool {
+    private func blocks(_ hash: UInt64, isUpdate: Bool) -> Bool {
         guard isUpdate || openUpdateCount > 0 else { return false }
         let open = steps.span.extracting(droppingFirst: firstStep)
         for index in open.indices where open[index].hash == hash {
@@ -90,37 +99,61 @@ struct Pipeline: Sendable {
 
     // MARK: Adding
 
-    /// Adds a step of the next command that has its answer already.
-    mutating func add(_ answer: CacheAnswer) {
-        add(Step(hash: 0, isUpdate: false, state: .answered, byteCount: answer.valueByteCount), nil, answer)
+    /// Begins a command that was received as `spelling`; its steps and ``endCommand(replying:of:since:spelling:at:)`` follow.
+    mutating func beginCommand(spelling: Span<UInt8>) {
+        adding = (transcript.count, steps.count)
+        transcript.append(copying: spelling)
     }
 
-    /// Adds a step of the next command that has to be asked.
+    /// Adds a step, which gets its answer at once if this node has one and nothing earlier is in the way.
     mutating func add(
-        _ request: consuming CacheRequest, hash: UInt64, isUpdate: Bool, part: ValuePart, isBlocked: Bool
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, spelling: Span<UInt8>,
+        by executor: Executor, at now: WallTime, waking woken: inout [Outbox]
     ) {
+        let isUpdate = request.isUpdate
+        let isBlocked = blocks(request.fingerprint.hash, isUpdate: isUpdate)
+        if !isBlocked, executor.replica.owns(request.fingerprint.slot),
+            let answer = executor.answer(request, key: key, operand: operand, at: now, waking: &woken)
+        {
+            let byteCount = answer.valueByteCount
+            heldByteCount += byteCount
+            steps.append(Step(request: request, isUpdate: isUpdate, state: .answered, byteCount: byteCount))
+            return answers.append(answer)
+        }
         if isBlocked { blockedCount += 1 }
         if isUpdate { openUpdateCount += 1 }
-        add(
-            Step(hash: hash, isUpdate: isUpdate, state: isBlocked ? .blocked : .ready, part: part),
-            consume request,
-            .missing)
-    }
-
-    private mutating func add(
-        _ step: Step, _ request: consuming CacheRequest?, _ answer: consuming CacheAnswer
-    ) {
-        heldByteCount += step.byteCount
+        let step = Step(
+            request: request, isUpdate: isUpdate, state: isBlocked ? .blocked : .ready,
+            key: keep(key, spelling: spelling), operand: keep(operand, spelling: spelling))
         steps.append(step)
-        requests.append(consume request)
-        answers.append(consume answer)
+        answers.append(.missing)
     }
 
-    /// Adds the command whose steps were added last.
-    mutating func add(_ command: Command, as bytes: Span<UInt8>) {
-        heldByteCount += 2 * command.byteCount
-        transcript.append(copying: bytes)
-        commands.append(command)
+    /// Finds `bytes` in the transcript, and copies them there unless they are a part of the command's `spelling`.
+    private mutating func keep(_ bytes: Span<UInt8>, spelling: Span<UInt8>) -> Range<Int> {
+        var start = transcript.count
+        if let range = spelling.indices(of: bytes), !bytes.isEmpty {
+            start = adding.byte + range.lowerBound
+        } else if !bytes.isEmpty {
+            transcript.append(copying: bytes)
+        }
+        return removedTranscriptCount + start..<removedTranscriptCount + start + bytes.count
+    }
+
+    /// `start` is when the command began, if its duration is measured.
+    mutating func endCommand(
+        replying reply: KeyedCommand.Reply, of place: CommandPlace, since start: Instant?,
+        spelling: Span<UInt8>,
+        at now: WallTime
+    ) {
+        let keptByteCount = transcript.count - adding.byte
+        // The other half is on its way to the primary.
+        heldByteCount += 2 * keptByteCount
+        commands.append(
+            Command(
+                byteCount: spelling.count, keptByteCount: keptByteCount, reply: reply, place: place,
+                beganAt: now,
+                start: start, stepCount: steps.count - adding.step))
     }
 
     /// Nothing follows the latest command for now.
@@ -128,22 +161,28 @@ struct Pipeline: Sendable {
 
     // MARK: Asking
 
-    /// The next request that may be begun.
-    mutating func takeRequest() -> (request: CacheRequest, part: ValuePart, ticket: Int)? {
+    /// Whether a request may be begun; it is then at the cursor.
+    mutating func findRequest() -> Bool {
         while cursor < steps.count, steps[cursor].state != .ready { cursor += 1 }
-        guard cursor < steps.count else { return nil }
-        if !steps[cursor].isUpdate {
-            let expected = sentReadCount * valueByteCount + (isOfFirstCommand(cursor) ? 0 : heldByteCount)
-            guard expected < Self.maximumByteCount || sentReadCount == 0 && isOfFirstCommand(cursor) else {
-                return nil
-            }
-            sentReadCount += 1
+        guard cursor < steps.count else { return false }
+        guard !steps[cursor].isUpdate else { return true }
+        let isFirst = isOfFirstCommand(cursor)
+        return sentReadCount * valueByteCount + (isFirst ? 0 : heldByteCount) < Self.maximumByteCount
+            || sentReadCount == 0 && isFirst
+    }
+
+    /// Hands over all requests that may be begun.
+    mutating func takeRequests(_ begin: RequestSink) {
+        while findRequest() {
+            steps[cursor].state = .sent
+            let (step, offset) = (steps[cursor], removedTranscriptCount)
+            if !step.isUpdate { sentReadCount += 1 }
+            let bytes = transcript.span
+            begin(
+                step.request, bytes.extracting(step.key.lowerBound - offset..<step.key.upperBound - offset),
+                bytes.extracting(step.operand.lowerBound - offset..<step.operand.upperBound - offset),
+                firstTicket + cursor)
         }
-        steps[cursor].state = .sent
-        // Only a read is ever repeated.
-        let request = steps[cursor].isUpdate ? requests[cursor].take() : requests[cursor]
-        guard let request else { preconditionFailure("a step is ready without a request") }
-        return (request, steps[cursor].part, firstTicket + cursor)
     }
 
     /// Takes the answer to a request; returns whether there is now a request to begin or a reply to write.
@@ -231,8 +270,8 @@ struct Pipeline: Sendable {
         }
         (client.latestCommand, client.now) = latest
         if command.endsBurst { hasAnsweredBurst = true }
-        firstByte += command.byteCount
-        var byteCount = 2 * command.byteCount
+        firstByte += command.keptByteCount
+        var byteCount = 2 * command.keptByteCount
         for index in range { byteCount += steps[index].byteCount }
         heldByteCount -= byteCount
         removedByteCount += byteCount
@@ -248,12 +287,12 @@ struct Pipeline: Sendable {
     private mutating func compact() {
         commands.removeFirst(firstCommand)
         steps.removeFirst(firstStep)
-        requests.removeFirst(firstStep)
         answers.removeFirst(firstStep)
         (firstTicket, cursor) = (firstTicket + firstStep, max(0, cursor - firstStep))
         transcript.removeFirst(firstByte)
+        removedTranscriptCount += firstByte
         (firstCommand, firstStep, firstByte, removedByteCount) = (0, 0, 0, 0)
-        if isEmpty, steps.capacity > 100 { (commands, steps, requests, answers) = ([], [], [], []) }
+        if isEmpty, steps.capacity > 100 { (commands, steps, answers) = ([], [], []) }
     }
 }
 

@@ -1,7 +1,7 @@
 package import GridCollections
 package import GridDeterminism
 package import GridReplication
-package import GridStore
+import GridStore
 
 /// What a ``CommandSession`` needs next.
 package enum SessionStep: Hashable, Sendable {
@@ -11,8 +11,8 @@ package enum SessionStep: Hashable, Sendable {
     case perform(CacheRequest)
     /// Carry out these requests, side by side, and resume with their answers in this order.
     case performAll([CacheRequest])
-    /// Begin this request and go on; resume with its answer and the ticket whenever that comes. Of a read only `part` is needed.
-    case dispatch(CacheRequest, part: ValuePart, ticket: Int)
+    /// Begin what ``CommandSession/takeRequests(_:)`` hands over, and go on; resume with each answer and its ticket whenever that comes.
+    case dispatch
     /// Ask the cluster this about all its keys, and resume with the result.
     case survey(ClusterSurvey)
     /// From now on give the client other messages; nothing is to be resumed.

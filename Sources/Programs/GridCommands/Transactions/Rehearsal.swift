@@ -73,16 +73,16 @@ struct Rehearsal: Sendable {
         return .replied
     }
 
-    /// The same, and what `judge` can decide of a single key takes no step of the session.
-    func begun(_ client: inout ClientState, by judge: LocalJudge?, waking woken: inout [Outbox])
+    /// The same, and what `executor` can decide of a single key takes no step of the session.
+    func begun(_ client: inout ClientState, by executor: Executor?, waking woken: inout [Outbox])
         -> CommandOutcome
     {
         guard isOfOneKey, case .redis = client.configuration.dialect,
-            let entry = judge?.answer(.orderedRead(key: keys[0]), at: client.now, waking: &woken)
+            let entry = executor?.answer(.orderedRead(key: keys[0]), at: client.now, waking: &woken)
         else { return begun(&client) }
         do throws(CommandError) {
             if case .failed(let failure) = entry { throw CommandError(failure, isUpdate: false) }
-            return try run(on: [entry], &client) { judge?.answer($0, at: $1, waking: &woken) }
+            return try run(on: [entry], &client) { executor?.answer($0, at: $1, waking: &woken) }
         } catch {
             client.write(error)
             return .replied

@@ -204,7 +204,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
             switch step {
             case .perform(let request): perform(request, at: now)
             case .performAll(let requests): performAll(requests, at: now)
-            case .dispatch(let request, let part, let ticket): dispatch(request, part, for: ticket, at: now)
+            case .dispatch: dispatch(at: now)
             case .survey(let survey): perform(survey)
             case .resubscribe(let changes): feeds.resubscribe(changes)
             case .track(let keys): track(keys, at: now)
@@ -271,18 +271,20 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         }
     }
 
-    private func dispatch(_ request: CacheRequest, _ part: ValuePart, for ticket: Int, at now: WallTime) {
+    private func dispatch(at now: WallTime) {
         guard administration.trackedKeys.isInUse else {
-            return plane.perform(request, part: part, for: self, ticket: ticket)
+            return plane.perform(for: self) { session.takeRequests($0) }
         }
-        administration.trackedKeys.note(request, at: now)
-        plane.perform(request, part: part) { [self] answer in
-            note(request, answer)
-            receive(answer, for: ticket)
+        for (request, ticket) in session.takeRequests() {
+            administration.trackedKeys.note(request, at: now)
+            plane.perform(request) { [self] answer in
+                note(request, answer)
+                receive(answer, for: ticket)
+            }
         }
     }
 
-    /// Answers come in bundles, so the session goes on once at the end of the iteration.
+    /// Answers come in batches, so the session goes on once at the end of the iteration.
     func receive(_ answer: consuming CacheAnswer, for ticket: Int) {
         guard !isClosed, session.resume(with: answer, for: ticket), !isAdvancing, !isDue else { return }
         isDue = true

@@ -74,7 +74,7 @@ final class ItemHarness {
     func answer(_ request: CacheRequest) -> CacheAnswer {
         if case .transaction = request { return .decided([answer(.orderedRead(key: request.key))]) }
         var woken: [Outbox] = []
-        return LocalJudge(replica).answer(request, at: now, waking: &woken)
+        return Executor(replica).answer(request, at: now, waking: &woken)
             ?? .failed(.valueTooLarge(byteCount: request.byteCount, maximum: 1_024))
     }
 

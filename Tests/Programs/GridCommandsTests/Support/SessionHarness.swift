@@ -115,10 +115,12 @@ final class SessionHarness {
             case .performAll(let batch):
                 requests += batch
                 session.resume(with: batch.map { answer($0) as CacheAnswer })
-            case .dispatch(let request, _, let ticket):
-                requests.append(request)
-                dispatched.append((request, ticket))
-                if !holdsAnswers { answerDispatched(at: 0) }
+            case .dispatch:
+                for (request, ticket) in session.takeRequests() {
+                    requests.append(request)
+                    dispatched.append((request, ticket))
+                    if !holdsAnswers { answerDispatched(at: 0) }
+                }
             case .survey(let survey):
                 surveys.append(survey)
                 session.resume(

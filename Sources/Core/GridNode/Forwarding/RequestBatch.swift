@@ -1,0 +1,153 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import GridWire
+
+/// Requests for one primary, encoded as they arrive; they travel as one message of the kind `bundle`.
+///
+///     ┌──────────┬───────┬───────────────────┬────────────────────────────────┐
+///     │ deadline │ count │ counted: all keys │ for each: task, and its fields │
+///     └──────────┴───────┴───────────────────┴────────────────────────────────┘
+///
+/// The keys come first, so that the receiver can fetch their entries from memory together. The sender keeps the batch until it is
+/// answered: its bytes are all that a retry needs.
+struct RequestBatch: Sendable {
+    /// The numbers are part of the protocol.
+    enum Task: UInt8, Sendable {
+        case readAtOwner = 0
+        case readAtPrimary = 1
+        case orderedRead = 2
+        case update = 3
+        /// The entry node is an owner, and wants the new entry with the reply.
+        case updateAndCopy = 4
+    }
+
+    /// How the reply to a request begins; the numbers are part of the protocol.
+    enum Reply: UInt8, Sendable {
+        /// Nothing was done: the request has to come on its own.
+        case declined = 0
+        case nothing = 1
+        /// A stored form.
+        case held = 2
+        /// The length of the value, and a stored form with the part that was asked for.
+        case part = 3
+        /// An ``UpdateAnswer``, and a ``Copy``.
+        case decided = 4
+        /// No reply, but the marks of the lineage, before the first old entry.
+        case marks = 5
+    }
+
+    /// How an ``EntryNodeCopy`` begins; the numbers are part of the protocol.
+    enum Copy: UInt8, Sendable {
+        case none = 0
+        /// A stored form without bytes.
+        case asSent = 1
+        /// A stored form.
+        case whole = 2
+        /// A ``ValueDelta``.
+        case delta = 3
+    }
+
+    struct Item: Sendable {
+        let id: OperationID
+        let request: KeyRequest
+        let task: Task
+        /// Where they lie in ``keys`` and ``fields``.
+        let key: Range<Int>
+        let operand: Range<Int>
+    }
+
+    static var maximumCount: Int { 128 }
+    /// A batch takes no more requests from so many bytes on, and none that is larger.
+    static var maximumByteCount: Int { 64 << 10 }
+
+    private(set) var items: [Item] = []
+    private(set) var keys = WireWriter()
+    private(set) var fields = WireWriter()
+    /// Whether a request may be hedged.
+    private(set) var hasOwnerReads = false
+
+    var byteCount: Int { keys.bytes.count + fields.bytes.count }
+
+    var isFull: Bool { items.count == Self.maximumCount || byteCount >= Self.maximumByteCount }
+
+    /// - Precondition: the key is valid.
+    mutating func append(
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID, wantsCopy: Bool
+    ) {
+        assert(!isFull, "a batch of \(items.count) requests and \(byteCount) bytes takes no more")
+        keys.write(UInt16(key.count))
+        keys.writeBytes(key)
+        let task: Task
+        var operandByteCount = 0
+        switch request.action {
+        case .read(let source, let part):
+            switch source {
+            case .owners: (task, hasOwnerReads) = (.readAtOwner, true)
+            case .primary: task = .readAtPrimary
+            case .ordered: task = .orderedRead
+            }
+            fields.write(task.rawValue)
+            fields.write(UInt8(part == .whole ? 0 : 1))
+            if part != .whole { fields.write(UInt64(bitPattern: part.start), UInt64(bitPattern: part.end)) }
+        case .update(let rule, _):
+            task = wantsCopy ? .updateAndCopy : .update
+            fields.write(task.rawValue)
+            fields.write(rule, operand: operand)
+            if rule.hasOperand { operandByteCount = operand.count }
+        }
+        let (keyEnd, end) = (keys.bytes.count, fields.bytes.count)
+        items.append(
+            Item(
+                id: id, request: request, task: task, key: keyEnd - key.count..<keyEnd,
+                operand: end - operandByteCount..<end))
+    }
+
+    /// Forgets the requests, and keeps the memory.
+    mutating func removeAll() {
+        items.removeAll(keepingCapacity: true)
+        keys.removeAll()
+        fields.removeAll()
+        hasOwnerReads = false
+    }
+
+    /// A request with bytes of its own.
+    func single(at index: Int, since start: Instant) -> SingleRequest {
+        let item = items[index]
+        return SingleRequest(
+            id: item.id, action: item.request.action, key: Array(keys.bytes[item.key]),
+            operand: Array(fields.bytes[item.operand]), beganAt: start)
+    }
+}
+
+extension WireWriter {
+    /// Writes a batch without its deadline.
+    mutating func write(_ batch: borrowing RequestBatch) {
+        writeCount(batch.items.count)
+        let (keys, fields) = (batch.keys.bytes, batch.fields.bytes)
+        writeCountedBytes(keys.span)
+        writeBytes(fields.span)
+    }
+}
+
+extension WireReader {
+    @_lifetime(self: copy self)
+    mutating func readTag<Tag: RawRepresentable<UInt8>>(_ field: FieldName) throws(WireError) -> Tag {
+        let number = try readUInt8()
+        guard let tag = Tag(rawValue: number) else {
+            throw .invalidValue(field: field, value: UInt64(number))
+        }
+        return tag
+    }
+
+    @_lifetime(copy self)
+    mutating func readBatchedKey() throws(WireError) -> Span<UInt8> { try readBytes(Int(try readUInt16())) }
+
+    @_lifetime(self: copy self)
+    mutating func readValuePart() throws(WireError) -> ValuePart {
+        guard try readUInt8() != 0 else { return .whole }
+        return ValuePart(start: Int64(bitPattern: try readUInt64()), end: Int64(bitPattern: try readUInt64()))
+    }
+}

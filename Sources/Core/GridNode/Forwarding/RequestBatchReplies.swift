@@ -1,0 +1,115 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Reads the replies to one ``RequestBatch``, and hands them to the ``AnswerAdoption``.
+struct RequestBatchReplies {
+    enum Outcome {
+        /// The user can be told this.
+        case told(CacheAnswer)
+        /// Nothing was done, or the reply is of no use.
+        case declined
+        /// The ``WriteCoordinator`` has to finish it: it has taken the request over, or has to fetch the new entry.
+        case unfinished(OrderAnswer)
+    }
+
+    /// For how many requests ``prefetch(for:)`` looks ahead.
+    static let groupCount = 16
+
+    private let adoption: AnswerAdoption
+    private let askedAt: WallTime
+    /// Whether the member may tell of old entries.
+    private var isTrusted = true
+
+    init(replica: Replica, askedAt: WallTime) {
+        adoption = AnswerAdoption(replica: replica)
+        self.askedAt = askedAt
+    }
+
+    /// Has the entries fetched from memory that the copies in the next replies replace.
+    func prefetch(for items: Span<RequestBatch.Item>) {
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        var count = 0
+        for index in items.extracting(first: Self.groupCount).indices
+        where items[index].task == .updateAndCopy {
+            fingerprints[count] = items[index].request.fingerprint
+            count += 1
+        }
+        if count > 1 { adoption.replica.prefetch(fingerprints.span.extracting(first: count)) }
+    }
+
+    /// Reads the next reply; unless it `isWanted` by the batcher, nobody is told of it here.
+    mutating func read(
+        _ reader: inout WireReader, to item: RequestBatch.Item, key: Span<UInt8>, operand: Span<UInt8>,
+        isWanted: Bool, at wall: WallTime
+    ) throws(WireError) -> Outcome {
+        var tag: RequestBatch.Reply = try reader.readTag("batched reply")
+        if tag == .marks {
+            let marks = try reader.readMarks()
+            isTrusted = marks.isEmpty || adoption.replica.kinship.trusts(marks)
+            tag = try reader.readTag("batched reply")
+        }
+        let slot = item.request.fingerprint.slot
+        switch (tag, item.request.action) {
+        case (.declined, _):
+            return .declined
+        case (.nothing, .read):
+            return isWanted ? .told(.missing) : .unfinished(.read(nil, marks: []))
+        case (.held, .read), (.part, .read):
+            let byteCount = tag == .part ? try reader.readCount(of: "value", maximum: Int(UInt32.max)) : nil
+            let form = try reader.readStoredForm()
+            guard isTrusted, !form.metadata.hasLapsed(since: askedAt, at: wall) else { return .declined }
+            guard isWanted else { return byteCount == nil ? .unfinished(.read(form, marks: [])) : .declined }
+            if item.task == .orderedRead, byteCount == nil {
+                adoption.keep(form, ofKey: key, in: slot, at: wall)
+            }
+            let answer = adoption.replica.answer(from: form, ofKey: key, at: wall)
+            guard byteCount != nil, case .found(var entry) = answer else { return .told(answer) }
+            entry.wholeByteCount = byteCount
+            return .told(.found(entry))
+        case (.decided, .update(let rule, _)):
+            guard case .decided(let answer) = try reader.readUpdateAnswer(), rule.isAnswered(by: answer)
+            else {
+                break
+            }
+            let isRead = rule.isRead
+            if !isRead { adoption.noteWrite(in: slot, mayRemove: rule.mayRemove, at: wall) }
+            let isOwner = adoption.merges(slot)
+            let hasCopy = try readCopy(&reader, ofKey: key, in: slot, operand, merges: isOwner, at: wall)
+            guard isWanted, isRead || !isOwner || hasCopy && item.task == .updateAndCopy else {
+                return .unfinished(.decided(answer))
+            }
+            if !isRead { adoption.announce(answer, ofKey: key, isMerged: isOwner) }
+            return .told(answer)
+        case (.nothing, .update), (.held, .update), (.part, .update), (.decided, .read), (.marks, _):
+            break
+        }
+        throw .invalidValue(field: "batched reply", value: UInt64(tag.rawValue))
+    }
+
+    /// Returns `false` when the copy needs a base that is not held here.
+    private func readCopy(
+        _ reader: inout WireReader, ofKey key: Span<UInt8>, in slot: KeySlot, _ operand: Span<UInt8>,
+        merges: Bool, at wall: WallTime
+    ) throws(WireError) -> Bool {
+        let copy: RequestBatch.Copy = try reader.readTag("copy")
+        switch copy {
+        case .none:
+            return true
+        case .asSent, .whole:
+            let metadata = try reader.readMetadata()
+            let stored = try reader.readStoredBytes()
+            return !merges
+                || adoption.merge(
+                    nil, metadata, copy == .asSent ? operand : stored, forKey: key, in: slot, at: wall)
+        case .delta:
+            return try reader.readDelta {
+                !merges || adoption.merge($0, $1, $2, forKey: key, in: slot, at: wall)
+            }
+        }
+    }
+}

@@ -1,0 +1,142 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Hands the requests of a ``RequestBatch`` to the ``Executor``, and answers them in one message.
+///
+/// It keeps nothing. What cannot be answered at once is declined, and its sender goes on with a ``SingleRequest``.
+struct RequestBatchServer: ~Copyable {
+    /// From so many bytes of replies on the rest is declined: one more reply then still fits into a message.
+    private static let maximumByteCount = 704 << 10
+    /// A longer value is read on its own, where it holds up no others.
+    private static let maximumValueByteCount = 256 << 10
+
+    private let executor: Executor
+    private var replies = WireWriter()
+    /// Those of this node's lineage, from before the store is looked at.
+    private var marks: [Lineage.Mark] = []
+    private var hasToldMarks = false
+
+    private var replica: Replica { executor.replica }
+
+    init(replica: Replica) { executor = Executor(replica) }
+
+    mutating func serve(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
+    ) throws(WireError) {
+        let deadline = HybridTimestamp(packed: try reader.readUInt64())
+        var count = try reader.readCount(of: "batched requests", maximum: RequestBatch.maximumCount)
+        var keys = WireReader(try reader.readCountedBytes("keys", maximum: Int(UInt32.max)))
+        // The deadline is compared with the hybrid clock, which follows the wall clock only when it stamps.
+        _ = replica.clock.stamp(at: now.wall)
+        let authority = message.isClockAcceptable ? Authority(deadline: deadline, now: now.instant) : nil
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        replies.removeAll()
+        (marks, hasToldMarks) = (replica.kinship.marks, false)
+        while count > 0 {
+            let groupCount = min(count, fingerprints.count)
+            var ahead = keys
+            for index in 0..<groupCount {
+                fingerprints[index] = replica.fingerprint(of: try ahead.readBatchedKey())
+            }
+            if groupCount > 1 { replica.prefetch(fingerprints.span.extracting(first: groupCount)) }
+            for index in 0..<groupCount {
+                try serve(
+                    try keys.readBatchedKey(), fingerprints[index], &reader, updatingWith: authority,
+                    at: now.wall, waking: &rpc.effects.wokenOutboxes)
+            }
+            count -= groupCount
+        }
+        // Stamped only now: whoever writes because of a reply must not do so with an earlier stamp.
+        rpc.reply(kind: DataKind.bundleAnswer, to: message.header.request, on: message.link, at: now) {
+            $0.writeBytes(replies.bytes.span)
+        }
+        if replies.bytes.count > RequestBatch.maximumByteCount { replies = WireWriter() }
+    }
+
+    private mutating func serve(
+        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ reader: inout WireReader,
+        updatingWith authority: Authority?, at wall: WallTime, waking woken: inout [Outbox]
+    ) throws(WireError) {
+        let task: RequestBatch.Task = try reader.readTag("batched request")
+        let isWelcome = replies.bytes.count < Self.maximumByteCount && !key.isEmpty
+        var isAnswered = false
+        switch task {
+        case .readAtOwner, .readAtPrimary, .orderedRead:
+            let part = try reader.readValuePart()
+            let source: ReadSource =
+                task == .readAtOwner ? .owners(.one) : task == .readAtPrimary ? .primary : .ordered
+            isAnswered = isWelcome && read(key, fingerprint, from: source, part, at: wall)
+        case .update, .updateAndCopy:
+            let rule = try reader.readUpdateRule()
+            let operand = try reader.readOperand(of: rule)
+            guard isWelcome, let authority else { break }
+            var decision = executor.decision(rule, operandByteCount: operand.count, at: wall)
+            do throws(OperationFailure) {
+                isAnswered = try executor.execute(
+                    &decision, operand: operand, forKey: key, fingerprint, authority, waking: &woken)
+            } catch {
+                write(.failed(error))
+                return replies.write(RequestBatch.Copy.none.rawValue)
+            }
+            guard isAnswered else { break }
+            write(.updated(decision.result))
+            guard task == .updateAndCopy, let version = decision.written else {
+                return replies.write(RequestBatch.Copy.none.rawValue)
+            }
+            EntryNodeCopy.visit(
+                version, decision.delta, ofKey: key, in: fingerprint.slot, isOperand: rule.stores,
+                from: replica.store
+            ) { write($0, $1, stored: $2) }
+        }
+        if !isAnswered { replies.write(RequestBatch.Reply.declined.rawValue) }
+    }
+
+    /// Returns `false`, having written no reply, when the read is declined.
+    private mutating func read(
+        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, from source: ReadSource, _ part: ValuePart,
+        at wall: WallTime
+    ) -> Bool {
+        let (start, hadToldMarks, executor) = (replies.bytes.count, hasToldMarks, executor)
+        let result = executor.read(key, fingerprint, from: source, part: part, at: wall) {
+            metadata, stored, wholeByteCount in
+            guard stored.count <= Self.maximumValueByteCount else { return }
+            if !hasToldMarks, executor.replica.kinship.isOld(metadata.version, at: wall) {
+                replies.write(RequestBatch.Reply.marks.rawValue)
+                replies.write(marks: marks)
+                hasToldMarks = true
+            }
+            replies.write((wholeByteCount == nil ? RequestBatch.Reply.held : .part).rawValue)
+            if let wholeByteCount { replies.writeCount(wholeByteCount) }
+            replies.writeStoredForm(metadata: metadata, stored: stored)
+        }
+        switch result {
+        case .found: break
+        case .missing: replies.write(RequestBatch.Reply.nothing.rawValue)
+        case .unsettled, .obstructed:
+            replies.truncate(to: start)
+            hasToldMarks = hadToldMarks
+        }
+        return replies.bytes.count > start
+    }
+
+    private mutating func write(_ answer: CacheAnswer) {
+        replies.write(RequestBatch.Reply.decided.rawValue)
+        replies.write(UpdateAnswer.decided(answer))
+    }
+
+    private mutating func write(_ copy: EntryNodeCopy, _ metadata: EntryMetadata, stored: Span<UInt8>) {
+        switch copy {
+        case .asSent: replies.write(RequestBatch.Copy.asSent.rawValue)
+        case .whole: replies.write(RequestBatch.Copy.whole.rawValue)
+        case .delta(let delta):
+            replies.write(RequestBatch.Copy.delta.rawValue)
+            return replies.write(delta, of: metadata, stored: stored)
+        }
+        replies.writeStoredForm(metadata: metadata, stored: stored)
+    }
+}

@@ -1,0 +1,341 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// Gathers the requests that a loop has for each primary, sends them as one ``RequestBatch``, and completes them from its replies.
+///
+/// While all goes well it keeps only the batch, whose buffers it uses again. A request that is declined begins anew as a
+/// ``SingleRequest``. One that is overdue, or whose connection is lost, is adopted by the ``WriteCoordinator`` as if it had been sent
+/// on its own; a read that any owner may answer is hedged.
+struct RequestBatcher: ~Copyable {
+    typealias Key = GenerationalTable<Pending>.Key
+
+    /// A batch that is being filled, or waits for its replies.
+    struct Pending: Sendable {
+        var batch: RequestBatch
+        let ownership: Ownership
+        let node: UInt16
+        let beganAt: Instant
+        /// What each request is waited for as, once the batch is overdue; empty before.
+        var fates: [Fate] = []
+        var request = PeerRequest.Key(rawValue: 0)
+        var attempt = OrderForwarder.Dispatch(stamp: .zero, deadline: .zero, deadlineAt: .zero)
+
+        var address: NodeAddress { ownership.addresses[Int(node)] }
+    }
+
+    enum Fate: Hashable, Sendable {
+        case batched
+        /// It goes on as a read of its own.
+        case hedged
+        /// It is an order whose answer is expected under this request.
+        case adopted(PeerRequest.Key)
+    }
+
+    private enum Task: Sendable {
+        case hedge, handOver, expire
+    }
+
+    /// How many emptied batches are kept, and how many bytes each may have held.
+    private static let maximumSpareCount = 32
+    private static let maximumSpareByteCount = 32 << 10
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var open: [Pending] = []
+    private var sent = GenerationalTable<Pending>()
+    private var spares: [RequestBatch] = []
+    private var timetable = Timetable<(key: Key, task: Task)>()
+    /// How many requests are under way, those that others have taken over not included.
+    private(set) var count = 0
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+    }
+
+    var nextDeadline: Instant {
+        open.isEmpty ? timetable.next : min(timetable.next, open[0].beganAt + configuration.hedgeDelay)
+    }
+
+    func checkInvariants() {
+        let waiting = (open + sent.keys.compactMap { sent[$0] }).map {
+            $0.fates.isEmpty ? $0.batch.items.count : $0.fates.count { $0 == .batched }
+        }
+        precondition(waiting.reduce(0, +) == count, "\(count) of \(waiting) batched requests are counted")
+        precondition(spares.allSatisfy(\.items.isEmpty), "a spare batch has requests")
+    }
+
+    // MARK: Gathering
+
+    /// Takes a request for the primary of its slot; returns `false` when it has to go on its own.
+    mutating func take(
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID,
+        under ownership: Ownership, at now: Moment, into effects: inout DataPlaneEffects
+    ) -> Bool {
+        let slot = request.fingerprint.slot
+        guard ownership.ordering === ownership.table, ownership.localIndex != nil,
+            let node = ownership.table.primary(of: slot), node != ownership.localIndex,
+            isEligible(request, key: key, operandByteCount: operand.count, at: now.wall)
+        else { return false }
+        var index = open.count - 1
+        while index >= 0, open[index].node != node { index -= 1 }
+        if index < 0 || open[index].ownership !== ownership || open[index].batch.isFull {
+            if open.isEmpty { effects.hasOpenBundles = true }
+            index = open.count
+            open.append(
+                Pending(
+                    batch: spares.popLast() ?? RequestBatch(), ownership: ownership, node: node,
+                    beganAt: now.instant))
+        }
+        open[index].batch.append(
+            request, key: key, operand: operand, named: id, wantsCopy: replica.owns(slot))
+        count += 1
+        return true
+    }
+
+    /// A batch has no ``OrderTerms``: nobody here may wait for news of the key, and no write of concern `local` may be overtaken.
+    private func isEligible(_ request: KeyRequest, key: Span<UInt8>, operandByteCount: Int, at wall: WallTime)
+        -> Bool
+    {
+        guard configuration.bundlesRequests, Replica.isValid(keyByteCount: key.count),
+            key.count + operandByteCount <= RequestBatch.maximumByteCount
+        else { return false }
+        switch request.action {
+        case .read(.owners(let level), _):
+            guard case .one = level else { return false }
+            return !replica.owns(request.fingerprint.slot)
+        case .read(.primary, _):
+            return true
+        case .read(.ordered, _):
+            break
+        case .update(let rule, let concern):
+            guard concern == .one || rule.isRead, case .none = rule.labelling,
+                !rule.operates || replica.collections.isOpen && !replica.waits.isAwaited(key),
+                operandByteCount <= replica.store.maximumValueByteCount(forKey: key)
+            else { return false }
+        }
+        return !replica.changeWatch.isWatching && !replica.recentWrites.hasUnordered(at: wall)
+    }
+
+    /// Sends the batches that are open.
+    mutating func dispatch(
+        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        at now: Moment
+    ) {
+        open.reverse()
+        while var pending = open.popLast() {
+            let key = sent.insert(Pending(batch: RequestBatch(), ownership: .none, node: 0, beganAt: .zero))
+            if send(&pending, as: key, hedgedBy: reads, over: &rpc, at: now) {
+                sent[key] = consume pending
+                continue
+            }
+            sent.remove(key)
+            for index in pending.batch.items.indices {
+                begin(index, of: pending, &reads, &writes, over: &rpc, at: now)
+            }
+        }
+    }
+
+    /// Returns `false` when the member takes no batches, or there is any doubt that it answers.
+    private mutating func send(
+        _ pending: inout Pending, as key: Key, hedgedBy reads: borrowing ReadCoordinator,
+        over rpc: inout PeerRPC, at now: Moment
+    ) -> Bool {
+        let (address, age) = (pending.address, now.instant.elapsed(since: pending.beganAt))
+        guard age < configuration.probeDelay, pending.ownership === replica.ownership,
+            rpc.links.capabilities(at: address)?.contains(.bundles) == true,
+            rpc.links.probeStart(at: address) == nil
+        else { return false }
+        // As for a single order: without another owner nobody could stand in.
+        let allowance =
+            pending.ownership.table.ownerCount > 1 ? configuration.patience : configuration.writeTimeout - age
+        let stamp = replica.clock.stamp(at: now.wall)
+        let deadline = HybridTimestamp(wall: stamp.wall + allowance - .milliseconds(1), counter: 0)
+        let request = rpc.ask(address, kind: DataKind.bundle, purpose: .bundle(key), at: now) {
+            $0.write(deadline.packed)
+            $0.write(pending.batch)
+        }
+        guard let request else { return false }
+        pending.request = request
+        pending.attempt = OrderForwarder.Dispatch(
+            stamp: stamp, deadline: deadline, deadlineAt: now.instant + allowance)
+        timetable.add((key, .handOver), at: now.instant + configuration.probeDelay)
+        guard pending.batch.hasOwnerReads else { return true }
+        // Hedging a large batch would multiply the load of a cluster that is merely busy.
+        let delay = min(
+            reads.hedgeDelay(of: pending.node, in: pending.ownership) * pending.batch.items.count,
+            configuration.hedgeDelay)
+        timetable.add(
+            (key, .hedge), at: min(now.instant + delay, pending.beganAt + configuration.readTimeout))
+        return true
+    }
+
+    // MARK: Replies
+
+    /// Reads the replies to a batch; requests whose replies cannot be read are failed.
+    mutating func receive(
+        _ reader: inout WireReader, _ header: DataHeader, sentAt: Instant, for key: Key,
+        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        at now: Moment
+    ) throws(WireError) {
+        guard var pending = sent.remove(key) else { return }
+        timetable.skip { [sent] in !sent.contains($0.key) }
+        reads.noteAnswer(of: pending.node, in: pending.ownership, after: now.instant.elapsed(since: sentAt))
+        var index = 0
+        do throws(WireError) {
+            try complete(
+                pending, from: &index, &reader, clock: header.clock, &reads, &writes, over: &rpc, at: now)
+        } catch {
+            fail(&pending, from: index, wasSent: true, &reads, &writes, over: &rpc, at: now)
+            throw error
+        }
+        guard spares.count < Self.maximumSpareCount, pending.batch.byteCount <= Self.maximumSpareByteCount
+        else {
+            return
+        }
+        pending.batch.removeAll()
+        spares.append(pending.batch)
+    }
+
+    private mutating func complete(
+        _ pending: borrowing Pending, from index: inout Int, _ reader: inout WireReader,
+        clock: HybridTimestamp,
+        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        at now: Moment
+    ) throws(WireError) {
+        var replies = RequestBatchReplies(replica: replica, askedAt: pending.attempt.stamp.wall)
+        let (items, keys, fields) = (
+            pending.batch.items, pending.batch.keys.bytes, pending.batch.fields.bytes
+        )
+        while index < items.count {
+            if index.isMultiple(of: RequestBatchReplies.groupCount) {
+                replies.prefetch(for: items.span.extracting(droppingFirst: index))
+            }
+            let (item, fate) = (items[index], pending.fates.isEmpty ? .batched : pending.fates[index])
+            let outcome = try replies.read(
+                &reader, to: item, key: keys.span.extracting(item.key),
+                operand: fields.span.extracting(item.operand), isWanted: fate == .batched, at: now.wall)
+            switch (consume outcome, fate) {
+            case (.told(let answer), .batched):
+                count -= 1
+                rpc.complete(item.id, with: answer)
+            case (.declined, .batched):
+                begin(index, of: pending, &reads, &writes, over: &rpc, at: now)
+            case (.unfinished(let answer), .batched):
+                let request = handOver(index, of: pending, &writes, over: &rpc, at: now)
+                writes.receive(answer, clock: clock, to: request, over: &rpc, at: now)
+            case (.unfinished(let answer), .adopted(let request)):
+                writes.receive(answer, clock: clock, to: request, over: &rpc, at: now)
+            case (.declined, .adopted(let request)), (.told, .adopted(let request)):
+                writes.receive(.again, clock: clock, to: request, over: &rpc, at: now)
+            case (_, .hedged):
+                break
+            }
+            index += 1
+        }
+    }
+
+    /// A batch will not be answered; `wasSent` tells whether it may have been carried out all the same.
+    mutating func fail(
+        _ key: Key, wasSent: Bool, _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator,
+        over rpc: inout PeerRPC, at now: Moment
+    ) {
+        guard var pending = sent.remove(key) else { return }
+        fail(&pending, from: 0, wasSent: wasSent, &reads, &writes, over: &rpc, at: now)
+    }
+
+    mutating func reachedDeadline(
+        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        at now: Moment
+    ) {
+        while let (key, task) = timetable.takeDue(at: now.instant) {
+            guard var pending = sent[key] else { continue }
+            if task != .expire {
+                // Until the member shows that it is there, further requests go one by one.
+                rpc.probe(pending.address, at: now)
+                release(&pending, from: 0, only: task, &reads, &writes, over: &rpc, at: now)
+            }
+            if task == .expire || pending.fates.allSatisfy({ $0 == .hedged }) {
+                sent.remove(key)
+                rpc.take(pending.request)
+                continue
+            }
+            sent[key] = pending
+            if task == .handOver {
+                timetable.add(
+                    (key, .expire),
+                    at: pending.beganAt + max(configuration.readTimeout, configuration.writeTimeout))
+            }
+        }
+        dispatch(&reads, &writes, over: &rpc, at: now)
+    }
+
+    // MARK: Giving requests up
+
+    private mutating func fail(
+        _ pending: inout Pending, from start: Int, wasSent: Bool, _ reads: inout ReadCoordinator,
+        _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
+    ) {
+        release(&pending, from: start, only: nil, &reads, &writes, over: &rpc, at: now)
+        for case .adopted(let request) in pending.fates[start...] {
+            if case .write(let question) = rpc.take(request)?.purpose {
+                writes.fail(question, wasSent: wasSent, over: &rpc, at: now)
+            }
+        }
+    }
+
+    /// Hedges the reads that any owner may answer and hands the other requests over, or does `only` one of the two.
+    private mutating func release(
+        _ pending: inout Pending, from start: Int, only task: Task?, _ reads: inout ReadCoordinator,
+        _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
+    ) {
+        let items = pending.batch.items
+        if pending.fates.isEmpty { pending.fates = Array(repeating: .batched, count: items.count) }
+        for index in start..<items.count where pending.fates[index] == .batched {
+            let isHedged = items[index].task == .readAtOwner
+            guard task == nil || (task == .hedge) == isHedged else { continue }
+            if isHedged {
+                pending.fates[index] = .hedged
+                begin(index, of: pending, avoidsPrimary: true, &reads, &writes, over: &rpc, at: now)
+            } else {
+                pending.fates[index] = .adopted(handOver(index, of: pending, &writes, over: &rpc, at: now))
+            }
+        }
+    }
+
+    private mutating func handOver(
+        _ index: Int, of pending: borrowing Pending, _ writes: inout WriteCoordinator,
+        over rpc: inout PeerRPC,
+        at now: Moment
+    ) -> PeerRequest.Key {
+        count -= 1
+        return writes.adopt(
+            pending.batch.single(at: index, since: pending.beganAt).order(configuration),
+            sentTo: pending.node,
+            in: pending.ownership, pending.attempt, over: &rpc, at: now)
+    }
+
+    /// Begins a request of which nothing has been done on its own.
+    private mutating func begin(
+        _ index: Int, of pending: borrowing Pending, avoidsPrimary: Bool = false,
+        _ reads: inout ReadCoordinator,
+        _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
+    ) {
+        count -= 1
+        let single = pending.batch.single(at: index, since: pending.beganAt)
+        do throws(OperationFailure) {
+            try single.begin(
+                avoidsPrimary: avoidsPrimary, at: replica, configuration, &reads, &writes, over: &rpc, at: now
+            )
+        } catch {
+            rpc.complete(single.id, with: .failed(error))
+        }
+    }
+}

@@ -1,0 +1,306 @@
+import GridCollections
+package import GridDeterminism
+import GridIdentity
+import GridPlacement
+package import GridReplication
+package import GridStore
+package import GridVersioning
+
+/// Decides and applies a request for one key, on the thread of whoever asks: for clients, the library and peers.
+///
+/// Key and operand are not copied on their way into the store. Where a method for users returns `nil` it has done nothing, and a
+/// ``DataPlane`` has to carry the request out. Outboxes whose flushers must be woken are added to `woken`.
+package struct Executor: Sendable {
+    enum ReadResult: Equatable {
+        case found
+        case missing
+        /// Nothing is held, and this node has yet to receive the slot, or does not own it.
+        case unsettled
+        case obstructed(Authority.Obstacle)
+    }
+
+    package let replica: Replica
+
+    package init(_ replica: Replica) { self.replica = replica }
+
+    // MARK: For users
+
+    /// Answers a request; of a read the caller needs only `part`.
+    package func answer(
+        _ request: CacheRequest, part: ValuePart = .whole, at wall: WallTime, waking woken: inout [Outbox]
+    ) -> CacheAnswer? {
+        if case .read(_, _, floor: _?) = request { return nil }
+        if case .orderedRead(_, watches: true) = request { return nil }
+        guard let (action, operand) = request.action(reading: part) else { return nil }
+        let key = request.key
+        return answer(
+            KeyRequest(action, replica.fingerprint(of: key.span)), key: key.span, operand: operand.span,
+            at: wall, waking: &woken)
+    }
+
+    package func answer(
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, at wall: WallTime,
+        waking woken: inout [Outbox]
+    ) -> CacheAnswer? {
+        switch request.action {
+        case .update(let rule, let concern):
+            return answer(
+                rule, operand: operand, forKey: key, request.fingerprint, concern, at: wall, waking: &woken)
+        case .read(.owners(let level), let part):
+            guard case .one = level else { return nil }
+            return replica.localAnswer(forKey: key, request.fingerprint, part: part, at: wall)
+        case .read(let source, _):
+            guard replica.servesUsers, Replica.isValid(keyByteCount: key.count) else { return nil }
+            var form: StoredForm?
+            let result = read(key, request.fingerprint, from: source, at: wall) { metadata, stored, _ in
+                form = StoredForm(metadata: metadata, copying: stored)
+            }
+            guard result == .found || result == .missing else { return nil }
+            return form.map { replica.answer(from: $0, ofKey: key, at: wall) } ?? .missing
+        }
+    }
+
+    package func answer(
+        _ rule: UpdateRule, operand: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        _ concern: WriteConcern, at wall: WallTime, waking woken: inout [Outbox]
+    ) -> CacheAnswer? {
+        guard !concern.demandsOwners, replica.servesUsers else { return nil }
+        let (slot, isRead) = (fingerprint.slot, rule.isRead)
+        let isOrdered =
+            isRead
+            ? concern == .one || !replica.readable.contains(slot) || !replica.isSettled(slot)
+            : isOrdered(concern) || !rule.isBlind || rule.labelling != .none
+        var decision = decision(rule, operandByteCount: operand.count, at: wall)
+        do throws(OperationFailure) {
+            guard
+                try execute(
+                    &decision, operand: operand, forKey: key, fingerprint, Authority(isOrdered: isOrdered),
+                    waking: &woken)
+            else { return nil }
+        } catch {
+            return .failed(error)
+        }
+        if !isRead { noteOwnWrite(in: slot, mayRemove: rule.mayRemove, isOrdered: isOrdered, at: wall) }
+        return .updated(decision.result)
+    }
+
+    /// The same for a value that is stored whatever there is, and expires in the future if at all; it reads no entry.
+    package func store(
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
+        _ concern: WriteConcern, at wall: WallTime, waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> Version? {
+        let (slot, isOrdered, replica) = (fingerprint.slot, isOrdered(concern), replica)
+        guard !concern.demandsOwners, replica.servesUsers,
+            admits(key, in: slot, isOrdered: isOrdered, isWrite: true, at: wall)
+        else { return nil }
+        let write: ShardedStore.StampedWrite?
+        do throws(StoreError) {
+            @inline(__always)
+            func store(_ stamp: ShardedStore.Stamping) throws(StoreError) -> ShardedStore.StampedWrite? {
+                try replica.store.store(
+                    value, forKey: key, fingerprint, expiry: expiry, at: wall, stamp: stamp)
+            }
+            // A closure that captures only one object is called without a thunk.
+            write =
+                try isOrdered
+                ? store { Executor(replica).stamp($0, in: $1, Authority(), at: $2) }
+                : store { Executor(replica).stamp($0, in: $1, .unordered, at: $2) }
+        } catch {
+            throw OperationFailure(error)
+        }
+        guard let version = write?.version else { return nil }
+        replica.commit(version, ofKey: key, in: slot, as: .stored)
+        // Asked after the entry was stored: whoever joins later finds it there.
+        guard !replica.slots.isAlone else { return version }
+        try replica.replicate(version, nil, ofKey: key, in: slot, waking: &woken)
+        noteOwnWrite(in: slot, mayRemove: false, isOrdered: isOrdered, at: wall)
+        return version
+    }
+
+    /// Whether a blind write of this concern is the primary's to stamp.
+    @inline(__always)
+    private func isOrdered(_ concern: WriteConcern) -> Bool {
+        concern != .local && !PlantedDefect.unorderedWrite.isPlanted
+    }
+
+    @inline(__always)
+    private func stamp(_ key: Span<UInt8>, in slot: KeySlot, _ authority: Authority, at wall: WallTime)
+        -> Version?
+    {
+        guard authority.obstacle(to: .blindWrite, ofKey: key, in: slot, at: replica) == nil else {
+            return nil
+        }
+        replica.endAbsence(ofKey: key, in: slot)
+        return replica.nextVersion(at: wall)
+    }
+
+    private func noteOwnWrite(in slot: KeySlot, mayRemove: Bool, isOrdered: Bool, at wall: WallTime) {
+        if mayRemove { replica.recentWrites.noteRemoval() }
+        if !isOrdered { replica.recentWrites.noteUnordered(at: wall) }
+        // The slot may have gone to somebody else just now, who then has to be read.
+        if !replica.owns(slot) { replica.recentWrites.note(slot, at: wall) }
+    }
+
+    // MARK: For users and peers
+
+    /// Hands what this node holds of a key to `body`, with the length of the whole value if the bytes are only `part` of it.
+    ///
+    /// What `body` was given counts only if the result is ``ReadResult/found``.
+    @inline(__always)
+    func read(
+        _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, from source: ReadSource, part: ValuePart = .whole,
+        _ authority: Authority = Authority(), at wall: WallTime,
+        _ body: (EntryMetadata, _ stored: Span<UInt8>, _ wholeByteCount: Int?) -> Void
+    ) -> ReadResult {
+        let (slot, store) = (fingerprint.slot, replica.store)
+        var (authority, isOrdered) = (authority, false)
+        switch source {
+        case .owners:
+            guard replica.owns(slot) else { return .unsettled }
+            authority = .unordered
+        case .primary: break
+        case .ordered: isOrdered = true
+        }
+        if let obstacle = authority.obstacle(to: .read, ofKey: key, in: slot, at: replica) {
+            return .obstructed(obstacle)
+        }
+        // Looked up before the store: what a handoff brings in between must not be reported as missing.
+        let (isSettled, isWhole) = (replica.isSettled(slot), part == .whole)
+        var isHeld =
+            !isWhole
+            && store.visitEntry(forKey: key, fingerprint, part: part, at: wall) { bytes, outline in
+                let encoding: EntryMetadata.Encoding = outline.kind.map { .collection($0) } ?? .raw
+                body(
+                    EntryMetadata(version: outline.version, expiry: outline.expiry, encoding: encoding),
+                    bytes,
+                    outline.byteCount)
+            }
+        if !isHeld {
+            isHeld = store.visitStoredEntry(
+                forKey: key, in: slot, readAt: isWhole ? wall : nil, extent: .outline
+            ) {
+                body($0, $1, nil)
+            }
+        }
+        let lacksEntry = !isHeld && isOrdered && store.hasEvicted(near: slot)
+        if let obstacle = authority.obstacle(
+            to: .read, ofKey: key, in: slot, lacksEntry: lacksEntry, at: replica)
+        {
+            return .obstructed(obstacle)
+        }
+        return isHeld ? .found : isSettled || isOrdered ? .missing : .unsettled
+    }
+
+    /// An update that is yet to be decided.
+    @inline(__always)
+    func decision(_ rule: UpdateRule, operandByteCount: Int, at wall: WallTime) -> UpdateDecision {
+        UpdateDecision(
+            rule, operandByteCount: operandByteCount, at: wall,
+            maximumValueByteCount: replica.store.configuration.maximumValueByteCount)
+    }
+
+    /// Applies an update and replicates it, if it can be answered at once; otherwise returns `false`, having done nothing.
+    func execute(
+        _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, _ authority: Authority, waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> Bool {
+        let (slot, rule) = (fingerprint.slot, decision.rule)
+        guard admits(key, in: slot, isOrdered: authority.isOrdered, isWrite: !rule.isRead, at: decision.wall),
+            rule.operates
+                ? replica.collections.isOpen
+                : !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key),
+            try apply(&decision, operand: operand, forKey: key, fingerprint, authority) == nil
+        else { return false }
+        // Asked after the entry was stored: whoever joins later finds it there.
+        if let version = decision.written, !replica.slots.isAlone {
+            try replica.replicate(version, decision.delta, ofKey: key, in: slot, waking: &woken)
+        }
+        return true
+    }
+
+    /// Whether a request is worth trying: a data plane says what is wrong with a key, and holds back answers under back-pressure.
+    @inline(__always)
+    private func admits(
+        _ key: Span<UInt8>, in slot: KeySlot, isOrdered: Bool, isWrite: Bool, at wall: WallTime
+    )
+        -> Bool
+    {
+        (isOrdered ? replica.primacy.confirmed.contains(slot) : replica.owns(slot))
+            && Replica.isValid(keyByteCount: key.count)
+            && (!isWrite || _fastPath(!replica.backPressure.isPossible(at: wall))
+                || replica.backPressure.percentage(in: slot, replica.ownership, at: wall) == 0)
+    }
+
+    /// Decides an update within the lock of its shard, stores the result, and tells those at this node who follow the key.
+    @inline(__always)
+    func apply(
+        _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, _ authority: Authority
+    ) throws(OperationFailure) -> Authority.Obstacle? {
+        let (store, rule, wall, slot) = (replica.store, decision.rule, decision.wall, fingerprint.slot)
+        var obstacle: Authority.Obstacle? = .again
+        @inline(__always)
+        func change(_ held: EntryMetadata?, _ value: Span<UInt8>?) -> EntryChange {
+            let isBlind = rule.isBlind
+            let lacksEntry =
+                held == nil && !isBlind && store.hasEvicted(near: slot)
+                && !(PlantedDefect.skippedTombstone.isPlanted && rule.action == .delete)
+            obstacle = authority.obstacle(
+                to: isBlind ? .blindWrite : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
+                lacksEntry: lacksEntry, at: replica)
+            guard obstacle == nil else { return .none }
+            let change = decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
+            if decision.effect.isVisible { replica.endAbsence(ofKey: key, in: slot) }
+            return change
+        }
+        do throws(StoreError) {
+            if case .operate(let isRead) = rule.action {
+                obstacle = try operate(
+                    &decision, isRead: isRead, operand, forKey: key, fingerprint, authority)
+            } else if case .none = rule.labelling {
+                // An operand that is too long for an edit is an outcome, not a failure.
+                _ = try store.update(
+                    forKey: key, fingerprint, at: wall,
+                    newValue: rule.stores
+                        ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
+                    readsValue: rule.readsValue, compresses: rule.stores
+                ) { change($0, $1) }
+            } else {
+                try LabelledEntries(of: store).update(
+                    forKey: key, fingerprint, at: wall, operand: operand, seesKept: rule.labelling == .leasing
+                ) { change($0, $1) }
+            }
+        } catch {
+            throw OperationFailure(error)
+        }
+        if let version = decision.written {
+            replica.commit(version, ofKey: key, in: slot, as: decision.effect)
+        }
+        return obstacle
+    }
+
+    @inline(never)
+    private func operate(
+        _ decision: inout UpdateDecision, isRead: Bool, _ operand: Span<UInt8>, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, _ authority: Authority
+    ) throws(StoreError) -> Authority.Obstacle? {
+        let (store, wall, slot) = (replica.store, decision.wall, fingerprint.slot)
+        replica.collections.noteUse()
+        var obstacle: Authority.Obstacle? = .again
+        let report = try CollectionEntries(of: store).operate(
+            forKey: key, fingerprint, at: wall, operand: operand, countsAsRead: isRead
+        ) { head, held, isLive in
+            // Like any plain read, one of a collection may miss what was evicted here, but not what was refused.
+            obstacle = authority.obstacle(
+                to: isRead ? .read : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
+                lacksEntry: held == nil
+                    && (isRead ? replica.slots.isIncomplete(slot) : store.hasEvicted(near: slot)), at: replica
+            )
+            guard obstacle == nil else { return nil }
+            if isLive { replica.endAbsence(ofKey: key, in: slot) }
+            return decision.decide(head, held: held, isLive: isLive) { replica.nextVersion(at: wall) }
+        }
+        if let report = consume report { decision.conclude(report) }
+        return obstacle
+    }
+}

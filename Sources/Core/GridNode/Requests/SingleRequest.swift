@@ -1,0 +1,64 @@
+import GridDeterminism
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// A request of a user for one key that goes on its own: it does not fit into a ``RequestBatch``, or has failed in one.
+struct SingleRequest {
+    /// What only some requests ask for; none of it can be said in a batch.
+    struct Options {
+        /// Nothing older will do.
+        var floor: Version?
+        var trace: TraceContext?
+        /// See ``OrderTerms/watches``.
+        var watches = false
+        /// See ``ReadCoordinator/Query/copyRevision``.
+        var copyRevision: UInt64?
+
+        var isEmpty: Bool { floor == nil && trace == nil && !watches && copyRevision == nil }
+    }
+
+    let id: OperationID
+    let action: KeyRequest.Action
+    let key: [UInt8]
+    let operand: [UInt8]
+    let beganAt: Instant
+    var options = Options()
+
+    /// Begins it with the time that it has left; with `avoidsPrimary` a read has waited for that in vain.
+    func begin(
+        avoidsPrimary: Bool = false, at replica: Replica, _ configuration: DataPlaneConfiguration,
+        _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
+        at now: Moment
+    ) throws(OperationFailure) {
+        guard case .read(.owners(let level), _) = action else {
+            return try writes.begin(order(configuration), over: &rpc, at: now)
+        }
+        let query = ReadCoordinator.Query(
+            id: id, key: key, level: level, floor: options.floor, copyRevision: options.copyRevision,
+            trace: options.trace)
+        let end = beganAt + configuration.readTimeout
+        reads.begin(
+            query, under: replica.ownership, until: end, avoidsPrimary: avoidsPrimary && now.instant < end,
+            over: &rpc, at: now)
+    }
+
+    /// The request as the primary is to decide it.
+    func order(_ configuration: DataPlaneConfiguration) -> Order {
+        let decision: Decision
+        var concern = WriteConcern.one
+        switch action {
+        case .read(let source, _): decision = .read(key: key, isThorough: source == .ordered)
+        case .update(let rule, let asked):
+            decision = .update(EntryUpdate(key: key, rule, operand: operand))
+            if !rule.isRead { concern = asked }
+        }
+        var order = Order(
+            decision, concern, for: .user(id), tracedBy: options.trace,
+            timeout: decision.isPlainRead ? configuration.readTimeout : configuration.writeTimeout,
+            at: beganAt)
+        (order.copyRevision, order.terms.watches) = (options.copyRevision, options.watches)
+        order.terms.wantsNews = options.copyRevision != nil
+        return order
+    }
+}

@@ -1,0 +1,60 @@
+private import GridCollections
+package import GridStore
+
+/// A request for one key, without the bytes of its key and operand: those stay where they were received, and are lent beside it.
+///
+/// It holds no reference, so it can be queued and passed on without an allocation.
+package struct KeyRequest: Sendable {
+    package enum Action: Sendable {
+        case read(ReadSource, ValuePart)
+        case update(UpdateRule, WriteConcern)
+    }
+
+    package var action: Action
+    package let fingerprint: KeyFingerprint
+
+    package init(_ action: Action, _ fingerprint: KeyFingerprint) {
+        self.action = action
+        self.fingerprint = fingerprint
+    }
+
+    /// Whether it may change the entry.
+    package var isUpdate: Bool { if case .update(let rule, _) = action { !rule.isRead } else { false } }
+}
+
+/// Begins a request, whose answer is to come with `ticket`; the bytes are valid during the call only.
+package typealias RequestSink = (KeyRequest, _ key: Span<UInt8>, _ operand: Span<UInt8>, _ ticket: Int) ->
+    Void
+
+/// Who may answer a read.
+package enum ReadSource: Hashable, Sendable {
+    /// So many owners, whichever they are.
+    case owners(ReadLevel)
+    /// The primary, or any owner while that is out of reach.
+    case primary
+    /// The primary, as it would see the key for a conditional change: with what it has evicted and another owner has not.
+    case ordered
+}
+
+extension CacheRequest {
+    /// Copies a request; a read then asks for the whole value.
+    package init(_ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>) {
+        let key = [UInt8](copying: key)
+        switch request.action {
+        case .read(.owners(let level), _): self = .read(key: key, level: level)
+        case .read: self = .orderedRead(key: key)
+        case .update(let rule, let concern):
+            self = .update(EntryUpdate(key: key, rule, operand: [UInt8](copying: operand)), concern: concern)
+        }
+    }
+
+    /// What the request asks of its one key, and its operand; `nil` for a bounded read and a transaction.
+    package func action(reading part: ValuePart) -> (action: KeyRequest.Action, operand: [UInt8])? {
+        switch self {
+        case .read(_, let level, _): (.read(.owners(level), part), [])
+        case .orderedRead: (.read(.ordered, .whole), [])
+        case .update(let update, let concern): (.update(update.rule, concern), update.operand)
+        case .boundedRead, .transaction: nil
+        }
+    }
+}
