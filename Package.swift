@@ -173,7 +173,7 @@ let programs: [Target] = [
         "Sources/Programs", "GridCommands",
         [
             "CGridLua", "GridCollections", "GridDeterminism", "GridIdentity", "GridNode", "GridPlacement",
-            "GridReplication", "GridStore", "GridTLS", "GridTraces", "GridVersioning",
+            "GridReplication", "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridWire",
         ], [lifetimes]),
     module(
         "Sources/Programs", "GridSidecar",

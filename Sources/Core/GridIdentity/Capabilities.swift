@@ -36,10 +36,12 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let itemMarks = Capabilities(rawValue: 4_096)
     /// The selection of keyspace notifications as a setting that members share.
     package static let sharedKeyEvents = Capabilities(rawValue: 8_192)
+    /// Orders that bring a script; a member without an interpreter declines them.
+    package static let scripts = Capabilities(rawValue: 16_384)
 
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .bundles, .deltas, .labels,
-        .snapshots, .collections, .itemMarks, .sharedKeyEvents,
+        .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts,
     ]
 }

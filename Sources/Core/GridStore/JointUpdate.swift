@@ -4,6 +4,13 @@ import GridIdentity
 
 /// Changes of several entries, with no other write in between.
 package struct JointUpdate {
+    package typealias Decision = (_ index: Int, _ held: EntryMetadata?, _ liveValue: Span<UInt8>?) ->
+        EntryChange
+    /// Does what ``make(_:at:hearing:decide:)`` does.
+    package typealias Maker = ([PlannedUpdate], _ report: (CollectionReport) -> Void, Decision) ->
+        [StoreError?]
+    private typealias Prepared = (KeyFingerprint, stored: [UInt8], EntryMetadata.Encoding)
+
     /// How many shards one caller may lock at a time: each takes room on the stack.
     private static let maximumLockCount = 1_024
 
@@ -24,10 +31,41 @@ package struct JointUpdate {
     /// - Precondition: ``canLock(slotCount:)`` says so for the slots of the keys.
     package func make(
         _ updates: [PlannedUpdate], at now: WallTime, hearing report: (CollectionReport) -> Void = { _ in },
-        decide: (_ index: Int, _ held: EntryMetadata?, _ liveValue: Span<UInt8>?) -> EntryChange
+        decide: Decision
     ) -> [StoreError?] {
         // Others do not wait for the compression.
-        let prepared = updates.map { update in
+        let prepared = prepare(updates)
+        var failures: [StoreError?] = []
+        lock(updates.lazy.map(\.slot)) { locks, shards in
+            failures = make(
+                updates, prepared, within: locks, of: shards, at: now, hearing: report, decide: decide)
+        }
+        for update in updates { store.trim(afterWriting: update.key.span, at: now) }
+        return failures
+    }
+
+    /// Keeps other writers away from `keys` while `body` makes several joint updates of them.
+    ///
+    /// - Precondition: ``canLock(slotCount:)`` says so for their slots, and `body` updates no other key.
+    package func withLocks(on keys: [[UInt8]], at now: WallTime, _ body: (Maker) -> Void) {
+        lock(keys.lazy.map { KeySlot(of: $0.span) }) { locks, shards in
+            body { make($0, prepare($0), within: locks, of: shards, at: now, hearing: $1, decide: $2) }
+        }
+        for key in keys { store.trim(afterWriting: key.span, at: now) }
+    }
+
+    private func lock(
+        _ slots: some Sequence<KeySlot>, then body: (borrowing LockedShards, [LockedShard]) -> Void
+    ) {
+        var isNeeded = [Bool](repeating: false, count: store.shards.count)
+        for slot in slots { isNeeded[store.shard(of: slot).number] = true }
+        var lockedShards = LockedShards(count: store.shards.count)
+        let shards = store.shards.filter { isNeeded[$0.number] }
+        lockedShards.lock(shards[...]) { body($0, shards) }
+    }
+
+    private func prepare(_ updates: [PlannedUpdate]) -> [Prepared] {
+        updates.map { update in
             let fingerprint = store.settings.fingerprint(of: update.key.span, in: update.slot)
             guard update.labelUse != .operates else {
                 return (fingerprint, update.newValue, EntryMetadata.Encoding.raw)
@@ -39,77 +77,77 @@ package struct JointUpdate {
                 (fingerprint, encoding == .raw ? update.newValue : [UInt8](copying: stored), encoding)
             }
         }
+    }
+
+    private func make(
+        _ updates: [PlannedUpdate], _ prepared: [Prepared], within lockedShards: borrowing LockedShards,
+        of shards: [LockedShard], at now: WallTime, hearing report: (CollectionReport) -> Void,
+        decide: Decision
+    ) -> [StoreError?] {
         var failures: [StoreError?] = Array(repeating: nil, count: updates.count)
-        var isNeeded = [Bool](repeating: false, count: store.shards.count)
-        for update in updates { isNeeded[store.shard(of: update.slot).number] = true }
-        var lockedShards = LockedShards(count: store.shards.count)
         var saved: [SavedEntry?]?
-        let shards = store.shards.filter { isNeeded[$0.number] }
-        lockedShards.lock(shards[...]) { lockedShards in
-            defer { for shard in shards { shard.directory.endJointUpdate() } }
-            for (index, update) in updates.enumerated() {
-                let (fingerprint, stored, encoding) = prepared[index]
-                let key = update.key.span
-                do throws(StoreError) {
-                    try store.check(key: key, valueByteCount: update.newValue.count)
-                    guard update.labelByteCount != nil else {
-                        throw .corruptCompression(claimedByteCount: update.newValue.count)
-                    }
-                    if saved?.isEmpty == false, let entry = saved?[index],
-                        store.heldEntry(key, fingerprint) == nil
-                    {
-                        let bytes = entry.stored
-                        try lockedShards.withShard(store.shard(of: update.slot).number) {
-                            (shard) throws(StoreError) in
-                            guard entry.metadata.isCollection else {
-                                _ = try shard.merge(
-                                    bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
-                                return
-                            }
-                            _ = shard.put(bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
-                        }
-                    }
-                    try lockedShards.withShard(store.shard(of: update.slot).number) {
-                        $0.endExpired(key, fingerprint, at: now)
-                    }
-                    let held = store.heldEntry(key, fingerprint)
-                    var isLive = false
-                    let change = LabelledEntries(of: store).change(
-                        of: held, showsLabel: update.labelUse == .reads && held?.isLive(at: now) == true,
-                        readsValue: update.readsValue, at: now
-                    ) { metadata, value in
-                        isLive = value != nil
-                        return decide(index, metadata, value)
-                    }
-                    if saved == nil, change != .none {
-                        for shard in shards { shard.directory.beginJointUpdate() }
-                        saved = SavedEntry.copies(for: updates, after: index, in: store, at: now) {
-                            prepared[$0].0
-                        }
-                    }
+        defer { for shard in shards { shard.directory.endJointUpdate() } }
+        for (index, update) in updates.enumerated() {
+            let (fingerprint, stored, encoding) = prepared[index]
+            let key = update.key.span
+            do throws(StoreError) {
+                try store.check(key: key, valueByteCount: update.newValue.count)
+                guard update.labelByteCount != nil else {
+                    throw .corruptCompression(claimedByteCount: update.newValue.count)
+                }
+                if saved?.isEmpty == false, let entry = saved?[index],
+                    store.heldEntry(key, fingerprint) == nil
+                {
+                    let bytes = entry.stored
                     try lockedShards.withShard(store.shard(of: update.slot).number) {
                         (shard) throws(StoreError) in
-                        if case .operate(let terms) = change {
-                            return report(
-                                try shard.operate(stored.span, terms, forKey: key, fingerprint, at: now))
+                        guard entry.metadata.isCollection else {
+                            _ = try shard.merge(
+                                bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
+                            return
                         }
-                        _ = try shard.make(
-                            change,
-                            overLabel: isLive && held?.isLabelled == true && update.labelUse != .stores,
-                            ofKey: key, fingerprint,
-                            update.newValue.span, storedAs: stored.span,
-                            encoding, at: now)
+                        _ = shard.put(bytes.span, entry.metadata, forKey: key, fingerprint, at: now)
                     }
-                    // What is read or written together does not make room for itself.
-                    if updates.count > 1 || store.shared.keySpaces.isLimited(spaceOf: key) {
-                        store.heldEntry(key, fingerprint)?.noteUse()
-                    }
-                } catch {
-                    failures[index] = error
                 }
+                try lockedShards.withShard(store.shard(of: update.slot).number) {
+                    $0.endExpired(key, fingerprint, at: now)
+                }
+                let held = store.heldEntry(key, fingerprint)
+                var isLive = false
+                let change = LabelledEntries(of: store).change(
+                    of: held, showsLabel: update.labelUse == .reads && held?.isLive(at: now) == true,
+                    readsValue: update.readsValue, at: now
+                ) { metadata, value in
+                    isLive = value != nil
+                    return decide(index, metadata, value)
+                }
+                if saved == nil, change != .none {
+                    for shard in shards { shard.directory.beginJointUpdate() }
+                    saved = SavedEntry.copies(for: updates, after: index, in: store, at: now) {
+                        prepared[$0].0
+                    }
+                }
+                try lockedShards.withShard(store.shard(of: update.slot).number) {
+                    (shard) throws(StoreError) in
+                    if case .operate(let terms) = change {
+                        return report(
+                            try shard.operate(stored.span, terms, forKey: key, fingerprint, at: now))
+                    }
+                    _ = try shard.make(
+                        change,
+                        overLabel: isLive && held?.isLabelled == true && update.labelUse != .stores,
+                        ofKey: key, fingerprint,
+                        update.newValue.span, storedAs: stored.span,
+                        encoding, at: now)
+                }
+                // What is read or written together does not make room for itself.
+                if updates.count > 1 || store.shared.keySpaces.isLimited(spaceOf: key) {
+                    store.heldEntry(key, fingerprint)?.noteUse()
+                }
+            } catch {
+                failures[index] = error
             }
         }
-        for update in updates { store.trim(afterWriting: update.key.span, at: now) }
         return failures
     }
 }

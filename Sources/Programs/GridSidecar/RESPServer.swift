@@ -103,7 +103,9 @@ package final class RESPServer: Sendable {
             preconditionFailure("a server has a port or a Unix socket")
         }
         let facilities = ClientFacilities(
-            users: users, replica: node.replica, clock: MicrosecondClock { SystemClock().wallInMicroseconds })
+            users: users, replica: node.replica, clock: MicrosecondClock { SystemClock().wallInMicroseconds },
+            receiverCount: { [channels] in channels.receiverCount(of: $0) })
+        facilities.hostScripts(configuration.session)
         startedRecorder.withLock { $0 = facilities.recorder }
         let administration = Administration(
             node: node, configuration: configuration, boundAddress: address, counters: counters,

@@ -180,11 +180,12 @@ struct SlotTransactionTests {
         let steps = [SlotTransaction.Step](repeating: .read(key: key), count: 20)
         let transaction = SlotTransaction(steps: steps)
         let answer = cluster.ask(.transaction(transaction, concern: .one), at: 1)
-        let limited = OrderJudge(replica: cluster.replicas[1]).decide(
-            transaction, at: cluster.wire.moment(of: 1).wall, maximumAnswerByteCount: 16 << 20, .unordered)
-        let limitedAnswer: CacheAnswer? = if case .made(let ruling) = limited { ruling.answer } else { nil }
+        let limited = try? TransactionExecutor(
+            replica: cluster.replicas[1], authority: .unordered, wall: cluster.wire.moment(of: 1).wall,
+            maximumAnswerByteCount: 16 << 20
+        ).execute(transaction).get()
 
         #expect(texts(answer)?.count { $0 == "failed" } == 0)
-        #expect(texts(limitedAnswer)?.count { $0 == "failed" } == 4)
+        #expect(texts(.decided(limited?.answers))?.count { $0 == "failed" } == 4)
     }
 }

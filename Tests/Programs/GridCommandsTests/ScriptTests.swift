@@ -250,7 +250,7 @@ struct ScriptTests {
 
     @Test(
         "What concerns more than entries cannot be done by a script",
-        arguments: ["dbsize", "publish a b", "info"])
+        arguments: ["dbsize", "pubsub numpat", "info"])
     func impossibleCommands(command: String) {
         let arguments = command.split(separator: " ").map { "'\($0)'" }.joined(separator: ",")
         #expect(

@@ -4,7 +4,7 @@ import argparse
 import time
 from pathlib import Path
 
-from Tests.System.cases import churn, commands, eviction, large_collections, membership
+from Tests.System.cases import churn, commands, eviction, large_collections, membership, scripts
 from Tests.System.cases.stage import Stage
 from Tests.System.faults.cases import TRANSPORTS
 from Tests.System.rig import program
@@ -18,6 +18,9 @@ CASES = {
         commands.expiry_in_pipeline,
         commands.tag_rights,
         commands.script_clock,
+        scripts.script_on_hot_key,
+        scripts.script_on_large_set,
+        scripts.script_in_rolling_restart,
         churn.capped_collections,
         churn.churn_without_eviction,
         churn.limiter_memory,
@@ -35,7 +38,7 @@ CASES = {
 
 def parse_options() -> argparse.Namespace:
     parser = program.bare_parser(__doc__)
-    parser.epilog = "cases:\n" + "\n".join(f"  {name:<25}{case.__doc__}" for name, case in CASES.items())
+    parser.epilog = "cases:\n" + "\n".join(f"  {name:<27}{case.__doc__}" for name, case in CASES.items())
     add = parser.add_argument
     add("cases", nargs="*", metavar="CASE", help="the cases to run (default: all)")
     add("--binaries", type=Path, required=True, help="the folder of the gridcached to check")

@@ -9,6 +9,7 @@ package import GridVersioning
 package final class ClientService: Sendable {
     private struct State {
         var address: NodeAddress?
+        var scriptRunner: ScriptRunner?
         var keyEvents: StampedSetting?
         var observer: (@Sendable (UInt64) -> Void)?
     }
@@ -19,6 +20,12 @@ package final class ClientService: Sendable {
     package var address: NodeAddress? {
         get { state.withLock { $0.address } }
         set { state.withLock { $0.address = newValue } }
+    }
+
+    /// `nil` unless this node runs scripts.
+    package var scriptRunner: ScriptRunner? {
+        get { state.withLock { $0.scriptRunner } }
+        set { state.withLock { $0.scriptRunner = newValue } }
     }
 
     /// Which keyspace notifications a client has selected last; `nil` when none has.

@@ -19,7 +19,7 @@ struct Authority {
     }
 
     /// Why nothing may be decided now; of several, the first one counts.
-    enum Obstacle: Comparable {
+    enum Obstacle: Comparable, Error {
         /// The deadline has passed, a flush is under way, or the poll is outdated.
         case again
         /// A transaction over several primaries has locked the key.
@@ -90,6 +90,12 @@ struct Authority {
         }
         guard let recovery else { return nil }
         return checkAttempts(recovery, access, ofKey: key, held: held, at: replica)
+    }
+
+    /// What stops a request for these keys, whatever their entries are.
+    func obstacle(to access: Access, ofKeys keys: [[UInt8]], at replica: Replica) -> Obstacle? {
+        keys.lazy.compactMap { obstacle(to: access, ofKey: $0.span, in: KeySlot(of: $0.span), at: replica) }
+            .min()
     }
 
     /// Looks for the trace of an earlier attempt, and keeps the one that a write is about to cover.

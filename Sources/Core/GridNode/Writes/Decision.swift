@@ -62,7 +62,7 @@ enum Decision: Hashable, Sendable {
     /// Whether a full primary may hold entries beyond its limit for it: they go afterwards, or other primaries are committing.
     var mayBorrow: Bool {
         if case .update(let update) = self, update.value == .delete { return true }
-        return !isUpdate || locking?.act == .commit
+        return !isUpdate || locking?.act == .commit || runsScript
     }
 
     /// Whether it is a single change that depends on nothing.
@@ -83,6 +83,10 @@ enum Decision: Hashable, Sendable {
     }
 
     var isTransaction: Bool { if case .transaction = self { true } else { false } }
+
+    var runsScript: Bool {
+        if case .transaction(let transaction) = self { transaction.script != nil } else { false }
+    }
 
     var locking: SlotTransaction.Locking? {
         if case .transaction(let transaction) = self { transaction.locking } else { nil }

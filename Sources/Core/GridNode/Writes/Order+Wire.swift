@@ -36,6 +36,7 @@ private enum OrderTag {
     static let read: UInt8 = 2
     static let thoroughRead: UInt8 = 3
     static let lockingTransaction: UInt8 = 40
+    static let script: UInt8 = 41
 
     static let decided: UInt8 = 0
     static let found: UInt8 = 1
@@ -73,8 +74,15 @@ extension WireWriter {
             write(OrderTag.update)
             write(update)
         case .transaction(let transaction):
-            write(transaction.locking == nil ? OrderTag.transaction : OrderTag.lockingTransaction)
-            if let locking = transaction.locking { write(locking) }
+            if let script = transaction.script {
+                write(OrderTag.script)
+                writeCountedBytes(script.span)
+            } else if let locking = transaction.locking {
+                write(OrderTag.lockingTransaction)
+                write(locking)
+            } else {
+                write(OrderTag.transaction)
+            }
             write(transaction)
         case .read(let key, let isThorough):
             write(isThorough ? OrderTag.thoroughRead : OrderTag.read)
@@ -224,6 +232,9 @@ extension WireReader {
         case OrderTag.lockingTransaction:
             let locking = try readLocking()
             return .transaction(try readSlotTransaction(locking: locking))
+        case OrderTag.script:
+            let script = [UInt8](copying: try readCountedBytes("script", maximum: Int(UInt32.max)))
+            return .transaction(try readSlotTransaction(script: script))
         case OrderTag.read, OrderTag.thoroughRead:
             return .read(key: try readKey(), isThorough: tag == OrderTag.thoroughRead)
         default: throw .invalidValue(field: "decision", value: UInt64(tag))

@@ -258,6 +258,10 @@ struct OrderForwarder: ~Copyable {
         {
             return .answer(order, .decided(.failed(.needsUpgrade(members: ownership.nodes([choice.node])))))
         }
+        if order.decision.runsScript, !rpc.member(choice.node, of: ownership, supports: .scripts) {
+            let isInDoubt = order.history.doubt(inheriting: order.terms) != nil
+            return isInDoubt ? timeOut(order) : .answer(order, .decided(.decided(nil)))
+        }
         if isLegacy, case .read = order.decision { return .answer(order, .notPrimary) }
         if isLegacy, order.history.doubt(inheriting: order.terms) != nil { return timeOut(order) }
         if wouldOvertake(order, at: ownership.outboxes[Int(choice.node)], at: now) {

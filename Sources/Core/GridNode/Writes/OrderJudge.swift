@@ -115,12 +115,15 @@ struct OrderJudge: Sendable {
             authority.recovery = .init(findings, earlierAttempt, at: now.wall, writeTimeout: writeTimeout)
         }
         // Asked once without the lock, so that no value is compressed in vain.
-        if let obstacle = obstacle(to: order.decision, authority) { return Verdict(obstacle) }
+        if let obstacle = authority.obstacle(
+            to: order.decision.access, ofKeys: order.decision.keys, at: replica)
+        {
+            return Verdict(obstacle)
+        }
         switch order.decision {
         case .update(let update):
             return try decide(update, at: now.wall, authority)
         case .transaction(let transaction):
-            guard hasRoom(for: transaction) else { throw .outOfMemory }
             let isValidated =
                 transaction.locking.map {
                     $0.act == .commit && replica.locks.holdsAll(of: $0.keys, for: $0.holder, at: now.instant)
@@ -128,8 +131,18 @@ struct OrderJudge: Sendable {
             let limit =
                 order.isForUser
                 ? SlotTransaction.maximumAnswerByteCount : store.configuration.maximumValueByteCount
-            return decide(
-                transaction, at: now.wall, maximumAnswerByteCount: limit, isValidated: isValidated, authority)
+            let executor = TransactionExecutor(
+                replica: replica, authority: authority, wall: now.wall, maximumAnswerByteCount: limit)
+            switch try executor.execute(transaction, isValidated: isValidated) {
+            case .failure(let obstacle): return Verdict(obstacle)
+            case .success(let outcome):
+                let writes = outcome.writes.map { made in
+                    let key = transaction.steps[made.step].key
+                    return write(
+                        of: key, in: KeySlot(of: key.span), made.version, made.delta, step: made.step)
+                }
+                return .made(Ruling(answer: .decided(outcome.answers), writes: writes))
+            }
         case .read(let key, let isThorough):
             let absentSince = order.terms.watches ? watchAbsence(of: key, in: order.slot, at: now.wall) : nil
             let marks = replica.kinship.marks
@@ -145,37 +158,11 @@ struct OrderJudge: Sendable {
         }
     }
 
-    /// Whether a transaction is admitted as a whole; one with several primaries is asked about when it locks, and then commits at all.
-    private func hasRoom(for transaction: SlotTransaction) -> Bool {
-        let admission = Admission(of: store)
-        guard admission.isSelective else { return true }
-        if let locking = transaction.locking {
-            return locking.act != .attempt
-                || locking.keys.allSatisfy { admission.hasRoom(for: $0.count, in: KeySpace(of: $0.span)) }
-        }
-        var byteCount = 0
-        return transaction.steps.filter(\.mayGrow).allSatisfy { step in
-            byteCount += step.byteCount
-            if case .update(let update) = step, case .edit(.overwrite(_, let offset)) = update.value {
-                byteCount += min(offset, store.configuration.maximumValueByteCount)
-            }
-            return admission.hasRoom(for: byteCount, in: KeySpace(of: step.key.span))
-        }
-    }
-
     /// The stamp of the key's absence; `nil` when it has a live entry, whose version serves instead.
     private func watchAbsence(of key: [UInt8], in slot: KeySlot, at wall: WallTime) -> HybridTimestamp? {
         guard store.metadata(forKey: key.span, in: slot)?.isLive(at: wall) != true else { return nil }
         replica.audience.join()
         return replica.watchedAbsences.watch(key, in: slot, now: replica.clock.stamp(at: wall))
-    }
-
-    /// What stops a decision whatever its entries are.
-    private func obstacle(to decision: Decision, _ authority: Authority) -> Authority.Obstacle? {
-        let access = decision.access
-        return decision.keys.lazy.compactMap {
-            authority.obstacle(to: access, ofKey: $0.span, in: KeySlot(of: $0.span), at: replica)
-        }.min()
     }
 
     /// The entries that a ruling made, as far as they fit into one answer; of the others the entry node drops what is older.
@@ -211,7 +198,8 @@ struct OrderJudge: Sendable {
 
     // MARK: Deciding
 
-    func decide(_ update: EntryUpdate, at wall: WallTime, _ authority: Authority) throws(OperationFailure)
+    private func decide(_ update: EntryUpdate, at wall: WallTime, _ authority: Authority)
+        throws(OperationFailure)
         -> Verdict
     {
         let (key, operand, executor) = (update.key, update.operand, Executor(replica))
@@ -226,61 +214,6 @@ struct OrderJudge: Sendable {
             [write(of: key, in: fingerprint.slot, $0, decision.delta, step: 0)]
         }
         return .made(Ruling(answer: .updated(decision.result), writes: writes ?? []))
-    }
-
-    /// Carries out a transaction with no other write in between.
-    ///
-    /// A step that fails changes nothing; the others are carried out all the same. The answer has hardly more than
-    /// `maximumAnswerByteCount` bytes of values.
-    func decide(
-        _ transaction: SlotTransaction, at wall: WallTime, maximumAnswerByteCount: Int,
-        isValidated: Bool = false, _ authority: Authority
-    ) -> Verdict {
-        let decision = Decision.transaction(transaction)
-        if decision.needsCollections { replica.collections.noteUse() }
-        var course = TransactionCourse(
-            transaction, watching: replica.watchedAbsences, validatedIn: isValidated ? store : nil, at: wall,
-            maximumValueByteCount: store.configuration.maximumValueByteCount,
-            maximumAnswerByteCount: maximumAnswerByteCount)
-        // Once a step has been taken it is too late to find that a later one lacks its entry.
-        let mayLack = transaction.slots.contains(where: store.hasEvicted)
-        let consulted = mayLack ? decision.consultedKeys : []
-        let looks = (consulted + (authority.recovery == nil ? [] : transaction.keys)).map {
-            PlannedUpdate(key: $0, readsValue: false)
-        }
-        let access = decision.access
-        var (isChecked, obstacle) = (false, Authority.Obstacle?.none)
-        let failures = JointUpdate(of: store).make(looks + course.plannedUpdates, at: wall) {
-            course.conclude($0)
-        } decide: { index, held, value in
-            if !exchange(&isChecked, with: true) { obstacle = self.obstacle(to: decision, authority) }
-            guard obstacle == nil else { return .none }
-            guard index >= looks.count else {
-                let key = looks[index].key
-                obstacle = authority.obstacle(
-                    to: access, ofKey: key.span, in: KeySlot(of: key.span), held: held?.version,
-                    lacksEntry: index < consulted.count && held == nil, at: replica)
-                return .none
-            }
-            return course.decide(index - looks.count, held: held, value: value) {
-                replica.nextVersion(at: wall)
-            }
-        }
-        // Locks without requirements look at no entry.
-        if let obstacle = isChecked ? obstacle : self.obstacle(to: decision, authority) {
-            return Verdict(obstacle)
-        }
-        let answers = course.answers(
-            failures: failures.dropFirst(looks.count).map { $0.map(OperationFailure.init) })
-        guard let answers else { return .made(Ruling(answer: .decided(nil), writes: [])) }
-        let writes = course.written.compactMap { step, version, effect, delta -> DecidedWrite? in
-            if case .failed = answers[step] { return nil }
-            let key = transaction.steps[step].key
-            let slot = KeySlot(of: key.span)
-            replica.commit(version, ofKey: key.span, in: slot, as: effect)
-            return write(of: key, in: slot, version, delta, step: step)
-        }
-        return .made(Ruling(answer: .decided(answers), writes: writes))
     }
 
     private func write(of key: [UInt8], in slot: KeySlot, _ version: Version, _ delta: ValueDelta?, step: Int)

@@ -7,6 +7,8 @@ import GridVersioning
 
 /// Decides the requirements of a ``SlotTransaction`` and then its steps, against the entries that a replica holds.
 struct TransactionCourse {
+    typealias Write = (step: Int, version: Version, effect: ChangeEffect, delta: ValueDelta?)
+
     private let transaction: SlotTransaction
     private let absences: WatchedAbsences
     /// Given if the requirements were checked when the keys were locked: other primaries commit, so this one cannot decline.
@@ -24,7 +26,7 @@ struct TransactionCourse {
     /// The operation on a collection that the store is carrying out.
     private var operation: (step: Int, decision: UpdateDecision)?
     /// The steps that stored a version.
-    private(set) var written: [(step: Int, version: Version, effect: ChangeEffect, delta: ValueDelta?)] = []
+    private(set) var written: [Write] = []
 
     init(
         _ transaction: SlotTransaction, watching absences: WatchedAbsences, validatedIn store: ShardedStore?,

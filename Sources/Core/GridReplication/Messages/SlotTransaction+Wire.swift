@@ -57,7 +57,8 @@ extension WireReader {
 
     /// Reads a transaction, whose keys are in one slot.
     @_lifetime(self: copy self)
-    package mutating func readSlotTransaction(locking: SlotTransaction.Locking? = nil) throws(WireError)
+    package mutating func readSlotTransaction(locking: SlotTransaction.Locking? = nil, script: [UInt8]? = nil)
+        throws(WireError)
         -> SlotTransaction
     {
         let maximum = SlotTransaction.maximumStepCount
@@ -74,7 +75,9 @@ extension WireReader {
             requirements.append(requirement)
         }
         let stepCount = try readCount(of: "step", maximum: maximum)
-        guard stepCount > 0 else { throw .invalidValue(field: "steps", value: 0) }
+        guard stepCount > (script == nil ? 0 : 1) else {
+            throw .invalidValue(field: "steps", value: UInt64(stepCount))
+        }
         var steps: [SlotTransaction.Step] = []
         for _ in 0..<stepCount {
             let tag = try readUInt8()
@@ -84,7 +87,8 @@ extension WireReader {
             default: throw .invalidValue(field: "step", value: UInt64(tag))
             }
         }
-        let transaction = SlotTransaction(requiring: requirements, steps: steps, locking: locking)
+        let transaction = SlotTransaction(
+            requiring: requirements, steps: steps, locking: locking, script: script)
         guard transaction.slots.count == 1 else {
             throw .invalidValue(field: "slots of a transaction", value: UInt64(transaction.slots.count))
         }

@@ -116,6 +116,8 @@ package struct SlotTransaction: Hashable, Sendable {
     package static var busyAnswer: CacheAnswer { .failed(.overloaded(pending: 1, maximum: 0)) }
 
     package let locking: Locking?
+    /// See ``init(running:on:isReadOnly:)``.
+    package let script: [UInt8]?
     package let requirements: [Requirement]
     package let steps: [Step]
     /// The slots of the keys in ascending order, each once.
@@ -124,13 +126,28 @@ package struct SlotTransaction: Hashable, Sendable {
     /// Makes a transaction.
     ///
     /// - Precondition: there is a step.
-    package init(requiring requirements: [Requirement] = [], steps: [Step], locking: Locking? = nil) {
+    package init(
+        requiring requirements: [Requirement] = [], steps: [Step], locking: Locking? = nil,
+        script: [UInt8]? = nil
+    ) {
+        self.script = script
         self.locking = locking
         precondition(!steps.isEmpty, "a transaction without steps")
         self.requirements = requirements
         self.steps = steps
         let slots = (requirements.map(\.key) + steps.map(\.key)).map { KeySlot(of: $0.span) }.sorted()
         self.slots = slots.indices.filter { $0 == 0 || slots[$0] != slots[$0 - 1] }.map { slots[$0] }
+    }
+
+    /// Has a sidecar run `script` on `keys`, which are distinct and in one slot.
+    ///
+    /// The steps only name the keys, and are answered with what the script has made of them. One more finds its result. Nothing
+    /// is done, as if a requirement did not hold, where the script cannot run.
+    package init(running script: [UInt8], on keys: [[UInt8]], isReadOnly: Bool) {
+        let steps: [Step] = keys.map {
+            isReadOnly ? .read(key: $0) : .update(EntryUpdate(key: $0, value: .keep))
+        }
+        self.init(steps: steps + [.read(key: keys[0])], script: script)
     }
 
     /// The keys in the order in which they are named; some may be there twice.
@@ -141,6 +158,6 @@ package struct SlotTransaction: Hashable, Sendable {
 
     /// How many bytes of keys and values there are.
     package var byteCount: Int {
-        requirements.reduce(0) { $0 + $1.key.count } + steps.reduce(0) { $0 + $1.byteCount }
+        requirements.reduce(0) { $0 + $1.key.count } + steps.reduce(script?.count ?? 0) { $0 + $1.byteCount }
     }
 }

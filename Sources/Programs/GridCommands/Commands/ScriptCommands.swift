@@ -1,7 +1,8 @@
 import GridIdentity
-private import GridReplication
+import GridNode
+import GridReplication
 
-// EVAL and what belongs to it. A script is carried out like a transaction; see ``Rehearsal``.
+// EVAL and what belongs to it. A script runs at the primary of its keys, or else like a transaction; see ``Rehearsal``.
 extension CommandTable {
     /// `EVAL script count [key …] [argument …]`.
     static func evaluate(
@@ -105,37 +106,60 @@ extension ScriptCall {
 
     fileprivate func begin(_ client: borrowing ClientState) -> CommandOutcome {
         let named = client.keySpace == .zero ? keys : keys.map(client.keySpace.name)
-        let rehearsal = Rehearsal(of: named) { workspace, client throws(CommandError) in
-            var trial = client
-            trial.isScripted = true
-            let facilities = client.facilities
-            var (monitored, byteCount) = ([RESPRequest](), 0)
-            let outcome = run(for: &client) { request, speaksThree, reply in
-                trial.reply.version = speaksThree ? .three : .two
-                byteCount += request.byteCount
-                if facilities.isOverheard, byteCount <= CommandMonitor.maximumScriptedByteCount {
-                    monitored.append(request)
-                }
-                trial.tracking.noteScripted(request)
-                guard workspace.admitsCommand(), carryOut(request, on: &workspace, &trial) else {
-                    return false
-                }
-                defer { trial.reply.forgetOutput() }
-                return reply(trial.reply.output)
-            }
-            client.tracking.scriptedReadCount = trial.tracking.scriptedReadCount
-            client.random = trial.random
-            switch outcome {
-            case .replied where workspace.isInterrupted: break
-            case .replied:
-                for request in monitored where CommandTable.standard.isToldToMonitors(request) {
-                    facilities.tell(request, of: client, isScripted: true)
-                }
-            case .interrupted: break
-            case .refused(let reason): throw CommandError(message: Array("ERR ".utf8) + reason)
-            }
+        var rehearsal = Rehearsal(of: named) { workspace, client throws(CommandError) in
+            try perform(on: &workspace, &client)
         }
+        rehearsal.script = self
         return .rehearse(rehearsal)
+    }
+
+    /// Asks the primary of `keys` to run the script; `nil` when it has to run at this node.
+    func request(on keys: [[UInt8]], for client: inout ClientState) -> CacheRequest? {
+        // Monitors, keyspace notifications and tracking follow the commands at the node of the client.
+        guard client.facilities.hostsScripts, !script.needsMoreThanItsKeys, client.decidesAtOnce,
+            client.tracking.mode == nil, client.facilities.replica?.collections.isOpen == true,
+            let slot = keys.first.map({ KeySlot(of: $0.span) }),
+            keys.count < SlotTransaction.maximumStepCount,
+            keys.allSatisfy({ KeySlot(of: $0.span) == slot })
+        else { return nil }
+        let transaction = SlotTransaction(
+            running: ForwardedScript(self, of: &client).bytes, on: keys, isReadOnly: isReadOnly)
+        let limit = min(ForwardedScript.maximumByteCount, client.configuration.limits.maximumBulkByteCount)
+        guard transaction.byteCount <= limit else { return nil }
+        let concern = client.configuration.writeConcern
+        return .transaction(transaction, concern: concern == .local || isReadOnly ? .one : concern)
+    }
+
+    /// Runs the script on a workspace, and writes its reply unless it has to run again.
+    func perform(on workspace: inout Workspace, _ client: inout ClientState) throws(CommandError) {
+        var trial = client
+        trial.isScripted = true
+        let facilities = client.facilities
+        var (monitored, byteCount) = ([RESPRequest](), 0)
+        let outcome = run(for: &client) { request, speaksThree, reply in
+            trial.reply.version = speaksThree ? .three : .two
+            byteCount += request.byteCount
+            if facilities.isOverheard, byteCount <= CommandMonitor.maximumScriptedByteCount {
+                monitored.append(request)
+            }
+            trial.tracking.noteScripted(request)
+            guard workspace.admitsCommand(), carryOut(request, on: &workspace, &trial) else {
+                return false
+            }
+            defer { trial.reply.forgetOutput() }
+            return reply(trial.reply.output)
+        }
+        client.tracking.scriptedReadCount = trial.tracking.scriptedReadCount
+        client.random = trial.random
+        switch outcome {
+        case .replied where workspace.isInterrupted: break
+        case .replied:
+            for request in monitored where CommandTable.standard.isToldToMonitors(request) {
+                facilities.tell(request, of: client, isScripted: true)
+            }
+        case .interrupted: break
+        case .refused(let reason): throw CommandError(message: Array("ERR ".utf8) + reason)
+        }
     }
 
     /// Carries out a command of the script and writes its reply; returns `false` when the script has to begin again.
@@ -173,7 +197,7 @@ extension CommandTable {
             throw CommandError("ERR Wrong number of args calling Redis command from script")
         }
         guard !command.flags.contains(.notInScripts) else { throw .notInScripts }
-        guard !isReadOnly || !command.flags.contains(.writes) else {
+        guard !isReadOnly || !command.flags.contains(.writes) && command.name != "publish" else {
             throw CommandError("ERR Write commands are not allowed from read-only scripts.")
         }
         if client.isRestricted { try client.authorize(request, as: command) }

@@ -1,4 +1,5 @@
 private import CGridLua
+private import Synchronization
 
 /// A script of a client, and the digest by which clients name it.
 final class Script: Equatable, Sendable {
@@ -8,6 +9,7 @@ final class Script: Equatable, Sendable {
     private let hasHeader: Bool
     /// The SHA-1 digest of the text in lower-case hexadecimal digits.
     let digest: String
+    private let hasStrayed = Atomic(false)
 
     init(_ text: [UInt8]) {
         self.text = text
@@ -20,6 +22,12 @@ final class Script: Equatable, Sendable {
             }
             return String(decoding: unsafe digits.prefix(40).map { UInt8(bitPattern: $0) }, as: UTF8.self)
         }
+    }
+
+    /// Whether it has ever used a key that its caller had not declared, or listed keys; its primary would then run it in vain.
+    var needsMoreThanItsKeys: Bool {
+        get { hasStrayed.load(ordering: .relaxed) }
+        set { hasStrayed.store(newValue, ordering: .relaxed) }
     }
 
     static func == (left: Script, right: Script) -> Bool { left.text == right.text }

@@ -1,4 +1,5 @@
 package import GridNode
+private import Synchronization
 
 /// What the clients of one node have in common.
 package final class ClientFacilities: Sendable {
@@ -18,10 +19,15 @@ package final class ClientFacilities: Sendable {
     let users: UserDirectory?
     /// The node, which knows what it can change together; without it, that is what is in one slot.
     let replica: Replica?
+    /// How many at this node would get a message to a channel.
+    let receiverCount: @Sendable ([UInt8]) -> Int
+    private let hasScriptHost = Atomic(false)
 
     package init(
-        users: UserDirectory? = nil, replica: Replica? = nil, clock: MicrosecondClock = MicrosecondClock()
+        users: UserDirectory? = nil, replica: Replica? = nil, clock: MicrosecondClock = MicrosecondClock(),
+        receiverCount: @escaping @Sendable (_ channel: [UInt8]) -> Int = { _ in 0 }
     ) {
+        self.receiverCount = receiverCount
         self.clock = clock
         self.users = users
         self.replica = replica
@@ -31,6 +37,15 @@ package final class ClientFacilities: Sendable {
         keyEvents = KeyEvents(supervision)
         pause = ClientPause(supervision)
     }
+
+    /// From now on this node runs scripts on the keys whose primary it is, and sends those of its clients to their primaries.
+    package func hostScripts(_ configuration: SessionConfiguration) {
+        let host = ScriptHost(sharing: self, configuration)
+        replica?.clients.scriptRunner = ScriptRunner { host.run($0, reading: $1) }
+        hasScriptHost.store(replica != nil, ordering: .relaxed)
+    }
+
+    var hostsScripts: Bool { hasScriptHost.load(ordering: .relaxed) }
 
     /// Whether anybody monitors or records the commands.
     var isOverheard: Bool { !supervision.isIdle && (monitor.isWatched || recorder.isRecording) }

@@ -108,7 +108,7 @@ struct ClientState: Sendable {
     }
 
     @inline(__always)
-    private var defaultTimeToLive: Duration? {
+    var defaultTimeToLive: Duration? {
         guard keySpace != .zero, let own = configuration.keySpaceTimesToLive[keySpace.number] else {
             return configuration.defaultTimeToLive
         }

@@ -259,6 +259,8 @@ extension AdministrativeAnswer {
             writer.writeSimpleString("Background saving started")
         case .done:
             writer.writeOkay()
+        case .silent:
+            break
         case .sharesEntries:
             preconditionFailure("the client is answered when the entries are deleted")
         case .text(let text):

@@ -67,7 +67,7 @@ struct ScriptGroup: Sendable {
         guard Replica.isValid(keyByteCount: key.count), !members.contains(where: { $0.key == key }),
             !isEmpty || !replica.ownership.isPrimary(of: KeySlot(of: key.span)),
             case .rehearse(let rehearsal) = try? specification.handler?(request, &client),
-            case .proceed(let reads, let continuation) = try? rehearsal.begin(&client)
+            case .proceed(let reads, let continuation) = try? rehearsal.readCopies(&client)
         else { return false }
         members.append(
             Member(
@@ -95,6 +95,8 @@ struct ScriptGroup: Sendable {
         if endedCount == members.count { members = [] } else { members.removeFirst(endedCount) }
         if let outcome = members.first?.alone {
             let member = members.removeFirst()
+            // It has its reply if only its messages are left.
+            client.reply.append(member.reply)
             (followUp, client.latestCommand, client.scriptNanoseconds) = (
                 outcome, member.place, member.scriptNanoseconds
             )

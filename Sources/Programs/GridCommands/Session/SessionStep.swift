@@ -61,6 +61,8 @@ package enum AdministrativeRequest: Hashable, Sendable {
     /// Give a message to everybody who listens, at any node; answered by ``AdministrativeAnswer/count(_:)``, those at other
     /// nodes not included.
     case publish(ChannelMessage)
+    /// The same for the messages of a script whose reply is written; answered by ``AdministrativeAnswer/silent``.
+    case publishCommitted([ChannelMessage])
     /// The channels that somebody listens to at this node; answered by ``AdministrativeAnswer/names(_:)``.
     case listChannels(matching: GlobPattern?)
     /// How many listen to each channel at this node; answered by ``AdministrativeAnswer/counts(_:)``.
@@ -103,6 +105,8 @@ package enum AdministrativeAnswer: Hashable, Sendable {
     case counts([NamedCount])
     case cluster(ClusterTopology, as: ClusterTopology.Form)
     case done
+    /// The client is told nothing.
+    case silent
     case begunSaving
     /// This node cannot forget everything: others hold the same entries.
     case sharesEntries

@@ -8,6 +8,8 @@ import GridVersioning
 /// costs by what it does. Only one with many operations fetches all of it.
 struct CollectionDraft: Sendable {
     /// From so many trials on, one copy costs less than further round trips.
+    ///
+    /// At the primary there are none, but each trial repeats the changes before it: the limit there is the root of twice the size.
     private static var maximumTrialCount: Int { 16 }
     private static var maximumEventCount: Int { 32 }
 
@@ -20,6 +22,7 @@ struct CollectionDraft: Sendable {
     private var effects: [UInt8] = []
     private var events: [String] = []
     private var trialCount = 0
+    private var trialLimit = Self.maximumTrialCount
 
     /// A new collection.
     init(_ copy: CollectionCopy, isReplacement: Bool) {
@@ -43,8 +46,13 @@ struct CollectionDraft: Sendable {
     ) -> (
         result: CollectionResult, hasChanged: Bool
     )? {
+        if copy == nil, trialCount == Self.maximumTrialCount, findings.answersAtOnce,
+            let size = question(.init(.count, of: kind)).flatMap({ findings.result(of: $0) })?.number
+        {
+            trialLimit = Int((2 * Double(size)).squareRoot())
+        }
         let isCopyDue =
-            trialCount >= Self.maximumTrialCount
+            trialCount >= trialLimit
             || question(.init(.export, of: kind)).map(findings.knows) == true
         if copy == nil, isCopyDue, !fetchCopy(knowing: &findings) { return nil }
         guard

@@ -8,9 +8,17 @@ import GridStore
 /// They are carried out on copies of the entries; then the primaries of the keys make their changes together, if the entries
 /// that they looked at are still the same. Otherwise everything begins again, and after a few such conflicts with the keys locked from
 /// the start. A key that nobody has announced is found out when a command wants it, and the commands then run again.
+///
+/// A script whose keys are in one slot is sent to their primary instead, and runs there once.
 struct Rehearsal: Sendable {
     typealias Performance = @Sendable (inout Workspace, inout ClientState) throws(CommandError) -> Void
     private typealias Ending = @Sendable (inout ClientState) throws(CommandError) -> CommandOutcome
+
+    /// What a run leaves for the time when its changes are made.
+    private struct Result: Sendable {
+        let replies: RESPWriter
+        let messages: [ChannelMessage]
+    }
 
     /// How often others may change the entries in between before the client is told to come back later.
     private static let maximumConflictCount = 100
@@ -25,6 +33,9 @@ struct Rehearsal: Sendable {
     let perform: Performance
     /// What the command waits for if it writes no reply.
     var withoutReply: Blocking?
+    /// The script that all of it is, if it is one, and whether its primary has declined to run it.
+    var script: ScriptCall?
+    private var isDeclined = false
     /// What `WATCH` has found; when any of it has changed, the reply is a null array.
     private let watched: [SlotTransaction.Requirement]
     /// What was read of the keys, in their order.
@@ -89,8 +100,33 @@ struct Rehearsal: Sendable {
         }
     }
 
-    /// Gets the copies that are missing and carries out the commands.
     func begin(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+        if let outcome = forward(&client) { return outcome }
+        return try readCopies(&client)
+    }
+
+    /// Has the primary run the script; `nil` when it cannot be asked.
+    private func forward(_ client: inout ClientState) -> CommandOutcome? {
+        guard holder == nil, !isDeclined, let request = script?.request(on: keys, for: &client) else {
+            return nil
+        }
+        return .proceed([request]) { answers, client throws(CommandError) in
+            guard let steps = answers[0].steps else {
+                var next = self.restarted
+                next.isDeclined = true
+                return try next.readCopies(&client)
+            }
+            try Self.check(steps)
+            guard let result = (steps.last?.entry?.value).flatMap(ForwardedScript.Result.init) else {
+                throw CommandError("ERR the script has run, but the reply of its primary cannot be read")
+            }
+            client.reply.append(result.reply)
+            return Self.publish(result.messages)
+        }
+    }
+
+    /// Gets the copies that are missing and carries out the commands.
+    func readCopies(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         guard !keys.isEmpty else { return try carryOut(&client) }
         guard keys.count <= Self.maximumKeyCount else {
             throw CommandError("ERR at most \(Self.maximumKeyCount) keys are changed together")
@@ -154,7 +190,8 @@ struct Rehearsal: Sendable {
         on entries: [CacheAnswer], _ client: inout ClientState,
         decide: (CacheRequest, WallTime) -> CacheAnswer?
     ) throws(CommandError) -> CommandOutcome {
-        var workspace = Workspace(keys, entries, knowing: findings, client)
+        let mayDiverge = client.facilities.replica.map { CollectionEntries(of: $0.store).mayDiverge } ?? false
+        var workspace = Workspace(keys, entries, knowing: findings, mayDiverge: mayDiverge, client)
         var (replies, failure, random) = (
             RESPWriter(version: client.reply.version), CommandError?.none, client.random
         )
@@ -171,15 +208,18 @@ struct Rehearsal: Sendable {
             (next.entries, next.microseconds) = (entries, time)
             return try next.learn(workspace.missingKeys, workspace.findings.question, &client)
         }
+        let result = Result(replies: replies, messages: workspace.messages)
         if isOfOneKey, failure == nil, let update = workspace.singleChange {
-            return try commit(update, replying: replies, &client, decide: decide)
+            return try commit(update, with: result, &client, decide: decide)
         }
-        let ending: Ending = { [replies, failure, withoutReply] client throws(CommandError) in
+        let ending: Ending = { [failure, withoutReply] client throws(CommandError) in
             if let failure { throw failure }
-            return Self.end(with: replies, or: withoutReply, &client)
+            return Self.end(with: result, or: withoutReply, &client)
         }
         if keys.count > 1, !client.canDecideTogether(keys) { workspace.prepareForSeveralPrimaries() }
-        let steps = failure == nil && !isOfOneKey ? workspace.changes : []
+        let steps =
+            failure == nil && !isOfOneKey
+            ? workspace.changes.map { SlotTransaction.Step.update($0.update) } : []
         guard !steps.isEmpty || !isSnapshot else {
             return holder == nil ? try ending(&client) : try unlock(&client, then: ending)
         }
@@ -192,8 +232,10 @@ struct Rehearsal: Sendable {
     ) throws(CommandError) -> CommandOutcome {
         switch question {
         case .survey(let survey):
+            script?.script.needsMoreThanItsKeys = true
             return list(survey, readingAhead: 7 * findings.surveyCount)
         case .operation(let operation) where missingKeys.isEmpty:
+            if let outcome = forward(&client) { return outcome }
             return .proceed([.update(operation, concern: .one)]) { answers, client throws(CommandError) in
                 guard let result = answers[0].update.collection else { return try beginAgain(&client) }
                 var next = self
@@ -201,6 +243,7 @@ struct Rehearsal: Sendable {
                 return try next.carryOut(&client)
             }
         case .operation, nil:
+            script?.script.needsMoreThanItsKeys = true
             // Locks are taken all at once, or holders could wait for each other.
             return try unlock(&client) { client throws(CommandError) in
                 var next = self
@@ -224,34 +267,38 @@ struct Rehearsal: Sendable {
     // MARK: Committing
 
     private func commit(
-        _ update: EntryUpdate, replying replies: RESPWriter, _ client: inout ClientState,
+        _ update: EntryUpdate, with result: Result, _ client: inout ClientState,
         decide: (CacheRequest, WallTime) -> CacheAnswer?
     ) throws(CommandError) -> CommandOutcome {
         try checkLength(of: update, client)
         let concern = client.configuration.writeConcern
         let request = CacheRequest.update(update, concern: concern == .local ? .one : concern)
         if let answer = decide(request, client.now) {
-            return try conclude([answer], replying: replies, &client)
+            return try conclude([answer], with: result, &client)
         }
         return .proceed([request]) { answers, client throws(CommandError) in
-            try conclude(answers, replying: replies, &client)
+            try conclude(answers, with: result, &client)
         }
     }
 
-    private func conclude(_ answers: [CacheAnswer], replying replies: RESPWriter, _ client: inout ClientState)
+    private func conclude(_ answers: [CacheAnswer], with result: Result, _ client: inout ClientState)
         throws(CommandError) -> CommandOutcome
     {
         try Self.check(answers)
         guard answers[0].update.isApplied else { return try beginAgain(&client) }
-        return Self.end(with: replies, or: withoutReply, &client)
+        return Self.end(with: result, or: withoutReply, &client)
     }
 
-    private static func end(with replies: RESPWriter, or blocking: Blocking?, _ client: inout ClientState)
+    private static func end(with result: Result, or blocking: Blocking?, _ client: inout ClientState)
         -> CommandOutcome
     {
-        if let blocking, replies.byteCount == 0 { return .block(blocking) }
-        client.reply.append(replies)
-        return .replied
+        if let blocking, result.replies.byteCount == 0 { return .block(blocking) }
+        client.reply.append(result.replies)
+        return publish(result.messages)
+    }
+
+    private static func publish(_ messages: [ChannelMessage]) -> CommandOutcome {
+        messages.isEmpty ? .replied : .administer(.publishCommitted(messages))
     }
 
     private func commit(
@@ -313,10 +360,18 @@ struct Rehearsal: Sendable {
         }
     }
 
-    private func beginAgain(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+    /// The same without what it has found.
+    private var restarted: Rehearsal {
         var next = self
-        (next.entries, next.isSnapshot, next.findings) = ([], true, RehearsalFindings())
-        (next.microseconds, next.conflictCount) = (nil, conflictCount + 1)
+        (next.entries, next.isSnapshot, next.findings, next.microseconds) = (
+            [], true, RehearsalFindings(), nil
+        )
+        return next
+    }
+
+    private func beginAgain(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+        var next = restarted
+        next.conflictCount += 1
         guard next.conflictCount < Self.maximumConflictCount else {
             throw CommandError(
                 "BUSY others changed the keys \(next.conflictCount) times meanwhile; nothing was done, try again later"

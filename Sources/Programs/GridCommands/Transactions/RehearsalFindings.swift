@@ -1,3 +1,4 @@
+import GridNode
 import GridReplication
 import GridStore
 
@@ -11,11 +12,31 @@ struct RehearsalFindings: Sendable {
         case survey(ClusterSurvey)
     }
 
+    /// A reader that is lent for one run.
+    private struct Loan: @unchecked Sendable {
+        // `@unchecked Sendable`: it is used by the thread that lends it, and the loan traps if it is kept beyond that call.
+        let read: ScriptRunner.CollectionReader
+    }
+
+    private var loan: Loan?
     private(set) var question: Question?
     private var results: [EntryUpdate: CollectionResult] = [:]
     private var surveys: [ClusterSurvey: SurveyFindings] = [:]
     /// How many keys the surveys have listed.
     private(set) var listedKeyCount = 0
+
+    /// Lends `body` the findings of a run at the primary, which gets its answers about collections at once.
+    static func lend<Result>(_ reader: ScriptRunner.CollectionReader, to body: (RehearsalFindings) -> Result)
+        -> Result
+    {
+        withoutActuallyEscaping(reader) { reader in
+            var findings = RehearsalFindings()
+            findings.loan = Loan(read: reader)
+            return body(findings)
+        }
+    }
+
+    var answersAtOnce: Bool { loan != nil }
 
     var surveyCount: Int { surveys.count }
 
@@ -23,7 +44,7 @@ struct RehearsalFindings: Sendable {
 
     /// Notes the question if its answer is not known.
     mutating func result(of operation: EntryUpdate) -> CollectionResult? {
-        if let result = results[operation] { return result }
+        if let result = loan?.read(operation) ?? results[operation] { return result }
         question = question ?? .operation(operation)
         return nil
     }

@@ -54,6 +54,14 @@ extension Workspace {
                 client.reply.writeError(error.message)
                 return .replied
             }
+        case .administer(.publish(let message)):
+            do throws(CommandError) {
+                try publish(message)
+                client.reply.writeInteger(Int64(client.facilities.receiverCount(message.channel)))
+            } catch {
+                client.reply.writeError(error.message)
+            }
+            return .replied
         case .attempt, .administer, .resubscribe, .monitor, .close:
             return .impossible
         }

@@ -10,6 +10,9 @@ import GridVersioning
 /// What commands do here has no effect outside. The owner makes the changes only if the entries that were looked at are still
 /// the same; see ``Rehearsal``.
 struct Workspace: Sendable {
+    /// How many bytes the messages of one command have at most.
+    private static var maximumMessageByteCount: Int { 16 << 20 }
+
     private let now: WallTime
     private let maximumValueByteCount: Int
     private let mayDiverge: Bool
@@ -24,18 +27,21 @@ struct Workspace: Sendable {
     /// How many further requests are answered on that assumption.
     private var guessCount: Int
     var findings: RehearsalFindings
+    /// What is to be published once the changes are made.
+    private(set) var messages: [ChannelMessage] = []
+    private var messageByteCount = 0
 
     /// Whether the run does not count, because something has to be fetched first.
     var isInterrupted: Bool { !missingKeys.isEmpty || findings.question != nil }
 
     /// - Precondition: `answers` are those to reads of `keys`, and none is a failure.
     init(
-        _ keys: [[UInt8]], _ answers: [CacheAnswer], knowing findings: RehearsalFindings,
+        _ keys: [[UInt8]], _ answers: [CacheAnswer], knowing findings: RehearsalFindings, mayDiverge: Bool,
         _ client: borrowing ClientState
     ) {
         now = client.now
         maximumValueByteCount = client.configuration.limits.maximumBulkByteCount
-        mayDiverge = client.facilities.replica.map { CollectionEntries(of: $0.store).mayDiverge } ?? false
+        self.mayDiverge = mayDiverge
         self.keys = keys
         self.findings = findings
         copies = answers.map { EntryCopy($0.entry) }
@@ -58,11 +64,22 @@ struct Workspace: Sendable {
 
     /// Takes the copies back to what they are in `earlier`, a former state of this workspace; what was read stays so.
     mutating func revert(to earlier: Workspace) {
+        (messages, messageByteCount) = (earlier.messages, earlier.messageByteCount)
         for index in earlier.copies.indices {
             let isRead = copies[index].isRead
             copies[index] = earlier.copies[index]
             copies[index].isRead = isRead
         }
+    }
+
+    mutating func publish(_ message: ChannelMessage) throws(CommandError) {
+        // With what keeping it takes.
+        let byteCount = messageByteCount + message.channel.count + message.content.count + 64
+        guard byteCount <= Self.maximumMessageByteCount else {
+            throw CommandError("ERR a script publishes at most 16 MiB; send the rest with PUBLISH")
+        }
+        messageByteCount = byteCount
+        messages.append(message)
     }
 
     /// Counts a command; returns `false` when the run is to stop for what is missing.
@@ -197,8 +214,8 @@ struct Workspace: Sendable {
     }
 
     /// What the owners have to do so that everything is as it is here.
-    var changes: [SlotTransaction.Step] {
-        zip(keys, copies).compactMap { key, copy in copy.change(ofKey: key).map { .update($0) } }
+    var changes: [(index: Int, update: EntryUpdate)] {
+        keys.indices.compactMap { index in copies[index].change(ofKey: keys[index]).map { (index, $0) } }
     }
 
     /// What must still be so for that.

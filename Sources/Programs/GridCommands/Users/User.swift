@@ -97,9 +97,13 @@ package struct User: Hashable, Sendable {
     var passwordDigests: [String] { passwords.map(\.hexadecimal) }
 
     /// The line of the file that makes such a user, with digests in place of passwords.
-    var description: String {
+    var description: String { line(with: flags + passwordDigests.map { "#" + $0 }) }
+
+    /// The same without anything about passwords.
+    var rules: String { line(with: ["on"]) }
+
+    private func line(with words: [String]) -> String {
         let selectors = permissions.dropFirst().map { "(\($0.description))" }
-        let parts = flags + passwordDigests.map { "#" + $0 } + [permissions[0].description] + selectors
-        return "user \(name) " + parts.joined(separator: " ")
+        return "user \(name) " + (words + [permissions[0].description] + selectors).joined(separator: " ")
     }
 }

@@ -57,6 +57,12 @@ final class Administration: Sendable {
         case .publish(let message):
             plane.publish(message)
             completion(.count(channels.deliver(message)))
+        case .publishCommitted(let messages):
+            for message in messages {
+                plane.publish(message)
+                channels.deliver(message)
+            }
+            completion(.silent)
         case .listChannels(let pattern):
             completion(.names(channels.channels(matching: pattern)))
         case .countListeners(let names):

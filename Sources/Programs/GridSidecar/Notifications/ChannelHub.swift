@@ -34,17 +34,24 @@ final class ChannelHub: Sendable {
     /// Gives a message to everybody who wants it; returns how many times.
     @discardableResult
     func deliver(_ message: ChannelMessage) -> Int {
-        let receivers = state.withLock { state in
-            var receivers = (state.channels[message.channel] ?? [:]).values.map {
+        let receivers = receivers(of: message.channel)
+        for receiver in receivers { receiver.receive(message, receiver.pattern) }
+        return receivers.count
+    }
+
+    /// How many times a message to the channel would be given.
+    func receiverCount(of channel: [UInt8]) -> Int { receivers(of: channel).count }
+
+    private func receivers(of channel: [UInt8]) -> [(receive: Receiver, pattern: GlobPattern?)] {
+        state.withLock { state in
+            var receivers = (state.channels[channel] ?? [:]).values.map {
                 (receive: $0, pattern: GlobPattern?.none)
             }
-            for (pattern, listeners) in state.patterns where pattern.matches(message.channel.span) {
+            for (pattern, listeners) in state.patterns where pattern.matches(channel.span) {
                 receivers += listeners.values.map { (receive: $0, pattern: pattern) }
             }
             return receivers
         }
-        for receiver in receivers { receiver.receive(message, receiver.pattern) }
-        return receivers.count
     }
 
     /// The channels that somebody listens to by their names, those that match `pattern`.

@@ -164,6 +164,7 @@ final class SessionHarness {
         if let administrativeAnswer { return administrativeAnswer }
         switch request {
         case .saveSnapshot: return .begunSaving
+        case .publishCommitted: return .silent
         case .publish, .countPatterns, .tellLatestSave: return .count(0)
         case .listChannels: return .names([])
         case .countListeners(let names): return .counts(names.map { .init(name: $0, count: 0) })

@@ -1,0 +1,44 @@
+package import GridDeterminism
+package import GridReplication
+package import GridStore
+
+/// Runs the script of a ``GridReplication/SlotTransaction`` for the primary of its keys; only a sidecar has an interpreter.
+package struct ScriptRunner: Sendable {
+    package struct Input {
+        package let script: [UInt8]
+        package let keys: [[UInt8]]
+        /// What the keys hold; of a large collection only its outline.
+        package let entries: [CacheAnswer]
+        package let wall: WallTime
+        /// Whether removing a member that is not there leaves a record.
+        package let mayDiverge: Bool
+    }
+
+    package struct Output {
+        /// What the changes depend on.
+        let requirements: [SlotTransaction.Requirement]
+        /// Each with the index of its key in the input.
+        let changes: [(index: Int, update: EntryUpdate)]
+        /// For the node that has sent the script.
+        let result: [UInt8]
+
+        package init(
+            requiring requirements: [SlotTransaction.Requirement] = [],
+            changes: [(index: Int, update: EntryUpdate)] = [], result: [UInt8]
+        ) {
+            self.requirements = requirements
+            self.changes = changes
+            self.result = result
+        }
+    }
+
+    /// Reads a collection under one of the keys; `nil` when it is gone.
+    package typealias CollectionReader = (EntryUpdate) -> CollectionResult?
+
+    /// Returns `nil` when the script needs more than its keys.
+    ///
+    /// It is called within the locks of their shards, so it must reach the store only through the reader.
+    let run: @Sendable (Input, CollectionReader) -> Output?
+
+    package init(_ run: @escaping @Sendable (Input, CollectionReader) -> Output?) { self.run = run }
+}

@@ -1,0 +1,69 @@
+"""Cases of scripts: on a hot key, on a large collection, and during a rolling restart."""
+
+import random
+import statistics
+import time
+from collections.abc import Sequence
+
+from Tests.System.cases.stage import Stage
+from Tests.System.cases.traffic import Traffic
+from Tests.System.rig.node import Node
+from Tests.System.rig.resp import Reply, RESPClient
+
+COUNT = "local n = redis.call('INCR', KEYS[1]) if n == 1 then redis.call('EXPIRE', KEYS[1], 600) end return n"
+SWEEP = """
+local due = redis.call('ZRANGE', KEYS[1], 0, 49)
+for _, member in ipairs(due) do redis.call('ZREM', KEYS[1], member) end
+return #due
+"""
+
+
+def _counting(stage: Stage, nodes: Sequence[Node], keys: Sequence[str], counts: list[Reply]) -> Traffic:
+    def count(client: RESPClient, number: int, _: random.Random) -> Sequence[Reply]:
+        counts.append(reply := client.call("EVAL", COUNT, 1, keys[number % len(keys)]))
+        return [reply]
+
+    return Traffic(nodes, count, stage.dice, pause=0)
+
+
+def script_on_hot_key(stage: Stage) -> None:
+    """128 clients count on one key with a script: no error, no count twice, half the rate of separate keys."""
+    nodes = stage.cluster().nodes * (stage.vary(128) // 4)
+    with _counting(stage, nodes, [f"own:{n}" for n in range(len(nodes))], []) as apart:
+        time.sleep(4)
+    counts: list[Reply] = []
+    with _counting(stage, nodes, ["shared"], counts) as together:
+        time.sleep(4)
+    stage.report(f"one key: {together}", holds=not together.failures and len(set(counts)) == len(counts))
+    stage.report(f"separate keys: {apart}", holds=together.count >= apart.count / 2)
+
+
+def script_on_large_set(stage: Stage) -> None:
+    """A script removes 50 members; that takes at most 5 times as long with 100,000 as with 1,000."""
+    clients, medians = [stage.client(node) for node in stage.cluster().nodes], []
+    for size in (1_000, stage.vary(100_000)):
+        clients[0].perform(("ZADD", f"due:{size}", n, f"session-{n:028}") for n in range(size + 1_000))
+        times, replies = [], set()
+        for client in clients * 4:
+            start = time.monotonic()
+            replies.add(client.call("EVAL", SWEEP, 1, f"due:{size}"))
+            times.append(time.monotonic() - start)
+        medians.append(statistics.median(times) * 1_000)
+        stage.report(
+            f"{size} members: {medians[-1]:.1f} ms, replies {replies}",
+            holds=replies == {50} and medians[-1] <= 5 * max(medians[0], 0.5),
+        )
+
+
+def script_in_rolling_restart(stage: Stage) -> None:
+    """Scripts count while three of four nodes are replaced one by one: no error, and no count twice."""
+    cluster = stage.cluster()
+    entry, *others = cluster.nodes
+    keys, counts = [f"count:{n}" for n in range(24)], list[Reply]()
+    with _counting(stage, [entry] * 2 * len(keys), keys, counts) as traffic:
+        for node in others:
+            cluster.leave(node)
+            cluster.join(node.name, stage.binaries)
+            cluster.settle()
+    total = sum(stage.client(entry).number("INCR", key) - 1 for key in keys)
+    stage.report(f"{traffic}; the keys count {total}", holds=not traffic.failures and total == len(counts))
