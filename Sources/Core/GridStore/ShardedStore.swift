@@ -52,12 +52,6 @@ package final class ShardedStore: Sendable {
         setEvictionPolicy(configuration.evictionPolicy)
     }
 
-    /// What every call may retain, on whichever thread.
-    package var sharedObjects: [AnyObject] {
-        [self, reader, shared.readers, shared.keySpaces, shared.fences, shared.tags, shared.horizon]
-            + [shared.collections, shared.tagIndexes, shared.pins]
-    }
-
     /// How many shards there are: the configured count, or fewer when the memory limit is small.
     package var shardCount: Int { shards.count }
 

@@ -95,9 +95,9 @@ package final class RESPServer: Sendable {
 
     /// Begins to serve clients; from any thread, after the node was started.
     ///
-    /// `completion` runs on the node's first loop. A server that `isPermanent` is never freed, nor is its node, and serves faster.
+    /// `completion` runs on the node's first loop.
     package func start(
-        on node: NodeDriver, isPermanent: Bool = false, completion: @escaping @Sendable (SocketError?) -> Void
+        on node: NodeDriver, completion: @escaping @Sendable (SocketError?) -> Void
     ) {
         guard let address = boundAddress ?? unixListener?.boundAddress else {
             preconditionFailure("a server has a port or a Unix socket")
@@ -111,11 +111,6 @@ package final class RESPServer: Sendable {
             node: node, configuration: configuration, boundAddress: address, counters: counters,
             channels: channels,
             facilities: facilities)
-        if isPermanent {
-            PermanentObjects.add(
-                [node, administration, administration.trackedKeys] + node.replica.sharedObjects
-                    + facilities.sharedObjects)
-        }
         node.replica.clients.address = boundAddress.map {
             configuration.addressForClients(bound: $0, peerHost: node.identity.address.host)
         }

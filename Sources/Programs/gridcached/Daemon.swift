@@ -185,7 +185,7 @@ struct Daemon {
             if !isTaken { watching.resume() }
         }
         guard let server else { return }
-        server.start(on: node, isPermanent: true) { failure in
+        server.start(on: node) { failure in
             if let failure {
                 ordered.yield(.end(.failed(event: "resp.failed", failure)))
             } else {

@@ -20,10 +20,3 @@ void cgrid_heap_limit_retention(int bytes) {
     (void)bytes;
 #endif
 }
-
-// The runtime exports it without promising to; a program still links and runs where it is missing.
-extern void _swift_stdlib_immortalize(void *object) __attribute__((weak));
-
-void cgrid_heap_make_permanent(void *object) {
-    if (_swift_stdlib_immortalize) _swift_stdlib_immortalize(object);
-}

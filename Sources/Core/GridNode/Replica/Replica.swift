@@ -78,13 +78,6 @@ package final class Replica: Sendable {
         if hotCache.isEnabled { audience.join() }
     }
 
-    /// What every request may retain, on whichever thread.
-    package var sharedObjects: [AnyObject] {
-        [self, clock, clusterTime, stalls, hotCache, copyHolders, changeWatch, primacy, primacy.confirmed]
-            + [slots.owned, recentWrites, watchedAbsences, counters, backPressure, kinship, waits, changeLog]
-            + [audience, snapshots, collections, locks] + store.sharedObjects
-    }
-
     /// The ownership that was published last.
     package var ownership: Ownership { slots.ownership }
 

@@ -54,10 +54,4 @@ package final class ClientFacilities: Sendable {
         if monitor.isWatched { monitor.tell(request, of: client, isScripted: isScripted) }
         if recorder.isRecording { recorder.note(request, of: client) }
     }
-
-    /// What every command may retain, on whichever thread.
-    package var sharedObjects: [AnyObject] {
-        [self, scripts, slowLog, latencies, monitor, recorder, keyEvents, clock, pause, supervision]
-            + CommandTable.standard.rows
-    }
 }

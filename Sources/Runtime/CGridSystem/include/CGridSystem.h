@@ -172,9 +172,4 @@ void cgrid_heap_trim(void);
 /// A shim because only glibc has these settings.
 void cgrid_heap_limit_retention(int bytes);
 
-/// Ends the reference counting of a Swift object, which is then never freed; does nothing where the runtime cannot.
-///
-/// A shim because Swift cannot declare a weak symbol.
-void cgrid_heap_make_permanent(void *object);
-
 #endif
