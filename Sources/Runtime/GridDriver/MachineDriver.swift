@@ -10,21 +10,22 @@ import GridTransport
 final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendable {
     // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, which
     // `run` checks.
+    // Only the machine is checked for overlapping access: whatever could overlap on the rest begins by driving it.
 
     let loop: EventLoop
     private let transport: LinkTransport
     private let timer: LoopTimer
     /// When the timer fires.
-    private var alarm = Instant.distantFuture
+    @safe @exclusivity(unchecked) private var alarm = Instant.distantFuture
     private let clock = SystemClock()
     private let clusterTime: ClusterTime
     private var machine: Machine
     /// What the machine wants and has not got yet.
-    private var effects = Machine.Effects()
+    @safe @exclusivity(unchecked) private var effects = Machine.Effects()
     /// What is being done for the machine; apart, because doing it can make something else happen to the machine.
-    private var performing = Machine.Effects()
-    private var isPerforming = false
-    private var hasMoreEffects = false
+    @safe @exclusivity(unchecked) private var performing = Machine.Effects()
+    @safe @exclusivity(unchecked) private var isPerforming = false
+    @safe @exclusivity(unchecked) private var hasMoreEffects = false
     /// Performs what is not about connections.
     private let performOthers: (inout Machine.Effects) -> Void
 

@@ -10,6 +10,7 @@ package import GridRuntime
 package final class LinkTransport: @unchecked Sendable {
     // `@unchecked Sendable`: a reference may be kept anywhere, but every use happens on the loop's thread, as the
     // streams and the loop check.
+    // What every message uses goes without checks for overlapping access: a stream calls back only from the loop.
 
     private let carrier: any Carrier
     private let loop: EventLoop
@@ -17,7 +18,7 @@ package final class LinkTransport: @unchecked Sendable {
     /// How long a connection that was given up may take to send its last bytes; a peer that hangs would otherwise
     /// keep them for ever.
     private let lingerTimeout: Duration
-    private var connections = ConnectionTable()
+    @safe @exclusivity(unchecked) private var connections = ConnectionTable()
     /// What is being closed and may still have output, by the order of closing.
     private var closing: [UInt64: any PeerStream] = [:]
     private var closedCount: UInt64 = 0
@@ -25,11 +26,11 @@ package final class LinkTransport: @unchecked Sendable {
     /// A connection that was asked for stands.
     package var onOpened: ((LinkID) -> Void)?
     /// Bytes arrived; they are valid during the call only.
-    package var onReceived: ((LinkID, Span<UInt8>) -> Void)?
+    @safe @exclusivity(unchecked) package var onReceived: ((LinkID, Span<UInt8>) -> Void)?
     /// A datagram arrived beside the stream; it is valid during the call only.
     package var onDatagram: ((LinkID, Span<UInt8>) -> Void)?
     /// The next bytes of what was written have left for the peer.
-    package var onSent: ((LinkID, _ byteCount: Int) -> Void)?
+    @safe @exclusivity(unchecked) package var onSent: ((LinkID, _ byteCount: Int) -> Void)?
     /// The link table wants its operator to know something.
     package var onReport: ((LinkReport) -> Void)?
     /// A connection ended because one side does not trust the other; ``onClosed`` follows.

@@ -17,16 +17,25 @@ struct Timetable<Task: Sendable>: Sendable {
 
     var count: Int { items.count }
 
-    /// When the first task is due.
-    var next: Instant { items.first?.instant ?? .distantFuture }
+    /// When the first task is due; it is kept apart, because every event asks and looking at the queue copies a task.
+    private(set) var next = Instant.distantFuture
 
-    mutating func add(_ task: Task, at instant: Instant) { items.insert(Item(instant: instant, task: task)) }
+    mutating func add(_ task: Task, at instant: Instant) {
+        items.insert(Item(instant: instant, task: task))
+        next = min(next, instant)
+    }
 
     /// Removes and returns the first task if it is due.
-    mutating func takeDue(at now: Instant) -> Task? { next <= now ? items.popFirst()?.task : nil }
+    mutating func takeDue(at now: Instant) -> Task? { next <= now ? takeFirst() : nil }
 
     /// Forgets the first tasks as long as they are obsolete, so that nobody is woken for nothing.
     mutating func skip(while isObsolete: (Task) -> Bool) {
-        while let first = items.first, isObsolete(first.task) { _ = items.popFirst() }
+        while next != .distantFuture, let first = items.first, isObsolete(first.task) { _ = takeFirst() }
+    }
+
+    private mutating func takeFirst() -> Task? {
+        let task = items.popFirst()?.task
+        next = items.first?.instant ?? .distantFuture
+        return task
     }
 }

@@ -213,7 +213,11 @@ struct ReplicationSender: ~Copyable {
                 return schedule(index, after: configuration.batchWindow, at: now)
             }
             guard let isSent = sendBatch(at: index, over: &rpc, at: now) else {
-                if outbox.rest(isComparing: flushes[index].repair.isUnderWay) {
+                // Under load the next change comes within the window, and its writer then need not wake this thread.
+                let windowEnd = flushes[index].sentAt + configuration.batchWindow
+                if now.instant < windowEnd, flushes[index].sentAt != .zero {
+                    schedule(index, after: windowEnd.elapsed(since: now.instant), at: now)
+                } else if outbox.rest(isComparing: flushes[index].repair.isUnderWay) {
                     schedule(index, after: configuration.batchWindow, at: now)
                 }
                 return

@@ -109,7 +109,9 @@ struct OutboxState: Sendable {
     /// What has changed of the keys that the member copied.
     private var news: [ChangeNews] = []
     /// The slot that was sent in part.
-    private var scan: OutboxItem?
+    private var scan: OutboxItem? { didSet { isScanning = scan != nil } }
+    /// Every write asks, and to compare the item would copy it.
+    private var isScanning = false
     private var flights: [Flight] = []
     private var isFlusherAwake = false
     /// Whether what the current comparison finds for a handoff is not wanted any more.
@@ -133,7 +135,7 @@ struct OutboxState: Sendable {
     }
 
     /// Of how many slots entries wait to be sent, the one that was sent in part included.
-    var slotCountToSend: Int { deliveries.count + (scan == nil ? 0 : 1) }
+    var slotCountToSend: Int { deliveries.count + (isScanning ? 1 : 0) }
 
     /// A key takes about a hundred bytes beside its own and its record: an allocation, and places in the map.
     var byteCount: Int { keyByteCount + carriedByteCount + keys.count * (MemoryLayout<Waiting>.stride + 100) }
@@ -147,7 +149,7 @@ struct OutboxState: Sendable {
 
     var isHandingOver: Bool { !slots[.handOver].isEmpty || slotCountToSend > 0 }
 
-    var holdsOnlySlots: Bool { keys.isEmpty && (scan != nil || deliveries.count > 0) }
+    var holdsOnlySlots: Bool { keys.isEmpty && slotCountToSend > 0 }
 
     var holdsFewKeys: Bool {
         !keys.isEmpty && keys.count < limits.batchThreshold && waitingCount == keys.count
@@ -438,7 +440,7 @@ struct OutboxState: Sendable {
         takenNumber = .max
         if slots.hasGaps { return .gaps(slots.takeGaps()) }
         guard includingSlots else { return nil }
-        if let item = scan {
+        if isScanning, let item = scan {
             scan = nil
             return item
         }

@@ -52,7 +52,7 @@ internal import Synchronization
     var isStopping = false
     /// The streams with something to do at the end of the iteration, and those whose turn it is.
     @safe @exclusivity(unchecked) var dueStreams: [any LoopStream] = []
-    var flushingStreams: [any LoopStream] = []
+    @safe @exclusivity(unchecked) var flushingStreams: [any LoopStream] = []
     /// What runs at the end of the iteration, before the streams send.
     @safe @exclusivity(unchecked) var lastJobs: [() -> Void] = []
     /// Where all streams of the loop receive: one buffer, lent to `onRead` during the call.
@@ -60,7 +60,7 @@ internal import Synchronization
     /// Where encrypted streams of the loop decrypt what is in the other buffer; made for the first of them.
     private var plaintextMemory: UnsafeMutableRawBufferPointer?
     /// Output buffers that wait for their next use.
-    package var outputBuffers = OutputBufferPool()
+    @safe @exclusivity(unchecked) package var outputBuffers = OutputBufferPool()
 
     /// The size of the buffer that all streams of a loop receive into.
     package static let readBufferByteCount = 64 * 1024

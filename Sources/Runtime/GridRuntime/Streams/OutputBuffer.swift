@@ -1,10 +1,11 @@
 /// Bytes that wait to be sent.
 @safe package final class OutputBuffer {
-    private var memory: UnsafeMutableRawBufferPointer
+    // Every reply passes here, so access is not checked for overlap: no method calls another while it changes these.
+    @exclusivity(unchecked) private var memory: UnsafeMutableRawBufferPointer
     /// How many bytes have been appended.
-    package private(set) var count = 0
+    @safe @exclusivity(unchecked) package private(set) var count = 0
     /// How many of them the operating system has taken.
-    private var sentByteCount = 0
+    @safe @exclusivity(unchecked) private var sentByteCount = 0
 
     init(capacity: Int) {
         unsafe memory = .allocate(byteCount: capacity, alignment: 16)

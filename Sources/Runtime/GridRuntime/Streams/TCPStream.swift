@@ -74,8 +74,8 @@ package final class TCPStream: @unchecked Sendable {
     @safe @exclusivity(unchecked) var encryption: StreamEncryption?
     /// What was written and not sent.
     @safe @exclusivity(unchecked) var output = OutputQueue()
-    private var isDueAtIterationEnd = false
-    private var isAboveLowWaterMark = false
+    @safe @exclusivity(unchecked) private var isDueAtIterationEnd = false
+    @safe @exclusivity(unchecked) private var isAboveLowWaterMark = false
     private var isReadingPaused = false
 
     /// How far the life of a connection has come.
