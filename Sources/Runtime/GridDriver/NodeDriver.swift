@@ -183,8 +183,9 @@ package final class NodeDriver: Sendable {
         guard expiry.map({ $0 > wall }) ?? true else { return nil }
         var woken: [Outbox] = []
         defer { control.wake(woken) }
-        return try Executor(replica).store(
-            value, forKey: key, replica.store.fingerprint(of: key), expiry: expiry, concern, at: wall,
+        return try Executor.store(
+            value, forKey: key, replica.store.fingerprint(of: key), expiry: expiry, concern, in: replica,
+            at: wall,
             waking: &woken)
     }
 

@@ -35,8 +35,8 @@ extension Replica {
         -> Version?
     {
         var woken: [Outbox] = []
-        return try Executor(self).store(
-            value.span, forKey: key.span, fingerprint(of: key.span), expiry: nil, concern, at: wall,
+        return try Executor.store(
+            value.span, forKey: key.span, fingerprint(of: key.span), expiry: nil, concern, in: self, at: wall,
             waking: &woken)
     }
 }

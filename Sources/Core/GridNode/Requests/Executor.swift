@@ -29,13 +29,20 @@ package struct Executor: Sendable {
     package func answer(
         _ request: CacheRequest, part: ValuePart = .whole, at wall: WallTime, waking woken: inout [Outbox]
     ) -> CacheAnswer? {
-        if case .read(_, _, floor: _?) = request { return nil }
-        if case .orderedRead(_, watches: true) = request { return nil }
-        guard let (action, operand) = request.action(reading: part) else { return nil }
-        let key = request.key
-        return answer(
-            KeyRequest(action, replica.fingerprint(of: key.span)), key: key.span, operand: operand.span,
-            at: wall, waking: &woken)
+        switch request {
+        case .update(let update, let concern):
+            let (key, operand) = (update.key, update.operand)
+            return answer(
+                update.rule, operand: operand.span, forKey: key.span, replica.fingerprint(of: key.span),
+                concern,
+                at: wall, waking: &woken)
+        case .read(let key, .one, nil):
+            return replica.localAnswer(forKey: key.span, part: part, at: wall)
+        case .orderedRead(let key, watches: false):
+            return answer(forKey: key.span, replica.fingerprint(of: key.span), from: .ordered, at: wall)
+        case .read, .boundedRead, .orderedRead, .transaction:
+            return nil
+        }
     }
 
     package func answer(
@@ -50,14 +57,20 @@ package struct Executor: Sendable {
             guard case .one = level else { return nil }
             return replica.localAnswer(forKey: key, request.fingerprint, part: part, at: wall)
         case .read(let source, _):
-            guard replica.servesUsers, Replica.isValid(keyByteCount: key.count) else { return nil }
-            var form: StoredForm?
-            let result = read(key, request.fingerprint, from: source, at: wall) { metadata, stored, _ in
-                form = StoredForm(metadata: metadata, copying: stored)
-            }
-            guard result == .found || result == .missing else { return nil }
-            return form.map { replica.answer(from: $0, ofKey: key, at: wall) } ?? .missing
+            return answer(forKey: key, request.fingerprint, from: source, at: wall)
         }
+    }
+
+    private func answer(
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, from source: ReadSource, at wall: WallTime
+    ) -> CacheAnswer? {
+        guard replica.servesUsers, Replica.isValid(keyByteCount: key.count) else { return nil }
+        var form: StoredForm?
+        let result = read(key, fingerprint, from: source, at: wall) { metadata, stored, _ in
+            form = StoredForm(metadata: metadata, copying: stored)
+        }
+        guard result == .found || result == .missing else { return nil }
+        return form.map { replica.answer(from: $0, ofKey: key, at: wall) } ?? .missing
     }
 
     package func answer(
@@ -69,7 +82,7 @@ package struct Executor: Sendable {
         let isOrdered =
             isRead
             ? concern == .one || !replica.readable.contains(slot) || !replica.isSettled(slot)
-            : isOrdered(concern) || !rule.isBlind || rule.labelling != .none
+            : Self.isOrdered(concern) || !rule.isBlind || rule.labelling != .none
         var decision = decision(rule, operandByteCount: operand.count, at: wall)
         do throws(OperationFailure) {
             guard
@@ -85,13 +98,15 @@ package struct Executor: Sendable {
     }
 
     /// The same for a value that is stored whatever there is, and expires in the future if at all; it reads no entry.
-    package func store(
+    ///
+    /// It is static for `gridbench sessions`: making an executor retains the replica, and so does a closure that captures one.
+    package static func store(
         _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
-        _ concern: WriteConcern, at wall: WallTime, waking woken: inout [Outbox]
+        _ concern: WriteConcern, in replica: Replica, at wall: WallTime, waking woken: inout [Outbox]
     ) throws(OperationFailure) -> Version? {
-        let (slot, isOrdered, replica) = (fingerprint.slot, isOrdered(concern), replica)
+        let (slot, isOrdered) = (fingerprint.slot, isOrdered(concern))
         guard !concern.demandsOwners, replica.servesUsers,
-            admits(key, in: slot, isOrdered: isOrdered, isWrite: true, at: wall)
+            admits(key, in: slot, isOrdered: isOrdered, isWrite: true, replica, at: wall)
         else { return nil }
         let write: ShardedStore.StampedWrite?
         do throws(StoreError) {
@@ -103,8 +118,8 @@ package struct Executor: Sendable {
             // A closure that captures only one object is called without a thunk.
             write =
                 try isOrdered
-                ? store { Executor(replica).stamp($0, in: $1, Authority(), at: $2) }
-                : store { Executor(replica).stamp($0, in: $1, .unordered, at: $2) }
+                ? store { stamp($0, in: $1, Authority(), replica, at: $2) }
+                : store { stamp($0, in: $1, .unordered, replica, at: $2) }
         } catch {
             throw OperationFailure(error)
         }
@@ -113,20 +128,20 @@ package struct Executor: Sendable {
         // Asked after the entry was stored: whoever joins later finds it there.
         guard !replica.slots.isAlone else { return version }
         try replica.replicate(version, nil, ofKey: key, in: slot, waking: &woken)
-        noteOwnWrite(in: slot, mayRemove: false, isOrdered: isOrdered, at: wall)
+        Executor(replica).noteOwnWrite(in: slot, mayRemove: false, isOrdered: isOrdered, at: wall)
         return version
     }
 
     /// Whether a blind write of this concern is the primary's to stamp.
     @inline(__always)
-    private func isOrdered(_ concern: WriteConcern) -> Bool {
+    private static func isOrdered(_ concern: WriteConcern) -> Bool {
         concern != .local && !PlantedDefect.unorderedWrite.isPlanted
     }
 
     @inline(__always)
-    private func stamp(_ key: Span<UInt8>, in slot: KeySlot, _ authority: Authority, at wall: WallTime)
-        -> Version?
-    {
+    private static func stamp(
+        _ key: Span<UInt8>, in slot: KeySlot, _ authority: Authority, _ replica: Replica, at wall: WallTime
+    ) -> Version? {
         guard authority.obstacle(to: .blindWrite, ofKey: key, in: slot, at: replica) == nil else {
             return nil
         }
@@ -205,7 +220,10 @@ package struct Executor: Sendable {
         _ fingerprint: KeyFingerprint, _ authority: Authority, waking woken: inout [Outbox]
     ) throws(OperationFailure) -> Bool {
         let (slot, rule) = (fingerprint.slot, decision.rule)
-        guard admits(key, in: slot, isOrdered: authority.isOrdered, isWrite: !rule.isRead, at: decision.wall),
+        guard
+            Self.admits(
+                key, in: slot, isOrdered: authority.isOrdered, isWrite: !rule.isRead, replica,
+                at: decision.wall),
             rule.operates
                 ? replica.collections.isOpen
                 : !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key),
@@ -220,11 +238,10 @@ package struct Executor: Sendable {
 
     /// Whether a request is worth trying: a data plane says what is wrong with a key, and holds back answers under back-pressure.
     @inline(__always)
-    private func admits(
-        _ key: Span<UInt8>, in slot: KeySlot, isOrdered: Bool, isWrite: Bool, at wall: WallTime
-    )
-        -> Bool
-    {
+    private static func admits(
+        _ key: Span<UInt8>, in slot: KeySlot, isOrdered: Bool, isWrite: Bool, _ replica: Replica,
+        at wall: WallTime
+    ) -> Bool {
         (isOrdered ? replica.primacy.confirmed.contains(slot) : replica.owns(slot))
             && Replica.isValid(keyByteCount: key.count)
             && (!isWrite || _fastPath(!replica.backPressure.isPossible(at: wall))
@@ -239,20 +256,6 @@ package struct Executor: Sendable {
     ) throws(OperationFailure) -> Authority.Obstacle? {
         let (store, rule, wall, slot) = (replica.store, decision.rule, decision.wall, fingerprint.slot)
         var obstacle: Authority.Obstacle? = .again
-        @inline(__always)
-        func change(_ held: EntryMetadata?, _ value: Span<UInt8>?) -> EntryChange {
-            let isBlind = rule.isBlind
-            let lacksEntry =
-                held == nil && !isBlind && store.hasEvicted(near: slot)
-                && !(PlantedDefect.skippedTombstone.isPlanted && rule.action == .delete)
-            obstacle = authority.obstacle(
-                to: isBlind ? .blindWrite : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
-                lacksEntry: lacksEntry, at: replica)
-            guard obstacle == nil else { return .none }
-            let change = decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
-            if decision.effect.isVisible { replica.endAbsence(ofKey: key, in: slot) }
-            return change
-        }
         do throws(StoreError) {
             if case .operate(let isRead) = rule.action {
                 obstacle = try operate(
@@ -264,11 +267,11 @@ package struct Executor: Sendable {
                     newValue: rule.stores
                         ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
                     readsValue: rule.readsValue, compresses: rule.stores
-                ) { change($0, $1) }
+                ) { change(&decision, ofKey: key, in: slot, $0, $1, authority, &obstacle) }
             } else {
                 try LabelledEntries(of: store).update(
                     forKey: key, fingerprint, at: wall, operand: operand, seesKept: rule.labelling == .leasing
-                ) { change($0, $1) }
+                ) { change(&decision, ofKey: key, in: slot, $0, $1, authority, &obstacle) }
             }
         } catch {
             throw OperationFailure(error)
@@ -277,6 +280,24 @@ package struct Executor: Sendable {
             replica.commit(version, ofKey: key, in: slot, as: decision.effect)
         }
         return obstacle
+    }
+
+    @inline(__always)
+    private func change(
+        _ decision: inout UpdateDecision, ofKey key: Span<UInt8>, in slot: KeySlot, _ held: EntryMetadata?,
+        _ value: Span<UInt8>?, _ authority: Authority, _ obstacle: inout Authority.Obstacle?
+    ) -> EntryChange {
+        let (isBlind, wall) = (decision.rule.isBlind, decision.wall)
+        let lacksEntry =
+            held == nil && !isBlind && replica.store.hasEvicted(near: slot)
+            && !(PlantedDefect.skippedTombstone.isPlanted && decision.rule.action == .delete)
+        obstacle = authority.obstacle(
+            to: isBlind ? .blindWrite : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
+            lacksEntry: lacksEntry, at: replica)
+        guard obstacle == nil else { return .none }
+        let change = decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
+        if decision.effect.isVisible { replica.endAbsence(ofKey: key, in: slot) }
+        return change
     }
 
     @inline(never)

@@ -92,7 +92,9 @@ extension CommandTable {
 
 extension ScriptCall {
     /// Reads what a client gives a script: how many keys there are, the keys, and other arguments.
-    fileprivate init(_ script: Script, _ request: RESPRequest, isReadOnly: Bool) throws(CommandError) {
+    fileprivate convenience init(_ script: Script, _ request: RESPRequest, isReadOnly: Bool)
+        throws(CommandError)
+    {
         guard let count = request.integer(at: 2) else { throw .notAnInteger }
         guard count <= request.count - 3 else {
             throw CommandError("ERR Number of keys can't be greater than number of args")
@@ -106,7 +108,7 @@ extension ScriptCall {
 
     fileprivate func begin(_ client: borrowing ClientState) -> CommandOutcome {
         let named = client.keySpace == .zero ? keys : keys.map(client.keySpace.name)
-        var rehearsal = Rehearsal(of: named) { workspace, client throws(CommandError) in
+        var rehearsal = Rehearsal(of: named) { [self] workspace, client throws(CommandError) in
             try perform(on: &workspace, &client)
         }
         rehearsal.script = self

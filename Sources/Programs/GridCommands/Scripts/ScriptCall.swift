@@ -1,12 +1,19 @@
 private import CGridLua
 
 /// A script with what a client gives it.
-struct ScriptCall: Sendable {
+final class ScriptCall: Sendable {
     let script: Script
     let keys: [[UInt8]]
     let arguments: [[UInt8]]
     /// Whether commands that write are refused.
     let isReadOnly: Bool
+
+    init(script: Script, keys: [[UInt8]], arguments: [[UInt8]], isReadOnly: Bool) {
+        self.script = script
+        self.keys = keys
+        self.arguments = arguments
+        self.isReadOnly = isReadOnly
+    }
 
     /// How a script came to its end.
     enum Outcome: Hashable {

@@ -195,9 +195,9 @@ extension CommandSession {
         let expiry = expiry(of: request, at: now)
         do throws(OperationFailure) {
             // The value lies within the bytes, too.
-            let version = try Executor(replica).store(
+            let version = try Executor.store(
                 unsafe bytes.extracting(unchecked: request.value), forKey: key, fingerprint, expiry: expiry,
-                client.configuration.writeConcern, at: now,
+                client.configuration.writeConcern, in: replica, at: now,
                 waking: &wokenOutboxes)
             guard version != nil else { return false }
             client.reply.writeOkay()

@@ -138,7 +138,9 @@ struct ScriptGroup: Sendable {
         case .replied: return
         case .proceed(let requests, let continuation):
             keys = requests.flatMap(\.keys)
-            if keys == [members[index].key] { return members[index].next = (requests[0], continuation) }
+            if requests.count == 1, keys.allSatisfy({ [key = members[index].key] in $0 == key }) {
+                return members[index].next = (requests[0], continuation)
+            }
         case .attempt(let requests, _): keys = requests.flatMap(\.keys)
         case .perform, .performAll, .rehearse, .block, .survey, .administer, .monitor, .resubscribe, .close:
             break
