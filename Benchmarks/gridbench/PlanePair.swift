@@ -18,7 +18,7 @@ final class PlanePair {
 
         init(_ identity: LinkIdentity, _ store: StoreConfiguration) {
             var configuration = DataPlaneConfiguration()
-            configuration.bundlesRequests = true
+            configuration.batchesRequests = true
             let clock = HybridLogicalClock(maximumOffset: .milliseconds(500))
             self.identity = identity
             plane = DataPlane(
@@ -74,7 +74,7 @@ final class PlanePair {
     /// Lets the members talk until nothing is left to say, and hands the answers to `body`.
     func exchange(_ body: (CompletedOperation) -> Void) {
         let first = ends[0]
-        first.plane.sendBundles(at: now, into: &first.effects)
+        first.plane.sendRequestBatches(at: now, into: &first.effects)
         for step in 0..<Self.maximumExchangeCount where !ends[step % 2].effects.links.isEmpty {
             swap(&arrived, &ends[step % 2].effects.links)
             for effect in arrived { perform(effect, from: ends[step % 2], to: ends[1 - step % 2]) }

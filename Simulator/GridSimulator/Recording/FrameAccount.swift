@@ -43,8 +43,8 @@ enum FrameAccount {
         case HandshakeKind.pong: "keepalive reply"
         case membershipKind: membership(Array(payload.dropFirst(prefixByteCount)))
         case lineageKind: "lineage"
-        case DataKind.bundle: "requests"
-        case DataKind.bundleAnswer: "replies"
+        case DataKind.requestBatch: "requests"
+        case DataKind.requestBatchReply: "replies"
         case DataKind.replicate, DataKind.replicateWithDeltas: "batch"
         case DataKind.replicated: "batch ack"
         case DataKind.read: "read"

@@ -171,11 +171,12 @@ extension World {
             queue.schedule(.dissent(life, dissenter), at: now + Self.mailTime)
         }
         for outbox in effects.wokenOutboxes { post(.wokenOutbox(outbox), of: life) }
-        if effects.hasOpenBundles {
-            // Now and then an iteration takes long, so that bundles have several errands.
+        if effects.hasOpenRequestBatches {
+            // Now and then an iteration takes long, so that request batches have several requests.
             var chance = random.stream(.lateness, UInt64(life.member), UInt64(number), now.nanoseconds)
             let rest: Duration = chance.next(below: 8) == 0 ? .milliseconds(1) : .microseconds(20)
-            queue.schedule(.mail(life, plane: number, .bundles), at: now + chance.duration(in: .zero...rest))
+            queue.schedule(
+                .mail(life, plane: number, .requestBatches), at: now + chance.duration(in: .zero...rest))
         }
         scheduleWake(of: .plane(number), life, at: box.plane.nextDeadline)
     }
@@ -208,8 +209,8 @@ extension World {
                 plane.ownershipChanged(to: ownership, at: moment, into: &effects)
             case .wokenOutbox(let outbox):
                 plane.outboxWoke(outbox, at: moment, into: &effects)
-            case .bundles:
-                plane.sendBundles(at: moment, into: &effects)
+            case .requestBatches:
+                plane.sendRequestBatches(at: moment, into: &effects)
             }
         }
     }

@@ -56,5 +56,5 @@ enum PlaneMail {
     case ownership(Ownership)
     case wokenOutbox(Outbox)
     /// The iteration of its loop ends.
-    case bundles
+    case requestBatches
 }

@@ -19,8 +19,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Requests to discard entries that evicted changes may have replaced.
     package static let discarding = Capabilities(rawValue: 16)
 
-    /// Bundles of requests.
-    package static let bundles = Capabilities(rawValue: 32)
+    /// Request batches.
+    package static let requestBatches = Capabilities(rawValue: 32)
     /// Batches with deltas.
     package static let deltas = Capabilities(rawValue: 64)
     /// Labelled entries, the invalidation of tags, change feeds, and members that own nothing.
@@ -41,7 +41,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
 
     /// What this code understands.
     package static let current: Capabilities = [
-        .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .bundles, .deltas, .labels,
+        .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .requestBatches, .deltas,
+        .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts,
     ]
 }

@@ -149,7 +149,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     }
 
     /// Sends the requests that were gathered for other members; due once the driver has begun all that it has at hand.
-    package mutating func sendBundles(at now: Moment, into effects: inout DataPlaneEffects) {
+    package mutating func sendRequestBatches(at now: Moment, into effects: inout DataPlaneEffects) {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
         batcher.dispatch(&reads, &writes, over: &rpc, at: now)
@@ -442,7 +442,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
         switch kind {
         case DataKind.read: try router.serve(message, &reader, over: &rpc, at: now)
-        case DataKind.bundle: try batchServer.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.requestBatch: try batchServer.serve(message, &reader, over: &rpc, at: now)
         case DataKind.replicate, DataKind.replicateWithDeltas:
             try receiver.serveBatch(message, &reader, from: links.peer(of: link), over: &rpc, at: now)
         case DataKind.replicateIndirectly:
@@ -495,9 +495,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
             guard
                 try writes.receive(kind: kind, &reader, message.header, to: question, over: &rpc, at: now)
             else { return }
-        case .bundle(let bundle) where kind == DataKind.bundleAnswer:
+        case .requestBatch(let batch) where kind == DataKind.requestBatchReply:
             try batcher.receive(
-                &reader, message.header, sentAt: request.sentAt, for: bundle, &reads, &writes, over: &rpc,
+                &reader, message.header, sentAt: request.sentAt, for: batch, &reads, &writes, over: &rpc,
                 at: now)
         case .read(let read, let node) where kind == DataKind.readAnswer:
             try reads.receive(&reader, from: node, sentAt: request.sentAt, for: read, over: &rpc, at: now)
@@ -532,7 +532,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .comparison(let outbox) where kind == DataKind.discardAnswer:
             sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
-        case .bundle, .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch, .indirectBatch,
+        case .requestBatch, .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch,
+            .indirectBatch,
             .comparison, .invalidation, .fences, .changes, .removalHorizon:
             return
         }
@@ -545,7 +546,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private mutating func fail(_ request: PeerRequest, _ key: PeerRequest.Key, wasSent: Bool, at now: Moment)
     {
         switch request.purpose {
-        case .bundle(let bundle): batcher.fail(bundle, wasSent: wasSent, &reads, &writes, over: &rpc, at: now)
+        case .requestBatch(let batch):
+            batcher.fail(batch, wasSent: wasSent, &reads, &writes, over: &rpc, at: now)
         case .read(let read, let node): reads.fail(node, for: read, over: &rpc, at: now)
         case .boundedRead(let read, let node):
             boundedReads.receive(nil, from: node, for: read, over: &rpc, at: now)
@@ -590,7 +592,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
 extension PeerRequest {
     /// Who is told of the answer; members are named by their index in the ownership that the asker goes by.
     enum Purpose: Sendable {
-        case bundle(RequestBatcher.Key)
+        case requestBatch(RequestBatcher.Key)
         case read(ReadCoordinator.Key, node: UInt16)
         case boundedRead(BoundedReadCoordinator.Key, node: UInt16)
         /// The question of a bounded read to another member.

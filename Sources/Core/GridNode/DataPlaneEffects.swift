@@ -50,8 +50,8 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
     package var wokenOutboxes: [Outbox] = []
     /// A member that places the slots otherwise: the control plane is to compare views with it.
     package var dissenter: NodeAddress?
-    /// Whether requests have begun to wait for ``DataPlane/sendBundles(at:into:)``.
-    package var hasOpenBundles = false
+    /// Whether requests have begun to wait for ``DataPlane/sendRequestBatches(at:into:)``.
+    package var hasOpenRequestBatches = false
 
     package init() {}
 
@@ -75,6 +75,6 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
         if !traced.isEmpty { traced.removeAll(keepingCapacity: true) }
         if !wokenOutboxes.isEmpty { wokenOutboxes.removeAll(keepingCapacity: true) }
         dissenter = nil
-        hasOpenBundles = false
+        hasOpenRequestBatches = false
     }
 }

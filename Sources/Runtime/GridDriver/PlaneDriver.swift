@@ -53,7 +53,7 @@ package final class PlaneDriver: @unchecked Sendable {
         driver = MachineDriver(plane, following: clusterTime, on: loop, over: transport) { [self] effects in
             if !effects.wokenOutboxes.isEmpty { onWoken(effects.wokenOutboxes) }
             if let dissenter = effects.dissenter { onDissent(dissenter) }
-            if effects.hasOpenBundles { gather() }
+            if effects.hasOpenRequestBatches { gather() }
             for index in effects.completed.indices {
                 complete(
                     effects.completed[index].operation,
@@ -159,12 +159,12 @@ package final class PlaneDriver: @unchecked Sendable {
         for completion in unansweredSurveys.values { completion(.failure(.shuttingDown)) }
     }
 
-    /// Has the open bundles sent at the end of the iteration.
+    /// Has the open request batches sent at the end of the iteration.
     private func gather() {
         isGathering = true
         loop.runAtIterationEnd { [self] in
             isGathering = false
-            driver?.run { $0.sendBundles(at: $1, into: &$2) }
+            driver?.run { $0.sendRequestBatches(at: $1, into: &$2) }
         }
     }
 

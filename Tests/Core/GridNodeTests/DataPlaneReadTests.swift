@@ -50,8 +50,8 @@ struct DataPlaneReadTests {
     @Test(
         "A value that expires while the primary's answer travels is asked for again, and may have been renewed",
         arguments: [true, false], [true, false])
-    func expiresOnTheWay(isBundled: Bool, isRenewed: Bool) {
-        let cluster = PlaneCluster(readsFromPrimary: true) { $0.bundlesRequests = isBundled }
+    func expiresOnTheWay(isBatched: Bool, isRenewed: Bool) {
+        let cluster = PlaneCluster(readsFromPrimary: true) { $0.batchesRequests = isBatched }
         let key = cluster.key(ownedBy: [0, 1])
         let expiry = cluster.wire.moment(of: 0).wall + .milliseconds(10)
         let brief = EntryUpdate(key: key, value: .store(bytes("v")), expiry: .at(expiry))

@@ -49,7 +49,7 @@ struct KeyLockTests {
     func orphanedWaiters() throws {
         let replica = makeReplica(0)
         replica.publish(makeOwnership(local: 0, count: 1))
-        let judge = OrderJudge(replica: replica, writeTimeout: .milliseconds(900))
+        let executor = OrderExecutor(replica: replica, writeTimeout: .milliseconds(900))
         let findings = WitnessPoll.Findings(ownership: replica.ownership)
 
         for (holder, now) in [(1, 1), (2, 601)] as [(UInt64, UInt64)] {
@@ -58,7 +58,7 @@ struct KeyLockTests {
                 .transaction(SlotTransaction(requiring: [], steps: [.read(key: a)], locking: locking)), .one,
                 for: .user(OperationID(rawValue: holder)), tracedBy: nil, timeout: .milliseconds(900),
                 at: time(holder))
-            _ = try judge.judge(
+            _ = try executor.execute(
                 order, after: findings, at: Moment(instant: time(now), wall: WallTime(milliseconds: 1)))
             #expect(replica.locks.holdsAll(of: [a], for: holder, at: time(now)))
         }

@@ -62,8 +62,8 @@ func makeOwnership(
 final class PlaneCluster {
     let wire: VirtualWire<DataPlane>
     let replicas: [Replica]
-    /// Whether bundles stay open until ``sendBundles(at:)``.
-    var holdsBundles = false
+    /// Whether request batches stay open until ``sendRequestBatches(at:)``.
+    var holdsBatches = false
     private(set) var answers: [Int: [OperationID: CacheAnswer]] = [:]
     /// What each member was asked for clients that trace their requests.
     private(set) var traced: [Int: [TracedRequest]] = [:]
@@ -78,7 +78,7 @@ final class PlaneCluster {
         _ change: (inout DataPlaneConfiguration) -> Void = { _ in }
     ) {
         var configuration = DataPlaneConfiguration()
-        configuration.bundlesRequests = true
+        configuration.batchesRequests = true
         change(&configuration)
         let replicas = (0..<count).map {
             makeReplica($0, hotCacheCapacity: hotCacheCapacity, readsFromPrimary: readsFromPrimary)
@@ -125,13 +125,13 @@ final class PlaneCluster {
         }
         if let dissenter = effects.dissenter { dissenters[number, default: []].append(dissenter) }
         if !effects.traced.isEmpty { traced[number, default: []] += effects.traced }
-        if effects.hasOpenBundles, !holdsBundles { sendBundles(at: number) }
+        if effects.hasOpenRequestBatches, !holdsBatches { sendRequestBatches(at: number) }
         for outbox in effects.wokenOutboxes {
             wire.run(number) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         }
     }
 
-    func sendBundles(at number: Int) { wire.run(number) { $0.sendBundles(at: $1, into: &$2) } }
+    func sendRequestBatches(at number: Int) { wire.run(number) { $0.sendRequestBatches(at: $1, into: &$2) } }
 
     /// A key whose owners are exactly these members, in this order of preference.
     func key(ownedBy owners: [UInt16], _ prefix: String = "key") -> [UInt8] {

@@ -61,7 +61,7 @@ extension MemberSettings {
         node.hotCacheCapacity = readsFromPrimary ? 0 : hotCacheCapacity
         node.hotCacheLifetime = hotCacheLifetime
         node.dataPlane.batchWindow = batchWindow
-        node.dataPlane.bundlesRequests = true
+        node.dataPlane.batchesRequests = true
         node.dataPlane.link.connectTimeout = connectTimeout
         node.dataPlane.link.maximumPayloadByteCount = 2 * maximumValueByteCount + (1 << 20)
         node.controlLink.connectTimeout = connectTimeout

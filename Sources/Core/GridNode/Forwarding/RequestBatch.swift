@@ -5,7 +5,7 @@ import GridReplication
 import GridStore
 import GridWire
 
-/// Requests for one primary, encoded as they arrive; they travel as one message of the kind `bundle`.
+/// Requests for one primary, encoded as they arrive; they travel as one message of the kind `requestBatch`.
 ///
 ///     ┌──────────┬───────┬───────────────────┬────────────────────────────────┐
 ///     │ deadline │ count │ counted: all keys │ for each: task, and its fields │

@@ -52,7 +52,7 @@ struct RequestBatchServer: ~Copyable {
             count -= groupCount
         }
         // Stamped only now: whoever writes because of a reply must not do so with an earlier stamp.
-        rpc.reply(kind: DataKind.bundleAnswer, to: message.header.request, on: message.link, at: now) {
+        rpc.reply(kind: DataKind.requestBatchReply, to: message.header.request, on: message.link, at: now) {
             $0.writeBytes(replies.bytes.span)
         }
         if replies.bytes.count > RequestBatch.maximumByteCount { replies = WireWriter() }

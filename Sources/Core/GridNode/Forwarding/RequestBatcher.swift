@@ -87,7 +87,7 @@ struct RequestBatcher: ~Copyable {
         var index = open.count - 1
         while index >= 0, open[index].node != node { index -= 1 }
         if index < 0 || open[index].ownership !== ownership || open[index].batch.isFull {
-            if open.isEmpty { effects.hasOpenBundles = true }
+            if open.isEmpty { effects.hasOpenRequestBatches = true }
             index = open.count
             open.append(
                 Pending(
@@ -104,7 +104,7 @@ struct RequestBatcher: ~Copyable {
     private func isEligible(_ request: KeyRequest, key: Span<UInt8>, operandByteCount: Int, at wall: WallTime)
         -> Bool
     {
-        guard configuration.bundlesRequests, Replica.isValid(keyByteCount: key.count),
+        guard configuration.batchesRequests, Replica.isValid(keyByteCount: key.count),
             key.count + operandByteCount <= RequestBatch.maximumByteCount
         else { return false }
         switch request.action {
@@ -150,7 +150,7 @@ struct RequestBatcher: ~Copyable {
     ) -> Bool {
         let (address, age) = (pending.address, now.instant.elapsed(since: pending.beganAt))
         guard age < configuration.probeDelay, pending.ownership === replica.ownership,
-            rpc.links.capabilities(at: address)?.contains(.bundles) == true,
+            rpc.links.capabilities(at: address)?.contains(.requestBatches) == true,
             rpc.links.probeStart(at: address) == nil
         else { return false }
         // As for a single order: without another owner nobody could stand in.
@@ -158,7 +158,7 @@ struct RequestBatcher: ~Copyable {
             pending.ownership.table.ownerCount > 1 ? configuration.patience : configuration.writeTimeout - age
         let stamp = replica.clock.stamp(at: now.wall)
         let deadline = HybridTimestamp(wall: stamp.wall + allowance - .milliseconds(1), counter: 0)
-        let request = rpc.ask(address, kind: DataKind.bundle, purpose: .bundle(key), at: now) {
+        let request = rpc.ask(address, kind: DataKind.requestBatch, purpose: .requestBatch(key), at: now) {
             $0.write(deadline.packed)
             $0.write(pending.batch)
         }

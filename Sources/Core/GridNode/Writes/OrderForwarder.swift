@@ -119,7 +119,7 @@ struct OrderForwarder: ~Copyable {
         return send(order, choice, route, over: &rpc, at: now)
     }
 
-    /// Looks after an order that was sent in a bundle; returns the request under which its answer is expected.
+    /// Looks after an order that was sent in a request batch; returns the request under which its answer is expected.
     mutating func adopt(
         _ order: consuming Order, sentTo node: UInt16, in ownership: Ownership, _ dispatch: Dispatch,
         over rpc: inout PeerRPC, at now: Moment

@@ -61,7 +61,7 @@ struct WriteConfirmer: ~Copyable {
 
     /// - Precondition: there are writes.
     mutating func begin(
-        _ order: Order, _ writes: [OrderJudge.DecidedWrite], answer: OrderAnswer, over rpc: inout PeerRPC,
+        _ order: Order, _ writes: [OrderExecutor.DecidedWrite], answer: OrderAnswer, over rpc: inout PeerRPC,
         at now: Moment
     ) -> OrderStep? {
         let parts = writes.map {

@@ -13,7 +13,7 @@ import GridWire
 ///     user or peer ──► OrderForwarder ──► another member
 ///                           │ this node decides
 ///                           ▼
-///                      OrderJudge  ◄──► WitnessPoll       unless it is sure of its copy
+///                      OrderExecutor  ◄──► WitnessPoll       unless it is sure of its copy
 ///                           │
 ///                           ├──► WriteConfirmer             for `quorum` and `all`
 ///                           ▼
@@ -31,7 +31,7 @@ struct WriteCoordinator: ~Copyable {
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
     private var forwarder: OrderForwarder
-    private let judge: OrderJudge
+    private let executor: OrderExecutor
     private var poll: WitnessPoll
     private var confirmer: WriteConfirmer
     private var paced = Timetable<Paced>()
@@ -42,7 +42,7 @@ struct WriteCoordinator: ~Copyable {
         self.replica = replica
         self.configuration = configuration
         forwarder = OrderForwarder(replica: replica, configuration: configuration)
-        judge = OrderJudge(replica: replica, writeTimeout: configuration.writeTimeout)
+        executor = OrderExecutor(replica: replica, writeTimeout: configuration.writeTimeout)
         poll = WitnessPoll(replica: replica, configuration: configuration)
         confirmer = WriteConfirmer(replica: replica, configuration: configuration)
     }
@@ -192,7 +192,7 @@ struct WriteCoordinator: ~Copyable {
         return true
     }
 
-    /// Takes over an order that was sent in a bundle; returns the request under which its answer is expected.
+    /// Takes over an order that was sent in a request batch; returns the request under which its answer is expected.
     mutating func adopt(
         _ order: consuming Order, sentTo node: UInt16, in ownership: Ownership,
         _ dispatch: OrderForwarder.Dispatch, over rpc: inout PeerRPC, at now: Moment
@@ -200,7 +200,7 @@ struct WriteCoordinator: ~Copyable {
         forwarder.adopt(order, sentTo: node, in: ownership, dispatch, over: &rpc, at: now)
     }
 
-    /// The answer to such an order has come with its bundle.
+    /// The answer to such an order has come with its request batch.
     mutating func receive(
         _ answer: OrderAnswer, clock: HybridTimestamp, to request: PeerRequest.Key, over rpc: inout PeerRPC,
         at now: Moment
@@ -263,10 +263,10 @@ struct WriteCoordinator: ~Copyable {
         _ order: Order, after findings: WitnessPoll.Findings?, over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
         do throws(OperationFailure) {
-            switch try judge.judge(order, after: findings, at: now) {
-            case .made(let ruling):
+            switch try executor.execute(order, after: findings, at: now) {
+            case .made(let applied):
                 poll.releaseFormerLocks(of: order, over: &rpc, at: now)
-                return try spread(ruling, of: order, after: findings, over: &rpc, at: now)
+                return try spread(applied, of: order, after: findings, over: &rpc, at: now)
             case .read(let answer):
                 return .pace(order, answer)
             case .needs(let reason):
@@ -290,11 +290,11 @@ struct WriteCoordinator: ~Copyable {
 
     /// Replicates what was decided here.
     private mutating func spread(
-        _ ruling: OrderJudge.Ruling, of order: Order, after findings: WitnessPoll.Findings?,
+        _ applied: OrderExecutor.Applied, of order: Order, after findings: WitnessPoll.Findings?,
         over rpc: inout PeerRPC, at now: Moment
     ) throws(OperationFailure) -> OrderStep? {
-        var unconfirmed: [OrderJudge.DecidedWrite] = []
-        for made in ruling.writes {
+        var unconfirmed: [OrderExecutor.DecidedWrite] = []
+        for made in applied.writes {
             for holder in findings?.holders ?? [] where holder.key == made.key {
                 guard let outbox = findings?.ownership.outboxes[Int(holder.node)] else { continue }
                 rpc.effects.wake(
@@ -310,8 +310,8 @@ struct WriteCoordinator: ~Copyable {
             }
         }
         let copies =
-            order.terms.wantsCopies && !order.isForUser ? judge.copies(of: ruling, for: order) : []
-        let answer = OrderAnswer.decided(ruling.answer, copies: copies)
+            order.terms.wantsCopies && !order.isForUser ? executor.copies(of: applied, for: order) : []
+        let answer = OrderAnswer.decided(applied.answer, copies: copies)
         guard !unconfirmed.isEmpty else { return .pace(order, answer) }
         return confirmer.begin(order, unconfirmed, answer: answer, over: &rpc, at: now)
     }

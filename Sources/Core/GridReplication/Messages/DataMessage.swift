@@ -75,9 +75,9 @@ package enum DataKind {
     /// The answer to that, without content.
     package static let discardAnswer: UInt8 = 65
     /// Reads and updates of single keys, which the receiver answers at once or declines.
-    package static let bundle: UInt8 = 66
+    package static let requestBatch: UInt8 = 66
     /// The answers to those, in their order.
-    package static let bundleAnswer: UInt8 = 67
+    package static let requestBatchReply: UInt8 = 67
     /// A batch like ``replicate``, with a list of keys and their ``ValueDelta`` before its entries; answered by ``replicated``.
     package static let replicateWithDeltas: UInt8 = 68
     /// Tags that are invalidated, and the stamp of their fence.

@@ -10,12 +10,12 @@ import Testing
 @testable import GridNode
 
 @Suite("Data planes: requests that travel together")
-struct BundleTests {
+struct RequestBatchTests {
     private let cluster = PlaneCluster()
 
     init() {
         cluster.warmUp()
-        cluster.holdsBundles = true
+        cluster.holdsBatches = true
     }
 
     private func keys(_ count: Int) -> [[UInt8]] {
@@ -36,7 +36,7 @@ struct BundleTests {
         ]
 
         let operations = requests.map { cluster.begin($0, at: 2) }
-        cluster.sendBundles(at: 2)
+        cluster.sendRequestBatches(at: 2)
 
         let answers = operations.map { cluster.answer(to: $0, at: 2) }
         #expect(answers.prefix(2).map(cluster.text) == ["found", "missing"])
@@ -51,7 +51,7 @@ struct BundleTests {
         cluster.wire.stations[0].onEffects = nil
 
         let operations = [setting(keys[0], to: "v"), incrementing(keys[1])].map { cluster.begin($0, at: 1) }
-        cluster.sendBundles(at: 1)
+        cluster.sendRequestBatches(at: 1)
 
         #expect(operations.allSatisfy { cluster.answer(to: $0, at: 1) == applied })
         #expect(keys.map { cluster.held($0, at: 1) } == ["v", "1"])
@@ -64,20 +64,20 @@ struct BundleTests {
         cluster.evict(key, at: 0)
 
         let operation = cluster.begin(incrementing(key), at: 2)
-        cluster.sendBundles(at: 2)
+        cluster.sendRequestBatches(at: 2)
 
         #expect(cluster.answer(to: operation, at: 2) == applied)
         #expect(cluster.held(key, at: 0) == "42")
     }
 
     @Test(
-        "Each increment of a bundle counts once, however long the primary is silent",
+        "Each increment of a request batch counts once, however long the primary is silent",
         arguments: [30, 100, 400, 2_000])
     func silence(milliseconds: Int) {
         let keys = keys(5)
         cluster.wire.stations[0].isDeaf = true
         let operations = keys.map { cluster.begin(incrementing($0), at: 2) }
-        cluster.sendBundles(at: 2)
+        cluster.sendRequestBatches(at: 2)
 
         cluster.wire.advance(by: .milliseconds(milliseconds))
         cluster.wire.undeafen(0)
@@ -88,13 +88,13 @@ struct BundleTests {
         #expect(cluster.leftovers == [0, 0, 0])
     }
 
-    @Test("The reads of a bundle go to the next owner when the primary is silent")
+    @Test("The reads of a request batch go to the next owner when the primary is silent")
     func hedged() {
         let keys = keys(3)
         for key in keys { cluster.plant("v", key, at: 1) }
         cluster.wire.stations[0].isDeaf = true
         let operations = keys.map { cluster.begin(.read(key: $0, level: .one), at: 2) }
-        cluster.sendBundles(at: 2)
+        cluster.sendRequestBatches(at: 2)
 
         cluster.wire.advance(by: .milliseconds(51))
 
@@ -111,7 +111,7 @@ struct BundleTests {
         let operation = cluster.wire.run(2) {
             $0.begin(.read(key: key, level: .one), part: ValuePart(start: 1, end: 3), at: $1, into: &$2)
         }
-        cluster.sendBundles(at: 2)
+        cluster.sendRequestBatches(at: 2)
 
         let answer = cluster.answer(to: operation, at: 2)
         #expect(cluster.text(answer) == "tar")
@@ -119,7 +119,7 @@ struct BundleTests {
         #expect(byteCount < 200)
     }
 
-    @Test("A bundle that is cut anywhere, or has a wrong byte, ends no process")
+    @Test("A request batch that is cut anywhere, or has a wrong byte, ends no process")
     func damage() {
         let key = keys(1)[0]
         var writer = WireWriter()
@@ -141,7 +141,7 @@ struct BundleTests {
             var changed = whole
             changed[position] ^= 0x85
             for message in [Array(whole[..<position]), changed] {
-                cluster.inject(kind: DataKind.bundle, request: 1, at: 0) { $0.writeBytes(message.span) }
+                cluster.inject(kind: DataKind.requestBatch, request: 1, at: 0) { $0.writeBytes(message.span) }
             }
         }
         cluster.wire.advance(by: .seconds(1))

@@ -6,7 +6,7 @@ import GridStore
 import GridVersioning
 
 /// Decides changes against the entries that this node holds, once it may, and says what the entry node gets of them.
-struct OrderJudge: Sendable {
+struct OrderExecutor: Sendable {
     /// A write that was decided here, and has yet to be replicated.
     struct DecidedWrite: Sendable {
         /// The step of the transaction that made it; 0 for an update.
@@ -16,15 +16,15 @@ struct OrderJudge: Sendable {
     }
 
     /// How an update or a transaction was decided here.
-    struct Ruling: Sendable {
+    struct Applied: Sendable {
         let answer: CacheAnswer
         /// In the order in which they were made.
         let writes: [DecidedWrite]
     }
 
     /// What came of trying to decide an order here.
-    enum Verdict: Sendable {
-        case made(Ruling)
+    enum Outcome: Sendable {
+        case made(Applied)
         case read(OrderAnswer)
         /// Other members have to be asked first.
         case needs(WitnessPoll.Reason)
@@ -43,7 +43,9 @@ struct OrderJudge: Sendable {
             }
         }
 
-        fileprivate static var busy: Verdict { .made(Ruling(answer: SlotTransaction.busyAnswer, writes: [])) }
+        fileprivate static var busy: Outcome {
+            .made(Applied(answer: SlotTransaction.busyAnswer, writes: []))
+        }
     }
 
     private let replica: Replica
@@ -61,20 +63,20 @@ struct OrderJudge: Sendable {
     }
 
     /// Decides an order if this node is sure of its copy, or has just polled the witnesses.
-    func judge(_ order: borrowing Order, after findings: WitnessPoll.Findings?, at now: Moment)
-        throws(OperationFailure) -> Verdict
+    func execute(_ order: borrowing Order, after findings: WitnessPoll.Findings?, at now: Moment)
+        throws(OperationFailure) -> Outcome
     {
         var findings = findings
         if PlantedDefect.hastyTakeover.isPlanted, findings == nil, !primacy.confirmed.contains(order.slot) {
             findings = WitnessPoll.Findings(ownership: replica.ownership)
         }
         guard case .transaction(let transaction) = order.decision, let locking = transaction.locking else {
-            return try judgeUnlessLocked(order, after: findings, at: now)
+            return try executeUnlessLocked(order, after: findings, at: now)
         }
         guard !primacy.hasResigned else { return .refused(.notPrimary) }
         let (locks, keys) = (replica.locks, transaction.keys + locking.keys)
-        var verdict = Verdict.made(
-            Ruling(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
+        var outcome = Outcome.made(
+            Applied(answer: .decided(transaction.steps.map { _ in .missing }), writes: []))
         let takesLocks = locking.act == .attempt || locking.act == .wait
         // The former primary may have granted the lock, and a second one here would hold up the commit of its holder.
         if takesLocks, findings == nil, !transaction.slots.allSatisfy(primacy.confirmed.contains) {
@@ -87,24 +89,24 @@ struct OrderJudge: Sendable {
         {
             return locking.act == .wait ? .locked : .busy
         }
-        if locking.act != .release { verdict = try judgeUnlessLocked(order, after: findings, at: now) }
-        guard case .made(let ruling) = verdict else { return verdict }
+        if locking.act != .release { outcome = try executeUnlessLocked(order, after: findings, at: now) }
+        guard case .made(let applied) = outcome else { return outcome }
         // Without its locks a read may have seen a later transaction than those at the other primaries.
         if locking.mayDecline, !transaction.isUpdate,
             !locks.areUndisturbed(transaction.keys, for: locking.holder)
         {
-            verdict = .busy
+            outcome = .busy
         }
-        if locking.releasesKeys || takesLocks && ruling.answer == .decided(nil) {
+        if locking.releasesKeys || takesLocks && applied.answer == .decided(nil) {
             locks.release(keys, of: locking.holder, at: now.instant)
         }
-        return verdict
+        return outcome
     }
 
-    private func judgeUnlessLocked(
+    private func executeUnlessLocked(
         _ order: borrowing Order, after findings: WitnessPoll.Findings?, at now: Moment
     )
-        throws(OperationFailure) -> Verdict
+        throws(OperationFailure) -> Outcome
     {
         guard !primacy.hasResigned else { return .refused(.notPrimary) }
         if order.terms.deadline.packed != .max { _ = replica.clock.stamp(at: now.wall) }
@@ -118,7 +120,7 @@ struct OrderJudge: Sendable {
         if let obstacle = authority.obstacle(
             to: order.decision.access, ofKeys: order.decision.keys, at: replica)
         {
-            return Verdict(obstacle)
+            return Outcome(obstacle)
         }
         switch order.decision {
         case .update(let update):
@@ -134,14 +136,14 @@ struct OrderJudge: Sendable {
             let executor = TransactionExecutor(
                 replica: replica, authority: authority, wall: now.wall, maximumAnswerByteCount: limit)
             switch try executor.execute(transaction, isValidated: isValidated) {
-            case .failure(let obstacle): return Verdict(obstacle)
+            case .failure(let obstacle): return Outcome(obstacle)
             case .success(let outcome):
                 let writes = outcome.writes.map { made in
                     let key = transaction.steps[made.step].key
                     return write(
                         of: key, in: KeySlot(of: key.span), made.version, made.delta, step: made.step)
                 }
-                return .made(Ruling(answer: .decided(outcome.answers), writes: writes))
+                return .made(Applied(answer: .decided(outcome.answers), writes: writes))
             }
         case .read(let key, let isThorough):
             let absentSince = order.terms.watches ? watchAbsence(of: key, in: order.slot, at: now.wall) : nil
@@ -151,7 +153,7 @@ struct OrderJudge: Sendable {
                 key.span, store.fingerprint(of: key.span), from: isThorough ? .ordered : .primary, authority,
                 at: now.wall
             ) { metadata, stored, _ in form = StoredForm(metadata: metadata, copying: stored) }
-            if case .obstructed(let obstacle) = result { return Verdict(obstacle) }
+            if case .obstructed(let obstacle) = result { return Outcome(obstacle) }
             guard result != .unsettled else { return .read(.unsettled) }
             let isOld = form.map { replica.kinship.isOld($0.metadata.version, at: now.wall) } ?? false
             return .read(.read(form, marks: isOld ? marks : [], absentSince: absentSince))
@@ -165,13 +167,13 @@ struct OrderJudge: Sendable {
         return replica.watchedAbsences.watch(key, in: slot, now: replica.clock.stamp(at: wall))
     }
 
-    /// The entries that a ruling made, as far as they fit into one answer; of the others the entry node drops what is older.
-    func copies(of ruling: Ruling, for order: borrowing Order) -> [OrderedCopy] {
+    /// The entries that a decision has made, as far as they fit into one answer; of the others the entry node drops what is older.
+    func copies(of applied: Applied, for order: borrowing Order) -> [OrderedCopy] {
         let (decision, takesDeltas) = (order.decision, order.terms.takesDeltas)
-        var room = 2 * store.configuration.maximumValueByteCount - ruling.answer.valueByteCount
+        var room = 2 * store.configuration.maximumValueByteCount - applied.answer.valueByteCount
         var copiedKeys = OrderedKeyMap<Bool>()
         // The first change of a key brings all that follow.
-        return ruling.writes.filter { copiedKeys.insert(true, forKey: $0.key) }.map { made in
+        return applied.writes.filter { copiedKeys.insert(true, forKey: $0.key) }.map { made in
             var copy = OrderedCopy(
                 step: made.step, metadata: .tombstone(version: made.write.version), bytes: [])
             EntryNodeCopy.visit(
@@ -200,7 +202,7 @@ struct OrderJudge: Sendable {
 
     private func decide(_ update: EntryUpdate, at wall: WallTime, _ authority: Authority)
         throws(OperationFailure)
-        -> Verdict
+        -> Outcome
     {
         let (key, operand, executor) = (update.key, update.operand, Executor(replica))
         let fingerprint = store.fingerprint(of: key.span)
@@ -208,12 +210,12 @@ struct OrderJudge: Sendable {
         if let obstacle = try executor.apply(
             &decision, operand: operand.span, forKey: key.span, fingerprint, authority)
         {
-            return Verdict(obstacle)
+            return Outcome(obstacle)
         }
         let writes = decision.written.map {
             [write(of: key, in: fingerprint.slot, $0, decision.delta, step: 0)]
         }
-        return .made(Ruling(answer: .updated(decision.result), writes: writes ?? []))
+        return .made(Applied(answer: .updated(decision.result), writes: writes ?? []))
     }
 
     private func write(of key: [UInt8], in slot: KeySlot, _ version: Version, _ delta: ValueDelta?, step: Int)
