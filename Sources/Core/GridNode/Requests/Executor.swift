@@ -149,6 +149,7 @@ package struct Executor: Sendable {
         return replica.nextVersion(at: wall)
     }
 
+    @inline(never)
     private func noteOwnWrite(in slot: KeySlot, mayRemove: Bool, isOrdered: Bool, at wall: WallTime) {
         if mayRemove { replica.recentWrites.noteRemoval() }
         if !isOrdered { replica.recentWrites.noteUnordered(at: wall) }

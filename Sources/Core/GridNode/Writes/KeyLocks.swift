@@ -55,6 +55,7 @@ package final class KeyLocks: Sendable {
     }
 
     /// Whether a lock of somebody else than `holder` stops a request for the key; it passes, and so ends, one that has timed out.
+    @inline(never)
     func blocks(_ key: Span<UInt8>, against holder: UInt64 = 0, at now: Instant) -> Bool {
         let hash = HotCache.hash(of: key)
         guard locks.mayContain(hash) else { return false }

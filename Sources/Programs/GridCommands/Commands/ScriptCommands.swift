@@ -108,11 +108,10 @@ extension ScriptCall {
 
     fileprivate func begin(_ client: borrowing ClientState) -> CommandOutcome {
         let named = client.keySpace == .zero ? keys : keys.map(client.keySpace.name)
-        var rehearsal = Rehearsal(of: named) { [self] workspace, client throws(CommandError) in
-            try perform(on: &workspace, &client)
-        }
-        rehearsal.script = self
-        return .rehearse(rehearsal)
+        return .rehearse(
+            Rehearsal(of: named, script: self) { [self] workspace, client throws(CommandError) in
+                try perform(on: &workspace, &client)
+            })
     }
 
     /// Asks the primary of `keys` to run the script; `nil` when it has to run at this node.

@@ -60,6 +60,12 @@ struct ReplyBuffer: Sendable {
     /// The array doubles its memory by itself; of that no more is touched than will soon be needed.
     @inline(never)
     private mutating func grow(by byteCount: Int) {
+        guard !storage.isEmpty || byteCount > 256 else {
+            // Every script has new buffers, and an initialiser looks up the array's type each time.
+            return storage.append(addingCapacity: byteCount + 48) {
+                $0.append(repeating: 0, count: byteCount + 48)
+            }
+        }
         // An array and no `repeatElement`, which takes seconds for a large reply without the optimiser.
         let room = [UInt8](repeating: 0, count: count + byteCount - storage.count + min(48 + count, 4_096))
         if storage.isEmpty { storage = room } else { storage += room }

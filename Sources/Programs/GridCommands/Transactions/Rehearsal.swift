@@ -34,7 +34,7 @@ struct Rehearsal: Sendable {
     /// What the command waits for if it writes no reply.
     var withoutReply: Blocking?
     /// The script that all of it is, if it is one, and whether its primary has declined to run it.
-    var script: ScriptCall?
+    private let script: ScriptCall?
     private var isDeclined = false
     /// What `WATCH` has found; when any of it has changed, the reply is a null array.
     private let watched: [SlotTransaction.Requirement]
@@ -50,7 +50,7 @@ struct Rehearsal: Sendable {
     private var holder: UInt64?
 
     init(
-        of keys: [[UInt8]], watching watched: [SlotTransaction.Requirement] = [],
+        of keys: [[UInt8]], watching watched: [SlotTransaction.Requirement] = [], script: ScriptCall? = nil,
         _ perform: @escaping Performance
     ) {
         var named = Set<[UInt8]>()
@@ -60,6 +60,7 @@ struct Rehearsal: Sendable {
             isPlain
             ? keys : keys.filter { Replica.isValid(keyByteCount: $0.count) && named.insert($0).inserted }
         self.watched = watched
+        self.script = script
         self.perform = perform
     }
 

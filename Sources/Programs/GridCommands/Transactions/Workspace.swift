@@ -44,7 +44,7 @@ struct Workspace: Sendable {
         self.mayDiverge = mayDiverge
         self.keys = keys
         self.findings = findings
-        copies = answers.map { EntryCopy($0.entry) }
+        copies = answers.count == 1 ? [EntryCopy(answers[0].entry)] : answers.map { EntryCopy($0.entry) }
         guessCount = 64 + 8 * (keys.count + findings.listedKeyCount)
         if keys.count > 8 { for index in keys.indices { indices[keys[index]] = index } }
     }
