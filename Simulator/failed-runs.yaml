@@ -268,3 +268,6 @@ runs:
   - scenario: Simulator/regressions/random-121426.json
     seed: 19
     cause: a primary that had evicted a key took its older value from a former owner
+  - scenario: Simulator/regressions/collections-469.json
+    seed: 469
+    cause: the checker's ledger lacked a commit that a silent primary had applied before its stand-in did

@@ -78,7 +78,7 @@ struct LedgerAudit {
         let before = Ledger.Sighting(version: previous?.version, balance: previous?.balance ?? Balance())
         let isLinked =
             switch write.entry.kind {
-            case .transfer: write.base == before
+            case .transfer: write.base == before || readsFirstAttempt(write, after: before, of: index)
             case .increment(let amount):
                 write.balance
                     == Balance(amount: before.balance.amount + amount, writer: before.balance.writer)
@@ -97,6 +97,17 @@ struct LedgerAudit {
         report(
             "\(write.entry.account) wrote \(write.balance.amount) as \(write.version)"
                 + "\(write.base.map { " after reading \($0)" } ?? ""), but the account held \(before)", index)
+    }
+
+    /// Whether a transfer has built on another one that follows `before`, as its silent primary had applied it.
+    ///
+    /// The ledger has that one only under the version of the stand-in that applied it again and answered.
+    private func readsFirstAttempt(_ write: Write, after before: Ledger.Sighting, of index: Int) -> Bool {
+        guard let base = write.base, let version = base.version else { return false }
+        return chains[index].contains {
+            $0.balance == base.balance && $0.base == before && $0.version > version
+                && $0.version.origin != version.origin && !$0.entry.span.isBeforeFaults
+        }
     }
 
     /// All owners hold the last write.
