@@ -51,6 +51,22 @@ struct ScriptHostTests {
         #expect(published.isEmpty)
     }
 
+    @Test("A script that has reached a limit runs at the node of its client for ten seconds")
+    func demoted() {
+        let script = "while ARGV[1] do end return redis.call('INCR', KEYS[1])"
+        _ = evaluate(script, "1", "key", "for ever")
+
+        let counts = [9, 1].map { seconds in
+            client.now = client.now + .seconds(seconds)
+            let earlierCount = client.requests.count
+            _ = evaluate(script, "1", "key")
+            return client.requests.count - earlierCount
+        }
+
+        #expect(counts == [3, 1])
+        #expect(client.command("GET key") == "$1\r\n2\r\n")
+    }
+
     @Test("A script with an undeclared key takes effect once, and is not sent again")
     func undeclaredKey() {
         let script =

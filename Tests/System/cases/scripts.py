@@ -27,7 +27,7 @@ def _counting(stage: Stage, nodes: Sequence[Node], keys: Sequence[str], counts: 
 
 
 def script_on_hot_key(stage: Stage) -> None:
-    """128 clients count on one key with a script: no error, no count twice, half the rate of separate keys."""
+    """128 clients count on one key with a script: no error or repeat, and half the rate of many keys."""
     nodes = stage.cluster().nodes * (stage.vary(128) // 4)
     with _counting(stage, nodes, [f"own:{n}" for n in range(len(nodes))], []) as apart:
         time.sleep(4)

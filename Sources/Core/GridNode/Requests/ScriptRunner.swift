@@ -35,7 +35,7 @@ package struct ScriptRunner: Sendable {
     /// Reads a collection under one of the keys; `nil` when it is gone.
     package typealias CollectionReader = (EntryUpdate) -> CollectionResult?
 
-    /// Returns `nil` when the script needs more than its keys.
+    /// Returns `nil` when the script has to run at the node of its client.
     ///
     /// It is called within the locks of their shards, so it must reach the store only through the reader.
     let run: @Sendable (Input, CollectionReader) -> Output?

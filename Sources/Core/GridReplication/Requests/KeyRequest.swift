@@ -38,7 +38,7 @@ package enum ReadSource: Hashable, Sendable {
 
 extension CacheRequest {
     /// Copies a request; a read then asks for the whole value.
-    package init(_ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>) {
+    private init(_ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>) {
         let key = [UInt8](copying: key)
         switch request.action {
         case .read(.owners(let level), _): self = .read(key: key, level: level)
@@ -46,6 +46,13 @@ extension CacheRequest {
         case .update(let rule, let concern):
             self = .update(EntryUpdate(key: key, rule, operand: [UInt8](copying: operand)), concern: concern)
         }
+    }
+
+    /// Copies the requests that `feed` hands over.
+    package static func copies(_ feed: (RequestSink) -> Void) -> [(request: CacheRequest, ticket: Int)] {
+        var requests: [(request: CacheRequest, ticket: Int)] = []
+        feed { requests.append((CacheRequest($0, key: $1, operand: $2), $3)) }
+        return requests
     }
 
     /// What the request asks of its one key, and its operand; `nil` for a bounded read and a transaction.

@@ -117,7 +117,7 @@ extension ScriptCall {
     /// Asks the primary of `keys` to run the script; `nil` when it has to run at this node.
     func request(on keys: [[UInt8]], for client: inout ClientState) -> CacheRequest? {
         // Monitors, keyspace notifications and tracking follow the commands at the node of the client.
-        guard client.facilities.hostsScripts, !script.needsMoreThanItsKeys, client.decidesAtOnce,
+        guard client.facilities.hostsScripts, !script.avoidsPrimary(at: client.now), client.decidesAtOnce,
             client.tracking.mode == nil, client.facilities.replica?.collections.isOpen == true,
             let slot = keys.first.map({ KeySlot(of: $0.span) }),
             keys.count < SlotTransaction.maximumStepCount,

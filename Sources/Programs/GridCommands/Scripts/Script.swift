@@ -1,4 +1,5 @@
 private import CGridLua
+import GridDeterminism
 private import Synchronization
 
 /// A script of a client, and the digest by which clients name it.
@@ -9,7 +10,8 @@ final class Script: Equatable, Sendable {
     private let hasHeader: Bool
     /// The SHA-1 digest of the text in lower-case hexadecimal digits.
     let digest: String
-    private let hasStrayed = Atomic(false)
+    /// In milliseconds of the wall clock.
+    private let avoidsPrimaryUntil = Atomic<UInt64>(0)
 
     init(_ text: [UInt8]) {
         self.text = text
@@ -24,10 +26,13 @@ final class Script: Equatable, Sendable {
         }
     }
 
-    /// Whether it has ever used a key that its caller had not declared, or listed keys; its primary would then run it in vain.
-    var needsMoreThanItsKeys: Bool {
-        get { hasStrayed.load(ordering: .relaxed) }
-        set { hasStrayed.store(newValue, ordering: .relaxed) }
+    /// Has it run at the nodes of its clients for ten seconds: it has needed more than its keys, or has held up a primary until a limit.
+    func avoidPrimary(from now: WallTime) {
+        avoidsPrimaryUntil.store((now + .seconds(10)).milliseconds, ordering: .relaxed)
+    }
+
+    func avoidsPrimary(at now: WallTime) -> Bool {
+        now.milliseconds < avoidsPrimaryUntil.load(ordering: .relaxed)
     }
 
     static func == (left: Script, right: Script) -> Bool { left.text == right.text }

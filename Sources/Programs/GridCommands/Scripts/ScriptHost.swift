@@ -19,7 +19,7 @@ final class ScriptHost: Sendable {
         self.configuration = configuration
     }
 
-    /// Returns `nil` when the script needs more than its keys, or cannot be read.
+    /// Returns `nil` when the script needs more than its keys, has just reached a limit, or cannot be read.
     func run(_ input: ScriptRunner.Input, reading reader: ScriptRunner.CollectionReader) -> ScriptRunner
         .Output?
     {
@@ -29,6 +29,7 @@ final class ScriptHost: Sendable {
             return nil
         }
         let known = facilities.scripts.script(withText: forwarded.text.span)
+        guard known?.avoidsPrimary(at: input.wall) != true else { return nil }
         let call = ScriptCall(
             script: known ?? Script(forwarded.text), keys: forwarded.keys, arguments: forwarded.arguments,
             isReadOnly: forwarded.isReadOnly)
@@ -40,6 +41,7 @@ final class ScriptHost: Sendable {
                 try call.perform(on: &workspace, &client)
             } catch {
                 guard !workspace.isInterrupted else { return nil }
+                call.script.avoidPrimary(from: input.wall)
                 client.write(error)
                 return ScriptRunner.Output(result: ForwardedScript.Result(reply: client.reply.take()).bytes)
             }

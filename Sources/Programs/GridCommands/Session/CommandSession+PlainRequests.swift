@@ -18,11 +18,8 @@ extension CommandSession {
     ///
     /// - Returns: whether all are answered; otherwise go on with ``next(at:using:)``.
     package mutating func receive(_ bytes: Span<UInt8>, at now: WallTime, using replica: Replica) -> Bool {
-        var end = answerPlainRequests(in: bytes, from: 0, upTo: directByteCount, by: replica, at: now)
-        guard end < bytes.count else { return true }
-        if end == 0 {
-            end = queuePlainRequests(in: bytes, from: 0, upTo: directByteCount, by: replica, at: now)
-        }
+        let end = takePlainRequests(in: bytes, from: 0, upTo: directByteCount, by: replica, at: now)
+        guard end < bytes.count || !pipeline.isEmpty else { return true }
         receive(bytes.extracting(droppingFirst: end))
         return false
     }
@@ -33,61 +30,24 @@ extension CommandSession {
             PlainRequest.mayBegin(in: parser.request.buffer.span, at: parser.position)
         else { return false }
         // A second reference to the same memory, so that the session can change while the bytes are borrowed.
-        let (buffer, start, limit) = (parser.request.buffer, parser.position, plainByteCount)
-        var end = start
-        if pipeline.isEmpty {
-            end = answerPlainRequests(in: buffer.span, from: start, upTo: limit, by: replica, at: now)
-        }
-        if end == start {
-            end = queuePlainRequests(in: buffer.span, from: start, upTo: limit, by: replica, at: now)
-        }
+        let (buffer, start) = (parser.request.buffer, parser.position)
+        let end = takePlainRequests(in: buffer.span, from: start, upTo: plainByteCount, by: replica, at: now)
         if end > start { parser.skip(to: end) }
         return end > start
     }
 
-    /// Adds plain requests to the pipeline; returns where the first request begins that is left.
-    @inline(never)
-    private mutating func queuePlainRequests(
-        in bytes: Span<UInt8>, from start: Int, upTo maximumByteCount: Int, by replica: Replica,
-        at now: WallTime
-    ) -> Int {
-        // A client that follows redirections may have to be sent elsewhere.
-        guard maximumByteCount > 0, !client.followsRedirections, client.facilities.supervision.isIdle,
-            replica.servesUsers, client.reply.byteCount < client.configuration.outputHighWaterByteCount
-        else { return start }
-        var (request, position) = (PlainRequest(), start)
-        while request.read(bytes, at: position), request.end - position <= maximumByteCount,
-            Replica.isValid(keyByteCount: request.key.count), pipeline.hasRoom(forStepCount: 1)
-        {
-            let (key, spelling) = (bytes.extracting(request.key), bytes.extracting(position..<request.end))
-            let (place, isRead) = (table.place(of: request.command), request.command == .get)
-            let began = tally.startOfPlainCall(of: place, at: now)
-            let action: KeyRequest.Action =
-                isRead
-                ? .read(.owners(client.configuration.readLevel), .whole)
-                : .update(
-                    UpdateRule(.store, expiry: expiry(of: request, at: now).map { .at($0) } ?? .never),
-                    client.configuration.writeConcern)
-            pipeline.beginCommand(spelling: spelling)
-            pipeline.add(
-                KeyRequest(action, replica.fingerprint(of: key)), key: key,
-                operand: bytes.extracting(isRead ? 0..<0 : request.value), spelling: spelling,
-                by: Executor(replica),
-                at: now, waking: &wokenOutboxes)
-            pipeline.endCommand(
-                replying: .single(isRead ? .value : .okay), of: place, since: began, spelling: spelling,
-                at: now)
-            (client.now, client.latestCommand, commandCount) = (now, place, commandCount + 1)
-            position = request.end
-        }
-        return position
-    }
-
+    /// Returns where the first request begins that is neither answered nor in the pipeline.
     @inline(__always)
-    private func expiry(of request: PlainRequest, at now: WallTime) -> WallTime? {
-        request.lifetimeInMilliseconds > 0
-            ? WallTime(milliseconds: now.milliseconds + request.lifetimeInMilliseconds)
-            : client.configuration.defaultTimeToLive.map { now + $0 }
+    private mutating func takePlainRequests(
+        in bytes: Span<UInt8>, from start: Int, upTo limit: Int, by replica: Replica, at now: WallTime
+    ) -> Int {
+        let end =
+            pipeline.isEmpty
+            ? answerPlainRequests(in: bytes, from: start, upTo: limit, by: replica, at: now) : start
+        guard end == start else { return end }
+        return PlainRun(replica: replica, tally: tally, now: now).join(
+            &pipeline, from: start, in: bytes, upTo: limit, for: &client, counting: &commandCount,
+            waking: &wokenOutboxes)
     }
 
     /// Returns where the first request begins that is not answered.
@@ -192,7 +152,7 @@ extension CommandSession {
             if case .elsewhere = visit { return false }
             return true
         }
-        let expiry = expiry(of: request, at: now)
+        let expiry = request.expiry(for: client, at: now)
         do throws(OperationFailure) {
             // The value lies within the bytes, too.
             let version = try Executor.store(

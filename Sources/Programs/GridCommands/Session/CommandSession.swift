@@ -392,13 +392,6 @@ package struct CommandSession: ~Copyable {
     /// Hands over the requests of a ``SessionStep/dispatch``; `begin` must not call the session.
     package mutating func takeRequests(_ begin: RequestSink) { pipeline.takeRequests(begin) }
 
-    /// The same with bytes of their own.
-    package mutating func takeRequests() -> [(request: CacheRequest, ticket: Int)] {
-        var requests: [(request: CacheRequest, ticket: Int)] = []
-        pipeline.takeRequests { requests.append((CacheRequest($0, key: $1, operand: $2), $3)) }
-        return requests
-    }
-
     /// Takes the answer to a request that was dispatched; returns whether to go on with ``next(at:using:)``.
     package mutating func resume(with answer: consuming CacheAnswer, for ticket: Int) -> Bool {
         pipeline.receive(answer, for: ticket)

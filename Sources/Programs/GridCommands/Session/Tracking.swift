@@ -115,18 +115,16 @@ extension CommandSession {
     }
 
     /// Writes what waited for the end of a command.
-    mutating func writeInvalidations() {
-        for invalidation in heldPushes.takeInvalidations() {
-            if invalidation.redirectingUser != nil {
-                client.write(invalidation)
-            } else {
-                client.hear(invalidation)
-            }
-        }
-    }
+    mutating func writeInvalidations() { client.receive(heldPushes.takeInvalidations()) }
 }
 
 extension ClientState {
+    fileprivate mutating func receive(_ invalidations: [Invalidation]) {
+        for invalidation in invalidations {
+            if invalidation.redirectingUser != nil { write(invalidation) } else { hear(invalidation) }
+        }
+    }
+
     /// Tells of keys that this connection tracks, here or where it has asked for that.
     fileprivate mutating func hear(_ invalidation: Invalidation) {
         // A prefix may cover keys whose names are not for this user.

@@ -233,7 +233,7 @@ struct Rehearsal: Sendable {
     ) throws(CommandError) -> CommandOutcome {
         switch question {
         case .survey(let survey):
-            script?.script.needsMoreThanItsKeys = true
+            script?.script.avoidPrimary(from: client.now)
             return list(survey, readingAhead: 7 * findings.surveyCount)
         case .operation(let operation) where missingKeys.isEmpty:
             if let outcome = forward(&client) { return outcome }
@@ -244,7 +244,7 @@ struct Rehearsal: Sendable {
                 return try next.carryOut(&client)
             }
         case .operation, nil:
-            script?.script.needsMoreThanItsKeys = true
+            script?.script.avoidPrimary(from: client.now)
             // Locks are taken all at once, or holders could wait for each other.
             return try unlock(&client) { client throws(CommandError) in
                 var next = self

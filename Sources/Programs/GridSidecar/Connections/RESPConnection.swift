@@ -275,7 +275,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         guard administration.trackedKeys.isInUse else {
             return plane.perform(for: self) { session.takeRequests($0) }
         }
-        for (request, ticket) in session.takeRequests() {
+        for (request, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
             administration.trackedKeys.note(request, at: now)
             plane.perform(request) { [self] answer in
                 note(request, answer)
