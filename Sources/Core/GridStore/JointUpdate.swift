@@ -79,7 +79,27 @@ package struct JointUpdate {
         }
     }
 
+    /// An invalidation takes no lock of a shard, and must not end an entry between two updates.
     private func make(
+        _ updates: [PlannedUpdate], _ prepared: [Prepared], within lockedShards: borrowing LockedShards,
+        of shards: [LockedShard], at now: WallTime, hearing report: (CollectionReport) -> Void,
+        decide: Decision
+    ) -> [StoreError?] {
+        var failures: [StoreError?] = []
+        func run() {
+            failures = makeEach(
+                updates, prepared, within: lockedShards, of: shards, at: now, hearing: report, decide: decide)
+        }
+        let hasLabels =
+            updates.count > 1
+            && zip(updates, prepared).contains { update, form in
+                update.labelUse == .stores || store.heldEntry(update.key.span, form.0)?.isLabelled == true
+            }
+        if hasLabels { store.shared.tags.freeze(during: run) } else { run() }
+        return failures
+    }
+
+    private func makeEach(
         _ updates: [PlannedUpdate], _ prepared: [Prepared], within lockedShards: borrowing LockedShards,
         of shards: [LockedShard], at now: WallTime, hearing report: (CollectionReport) -> Void,
         decide: Decision

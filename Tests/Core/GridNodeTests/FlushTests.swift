@@ -61,6 +61,22 @@ struct FlushTests {
         #expect(cluster.held(key, at: 0) == "1")
     }
 
+    @Test("A transaction that only reads waits for a flush, whose fence must not rise between its steps")
+    func concurrentReads() {
+        let cluster = PlaneCluster()
+        let key = cluster.key(ownedBy: [0, 2])
+        _ = cluster.write("old", key, .all, at: 0)
+        cluster.wire.stations[1].isDeaf = true
+        _ = cluster.wire.run(2) { $0.begin(.flush(nil), at: $1, into: &$2) }
+
+        let reads = SlotTransaction(steps: [.read(key: key), .read(key: key)])
+        let operation = cluster.begin(.transaction(reads, concern: .one), at: 0)
+        cluster.wire.undeafen(1)
+        cluster.wire.advance(by: .milliseconds(20))
+
+        #expect(cluster.answer(to: operation, at: 0) == .decided([.missing, .missing]))
+    }
+
     @Test("A silent member does not keep the others from flushing, and its old entries are not taken back")
     func silentMember() {
         let cluster = PlaneCluster(3, replicaCount: 3)

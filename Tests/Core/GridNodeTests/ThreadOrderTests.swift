@@ -90,4 +90,44 @@ struct ThreadOrderTests {
 
         #expect(undoneCount == 0)
     }
+
+    @Test("A transaction sees an invalidation in all its steps or in none")
+    func transactionBesideInvalidation() async {
+        let (replica, key, tag) = (replica, key, TagID(tag: bytes("tag").span))
+        let write = EntryUpdate(key: key, value: bytes("1"), behind: EntryLabel(tags: [tag]), expiry: .never)
+        let reads = SlotTransaction(steps: Array(repeating: .read(key: key), count: 4))
+
+        let tornCount = await failureCount { _ in
+            let executor = TransactionExecutor(
+                replica: replica, authority: Authority(), wall: wall, maximumAnswerByteCount: 1 << 20)
+            replica.apply(write)
+            return (try? executor.execute(reads).get().answers).map { Set($0).count == 1 } ?? false
+        } beside: {
+            let stamp = replica.clock.stamp(at: wall)
+            _ = replica.tags.raise([TagFences.Fence(tag: tag.rawValue, stamp: stamp)], at: wall)
+        }
+
+        #expect(tornCount == 0)
+    }
+
+    @Test("A watch finds a version or the stamp of an absence, whatever happens to the key meanwhile")
+    func watchBesideDelete() async {
+        let (replica, key) = (replica, key)
+        var order = Order(
+            .read(key: key, isThorough: true), .one, for: .user(OperationID(rawValue: 0)), tracedBy: nil,
+            timeout: .seconds(1), at: .zero)
+        order.terms.watches = true
+
+        let blindCount = await failureCount { [order] _ in
+            let outcome = try? OrderExecutor(replica: replica).execute(
+                order, after: nil, at: Moment(instant: .zero, wall: wall))
+            guard case .read(.read(let form, _, let absentSince))? = outcome else { return true }
+            return absentSince != nil || form?.metadata.isTombstone == false
+        } beside: {
+            replica.apply(EntryUpdate(key: key, value: .store(bytes("0"))))
+            replica.apply(EntryUpdate(key: key, value: .delete))
+        }
+
+        #expect(blindCount == 0)
+    }
 }

@@ -62,7 +62,11 @@ struct RequestBatchReplies {
         case (.held, .read), (.part, .read):
             let byteCount = tag == .part ? try reader.readCount(of: "value", maximum: Int(UInt32.max)) : nil
             let form = try reader.readStoredForm()
-            guard isTrusted, !form.metadata.hasLapsed(since: askedAt, at: wall) else { return .declined }
+            let awaitsFences = item.task != .readAtOwner
+            guard isTrusted,
+                !adoption.isOvertaken(
+                    form, ofKey: key, askedAt: askedAt, awaitsFences: awaitsFences, at: wall)
+            else { return .declined }
             guard isWanted else { return byteCount == nil ? .unfinished(.read(form, marks: [])) : .declined }
             if item.task == .orderedRead, byteCount == nil {
                 adoption.keep(form, ofKey: key, in: slot, at: wall)

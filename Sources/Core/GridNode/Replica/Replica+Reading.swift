@@ -102,22 +102,21 @@ extension Replica {
 
     /// What a user is told of an entry of `key` that an owner holds.
     func answer(from form: StoredForm, ofKey key: Span<UInt8>, at wall: WallTime) -> CacheAnswer {
-        guard form.metadata.isLive(at: wall), !store.isFlushed(form.metadata.version, ofKey: key) else {
-            return .missing
-        }
-        var label: [UInt8]?
-        if case .labelled = form.metadata.encoding {
-            guard let parsed = form.label, !tags.fences.covers(parsed) else { return .missing }
-            label = parsed.bytes
-        }
+        guard form.metadata.isLive(at: wall), !isFenced(form, ofKey: key) else { return .missing }
         let maximum = store.configuration.maximumValueByteCount
         guard let value = form.value(maximumByteCount: maximum) else {
             return .failed(.valueTooLarge(byteCount: form.bytes.count, maximum: maximum))
         }
         var entry = FoundEntry(value: value, version: form.metadata.version, expiry: form.metadata.expiry)
-        if label != nil { entry.label = label }
+        if let label = form.label { entry.label = label.bytes }
         entry.kind = form.metadata.collectionKind
         return .found(entry)
+    }
+
+    /// Whether a flush or an invalidation that this node knows of has ended an entry.
+    func isFenced(_ form: StoredForm, ofKey key: Span<UInt8>) -> Bool {
+        store.isFlushed(form.metadata.version, ofKey: key)
+            || form.metadata.isLabelled && form.label.map(tags.fences.covers) ?? true
     }
 
     /// The near copy of a key, if there is one that may still serve.

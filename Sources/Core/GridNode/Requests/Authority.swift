@@ -10,7 +10,7 @@ struct Authority {
     /// How a request depends on the entry.
     enum Access {
         case read
-        /// A read in a transaction, which waits for key locks.
+        /// A read in a transaction, which waits for key locks and flushes.
         case isolatedRead
         case blindWrite
         case conditionalWrite
@@ -74,7 +74,9 @@ struct Authority {
         {
             return .again
         }
-        if access == .conditionalWrite, replica.primacy.isHeld(at: now) { return .again }
+        if access == .conditionalWrite || access == .isolatedRead, replica.primacy.isHeld(at: now) {
+            return .again
+        }
         if access != .read, _slowPath(!replica.locks.isEmpty),
             lockHolder != 0 || !PlantedDefect.ignoredLock.isPlanted,
             replica.locks.blocks(key, against: lockHolder, at: now)

@@ -31,6 +31,17 @@ struct AnswerAdoption {
         return DeltaMerger(replica: replica).merge(delta, metadata, stored, forKey: key, at: wall)
     }
 
+    /// Whether a read has to be repeated, because this node would report a miss that the primary's next answer could contradict.
+    ///
+    /// The entry has expired on its way, and may have been renewed; or a flush or an invalidation has come here first. One that the
+    /// primary has missed by a fault is not waited for: the caller says whether it still `awaitsFences`.
+    func isOvertaken(
+        _ form: StoredForm, ofKey key: Span<UInt8>, askedAt: WallTime, awaitsFences: Bool, at wall: WallTime
+    ) -> Bool {
+        form.metadata.isLive(at: askedAt)
+            && (!form.metadata.isLive(at: wall) || awaitsFences && replica.isFenced(form, ofKey: key))
+    }
+
     /// An ordered read has found `form`: what follows must not see less.
     func keep(_ form: StoredForm, ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) {
         if replica.owns(slot) {
@@ -76,26 +87,30 @@ struct AnswerAdoption {
             }
             return decided
         case .read(let form, _, let absentSince):
-            let absence = absentSince.map { stamp in
-                CacheAnswer.found(
-                    FoundEntry(
-                        value: [], version: Version(timestamp: stamp, origin: replica.origin), expiry: nil,
-                        isRemoved: true))
+            let key = decision.key
+            if let form, !isDecidedHere, !decision.isPlainRead {
+                keep(form, ofKey: key.span, in: order.slot, at: wall)
             }
-            guard let form else { return absence ?? .missing }
-            let key = order.decision.key
-            if !isDecidedHere, !decision.isPlainRead { keep(form, ofKey: key.span, in: order.slot, at: wall) }
-            // What the primary found live is watched by its version: a later read may still see it there.
-            let isWatchedLive = order.terms.watches && absentSince == nil
-            let found = replica.answer(
-                from: form, ofKey: key.span, at: isWatchedLive ? WallTime(milliseconds: 0) : wall)
+            if order.terms.watches { return watched(form?.metadata, absentSince: absentSince) }
+            guard let form else { return .missing }
+            let found = replica.answer(from: form, ofKey: key.span, at: wall)
             if let revision = order.copyRevision {
                 replica.keepCopy(of: found, forKey: key, readAsOf: revision, at: wall)
             }
-            return found == .missing ? absence ?? found : found
+            return found
         case .unsettled, .again, .notPrimary, .inDoubt:
             return nil
         }
+    }
+
+    /// What the primary has found counts, not this node's clock or fences: the primary checks the watch, and answers the reads before.
+    private func watched(_ held: EntryMetadata?, absentSince: HybridTimestamp?) -> CacheAnswer {
+        if let absentSince {
+            let version = Version(timestamp: absentSince, origin: replica.origin)
+            return .found(FoundEntry(value: [], version: version, expiry: nil, isRemoved: true))
+        }
+        guard let held, !held.isTombstone else { return .missing }
+        return .found(FoundEntry(value: [], version: held.version, expiry: held.expiry))
     }
 
     /// Merges the copies that are patches or deltas; returns `false` when one does not follow what is held here.

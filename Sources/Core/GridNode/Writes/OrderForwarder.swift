@@ -191,8 +191,12 @@ struct OrderForwarder: ~Copyable {
             return .fetchCopies(order, decided, from: sent.ownership.table.members[Int(sent.node)].id)
         case .read(let form, let marks, _):
             guard case .read = order.decision else { return timeOut(order) }
-            let askedAt = sent.dispatch.stamp.wall
-            if !order.terms.watches, form?.metadata.hasLapsed(since: askedAt, at: now.wall) == true {
+            let key = order.decision.key
+            if let form, !order.terms.watches,
+                AnswerAdoption(replica: replica).isOvertaken(
+                    form, ofKey: key.span, askedAt: sent.dispatch.stamp.wall,
+                    awaitsFences: now.instant < order.beganAt + configuration.patience, at: now.wall)
+            {
                 return .retry(order, after: .again)
             }
             return .answer(order, marks.isEmpty || replica.kinship.trusts(marks) ? answer : .notPrimary)

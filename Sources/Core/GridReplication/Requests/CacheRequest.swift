@@ -11,8 +11,8 @@ package enum CacheRequest: Hashable, Sendable {
     case boundedRead(key: [UInt8], maximumStaleness: Duration)
     /// Read the value of `key` as a conditional change would see it, because one is going to depend on it.
     ///
-    /// One that `watches` an absent key finds a removed entry, whose stamp is for ``SlotTransaction/Requirement/absentSince``,
-    /// unless the primary is of wire 1.0.
+    /// One that `watches` gets no value. Of an absent key it finds a removed entry, whose stamp is for
+    /// ``SlotTransaction/Requirement/absentSince``, unless the primary is of wire 1.0.
     case orderedRead(key: [UInt8], watches: Bool = false)
     /// Change the entry of a key.
     case update(EntryUpdate, concern: WriteConcern)

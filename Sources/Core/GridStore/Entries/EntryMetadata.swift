@@ -107,9 +107,4 @@ package struct EntryMetadata: Hashable, Sendable {
         guard let expiry else { return true }
         return expiry > now || PlantedDefect.servedAfterExpiry.isPlanted
     }
-
-    /// Whether the value was live when it was asked for, and has expired on its way; its owner may have renewed it in between.
-    package func hasLapsed(since askedAt: WallTime, at now: WallTime) -> Bool {
-        !isLive(at: now) && isLive(at: askedAt)
-    }
 }

@@ -113,6 +113,9 @@ private import Synchronization
 
     // MARK: Raising
 
+    /// Keeps every fence where it is until `body` returns, which may only ask what is covered and note bases.
+    func freeze(during body: () -> Void) { sums.withLock { _ in body() } }
+
     /// Joins a fence with those that are known; returns whether that has changed anything.
     @discardableResult
     package func raise(_ fence: Fence) -> Bool {
