@@ -24,6 +24,8 @@ struct Link: Sendable {
         case message
         /// To answer what the peer asked.
         case answer
+        /// The same, if the answer may wait for other output.
+        case delayedAnswer
         /// To ask whether the peer is there. One at most is under way, so it may wait behind everything else.
         case signOfLife
     }
@@ -41,6 +43,8 @@ struct Link: Sendable {
     var decoder: FrameDecoder?
     /// What was sent since the last flush.
     var output = WireWriter()
+    /// Whether the next flush writes it.
+    var isDue = false
     /// How many bytes were flushed that have not left the driver.
     var unsentByteCount = 0
     /// When the first message was sent after the last sign of life.
@@ -95,7 +99,7 @@ struct Link: Sendable {
         switch purpose {
         case .message where phase.isEstablished: configuration.maximumOutputByteCount
         case .message: configuration.maximumQueuedByteCount
-        case .answer: configuration.maximumAnswerByteCount
+        case .answer, .delayedAnswer: configuration.maximumAnswerByteCount
         case .signOfLife: .max
         }
     }

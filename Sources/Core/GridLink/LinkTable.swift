@@ -21,6 +21,10 @@ package struct LinkTable: ~Copyable, Sendable {
     var links = GenerationalTable<Link>()
     private(set) var routes = RouteTable()
     private var unflushed: [LinkID] = []
+    /// The connections with a delayed answer, and some that have sent it since.
+    private var delayed: [LinkID] = []
+    /// When ``releaseAnswers(at:)`` is due; all connections share it, so that it costs one wake-up.
+    package private(set) var answersAreDueAt = Instant.distantFuture
     /// The connections that wait for their handshake or for a sign of life, and some that no longer do.
     var watched: [LinkID] = []
 
@@ -82,10 +86,25 @@ package struct LinkTable: ~Copyable, Sendable {
 
     /// Sends an answer on the connection that brought the question; returns `false` when it is gone or too much
     /// waits for it already.
+    ///
+    /// With a `deadline` it goes with the next other output of the connection, and by then at the latest.
     package mutating func answer(
-        kind: UInt8, on link: LinkID, _ payload: (inout WireWriter) -> Void
+        kind: UInt8, on link: LinkID, by deadline: Instant? = nil, _ payload: (inout WireWriter) -> Void
     ) -> Bool {
-        append(kind: kind, on: link, .answer, unansweredSince: nil, payload)
+        if let deadline {
+            delayed.append(link)
+            answersAreDueAt = min(answersAreDueAt, deadline)
+        }
+        return append(
+            kind: kind, on: link, deadline == nil ? .answer : .delayedAnswer, unansweredSince: nil, payload)
+    }
+
+    /// Lets the next flush write all delayed answers, if one of them is due.
+    package mutating func releaseAnswers(at now: Instant) {
+        guard answersAreDueAt <= now else { return }
+        unflushed += delayed
+        delayed.removeAll(keepingCapacity: true)
+        answersAreDueAt = .distantFuture
     }
 
     /// Frames a message, unless too many bytes wait already; begins to wait for a sign of life when
@@ -97,18 +116,18 @@ package struct LinkTable: ~Copyable, Sendable {
         kind: UInt8, on id: LinkID, _ purpose: Link.Purpose, unansweredSince now: Instant?,
         _ payload: (inout WireWriter) -> Void
     ) -> Bool {
-        enum Result { case refused, taken(wasEmpty: Bool, needsWatching: Bool) }
+        enum Result { case refused, taken(becameDue: Bool, needsWatching: Bool) }
         let configuration = configuration
         let result = links.update(id.key) { link -> Result in
             guard link.waitingByteCount < link.limit(of: purpose, configuration) else { return .refused }
-            let wasEmpty = link.output.bytes.isEmpty
+            let becameDue = purpose != .delayedAnswer && !exchange(&link.isDue, with: true)
             link.output.writeFrame(kind: kind, payload)
             if let now { link.noteMessage(at: now) }
-            return .taken(wasEmpty: wasEmpty, needsWatching: now != nil && !link.isWatched)
+            return .taken(becameDue: becameDue, needsWatching: now != nil && !link.isWatched)
         }
         switch result {
-        case .taken(let wasEmpty, let needsWatching):
-            if wasEmpty { unflushed.append(id) }
+        case .taken(let becameDue, let needsWatching):
+            if becameDue { unflushed.append(id) }
             if needsWatching { watch(id) }
             return true
         case .refused:
@@ -138,7 +157,8 @@ package struct LinkTable: ~Copyable, Sendable {
         guard !unflushed.isEmpty else { return }
         for link in unflushed {
             let bytes = links.update(link.key) { link in
-                link.phase.isEstablished ? link.output.takeBytes() : []
+                link.isDue = false
+                return link.phase.isEstablished && !link.output.bytes.isEmpty ? link.output.takeBytes() : []
             }
             if let bytes, !bytes.isEmpty { write(bytes, on: link, into: &effects) }
         }

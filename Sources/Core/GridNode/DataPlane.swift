@@ -81,7 +81,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             next = min(next, min(writes.nextDeadline, min(fences.nextDeadline, queries.nextDeadline)))
             next = min(
                 min(next, changes.nextDeadline), min(invalidations.nextDeadline, fenceExchange.nextDeadline))
-            next = min(next, removals.nextDeadline)
+            next = min(next, min(removals.nextDeadline, rpc.links.answersAreDueAt))
             return next == .distantFuture ? nil : next
         }
     }
@@ -145,6 +145,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         removals.reachedDeadline(over: &rpc, at: now)
         removals.claim(at: now)
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
+        rpc.links.releaseAnswers(at: now.instant)
         rpc.flush()
     }
 

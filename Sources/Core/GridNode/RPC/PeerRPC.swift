@@ -82,13 +82,13 @@ struct PeerRPC: ~Copyable {
         statistics.sentMessageCount += 1
     }
 
-    /// Answers a request of a peer.
+    /// Answers a request of a peer; with a `deadline` the answer waits for other output until then.
     mutating func reply(
-        kind: UInt8, to request: UInt64, on link: LinkID, at now: Moment,
+        kind: UInt8, to request: UInt64, on link: LinkID, by deadline: Instant? = nil, at now: Moment,
         _ payload: (inout WireWriter) -> Void
     ) {
         let header = DataHeader(request: request, clock: clock.stamp(at: now.wall))
-        let isSent = links.answer(kind: kind, on: link) { writer in
+        let isSent = links.answer(kind: kind, on: link, by: deadline) { writer in
             writer.write(header)
             payload(&writer)
         }

@@ -108,7 +108,10 @@ struct ReplicationReceiver: ~Copyable {
             replica.slots.receivedWhole(slots, at: now.instant)
         }
         let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause ?? .zero, missing: missing)
-        self.answer(message.header.request, on: message.link, with: answer, over: &rpc, at: now)
+        let mayWait = remarks.allowsDelay && answer == BatchAnswer(receipt: .merged)
+        self.answer(
+            message.header.request, on: message.link, with: answer,
+            by: mayWait ? now.instant + DelayedAcknowledgements.maximumDelay : nil, over: &rpc, at: now)
     }
 
     /// Whether a batch was under way for so long that its entries may have been deleted since, and the deletions forgotten.
@@ -183,9 +186,10 @@ struct ReplicationReceiver: ~Copyable {
 
     /// Tells the sender of a batch what has become of it, here or at the owner that it was passed on to.
     func answer(
-        _ request: UInt64, on link: LinkID, with answer: BatchAnswer, over rpc: inout PeerRPC, at now: Moment
+        _ request: UInt64, on link: LinkID, with answer: BatchAnswer, by deadline: Instant? = nil,
+        over rpc: inout PeerRPC, at now: Moment
     ) {
-        rpc.reply(kind: DataKind.replicated, to: request, on: link, at: now) {
+        rpc.reply(kind: DataKind.replicated, to: request, on: link, by: deadline, at: now) {
             $0.write(answer.receipt.rawValue)
             $0.write(ownerMark: answer.isOwner)
             guard !answer.missing.isEmpty else { return $0.write(pause: answer.pause) }

@@ -31,10 +31,12 @@ struct ReplicationSender: ~Copyable {
         var detour = Detour()
         var patience = BatchPatience()
         var window = HandoffWindow()
+        var delayed = DelayedAcknowledgements()
 
         mutating func ended(_ batch: PeerRequest.Key) {
             inFlightCount -= 1
             window.ended(batch)
+            delayed.remove(batch)
         }
     }
 
@@ -110,9 +112,11 @@ struct ReplicationSender: ~Copyable {
             replica.backPressure.observe(outbox, at: now.wall)
             if !answer.isOwner { rpc.effects.dissenter = outbox.address }
             guard let index else { return }
-            let roundTrip = now.instant.elapsed(since: sentAt)
-            flushes[index].patience.confirmed(after: roundTrip)
-            flushes[index].window.confirmed(after: roundTrip, at: now.instant)
+            if !flushes[index].delayed.remove(batch) {
+                let roundTrip = now.instant.elapsed(since: sentAt)
+                flushes[index].patience.confirmed(after: roundTrip)
+                flushes[index].window.confirmed(after: roundTrip, at: now.instant)
+            }
             flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
             flushes[index].ended(batch)
             // Otherwise every confirmation would send the one or two changes that came during its round trip.
@@ -278,7 +282,12 @@ struct ReplicationSender: ~Copyable {
             slotByteLimit: maySendSlots(at: index, at: now.instant)
                 ? flushes[index].window.byteLimit(atMost: configuration.batchByteLimit) : 0,
             allowsDeltas: !isIndirect && rpc.links.capabilities(at: address)?.contains(.deltas) == true,
-            allowsLabels: rpc.member(behind: outbox, in: replica.ownership, supports: .labels), into: &batch,
+            allowsLabels: rpc.member(behind: outbox, in: replica.ownership, supports: .labels),
+            allowsDelay: !isIndirect
+                && DelayedAcknowledgements.arePossible(
+                    freePlaceCount: configuration.maximumBatchesInFlight - flushes[index].inFlightCount,
+                    sentAt: flushes[index].sentAt, at: now.instant),
+            into: &batch,
             settled: { replica.slots.settled(among: $0) })
         guard let content else {
             rpc.take(request)
@@ -306,6 +315,7 @@ struct ReplicationSender: ~Copyable {
             outbox.retry(request.rawValue)
             return false
         }
+        if content.remarks.allowsDelay { flushes[index].delayed.insert(request) }
         if content.remarks.slotByteCount > 0 {
             flushes[index].window.sentSlots(
                 byteCount: content.remarks.slotByteCount, in: request, at: now.instant)

@@ -10,7 +10,7 @@ package struct BatchContent: Hashable, Sendable {
     package fileprivate(set) var keyCount = 0
     /// How many of them went as deltas, whose counted list then comes first.
     package fileprivate(set) var deltaCount = 0
-    package fileprivate(set) var remarks = BatchRemarks()
+    package internal(set) var remarks = BatchRemarks()
 }
 
 /// Gathers what waits in an outbox into one batch of bounded size.
@@ -55,6 +55,9 @@ struct BatchComposer {
 
     /// The slots of which an entry that the owner lacks may have been evicted since the comparison.
     private(set) var shortSlots = SlotSet()
+
+    /// Whether it holds only changed keys, and has room for more.
+    var hasFewChanges: Bool { stepCount == content.keyCount && !isFull }
 
     var isFull: Bool {
         scan != nil || entries.bytes.count + deltas.bytes.count >= byteLimit

@@ -215,12 +215,13 @@ package final class Outbox: Sendable {
     /// Writes the next entries into `writer` as one batch and remembers them as in flight under `batch`.
     ///
     /// What the owner lacks of slots follows all changed keys, up to `slotByteLimit`; with zero it waits.
+    /// With `allowsDelay` a batch of a few changed keys lets its acknowledgement wait, unless somebody has asked about deliveries lately.
     /// `settled` returns those slots of a set in which this node is settled: the owner then is too, once it has all of them.
     ///
     /// - Returns: what is in the batch, or `nil` when there was nothing to send; nothing is written then.
     package func writeBatch(
         _ batch: UInt64, from store: ShardedStore, byteLimit: Int, slotByteLimit: Int? = nil,
-        allowsDeltas: Bool = false, allowsLabels: Bool = true,
+        allowsDeltas: Bool = false, allowsLabels: Bool = true, allowsDelay: Bool = false,
         into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
     ) -> BatchContent? {
         var composer = BatchComposer(
@@ -238,12 +239,17 @@ package final class Outbox: Sendable {
         }
         guard !composer.isEmpty else { return nil }
         composer.write(settledSlots: settled(composer.finishedSlots), into: &writer)
+        var content = composer.content
         state.withLock { state in
-            state.composed(batch, oldestChange: composer.oldestChange, rest: composer.scan)
+            content.remarks.allowsDelay = state.takeDelay() && allowsDelay && composer.hasFewChanges
+            // The delay is no lag.
+            state.composed(
+                batch, oldestChange: content.remarks.allowsDelay ? nil : composer.oldestChange,
+                rest: composer.scan)
             state.noteMissed(composer.shortSlots)
             state.slots.insert(composer.shortSlots, for: .repair)
         }
-        return composer.content
+        return content
     }
 
     /// The owner confirmed a batch.
@@ -269,7 +275,7 @@ package final class Outbox: Sendable {
     }
 
     /// A mark behind everything that was put in so far, for ``hasDelivered(before:)``.
-    package var mark: UInt64 { state.withLock { $0.mark } }
+    package var mark: UInt64 { state.withLock { $0.awaitedMark() } }
 
     /// Whether the owner has confirmed everything that was put in before `mark`.
     ///

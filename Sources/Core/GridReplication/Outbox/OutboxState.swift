@@ -117,7 +117,9 @@ struct OutboxState: Sendable {
     /// Whether what the current comparison finds for a handoff is not wanted any more.
     private var isHandOverCancelled = false
     private var overflowCount: UInt64 = 0
-    private(set) var mark: UInt64 = 0
+    private var mark: UInt64 = 0
+    /// How many of the next batches have to be acknowledged at once.
+    private var promptBatchCount = 0
     /// What was put in earlier may have come back under any number below this one.
     private var renumberedBelow: UInt64 = 0
     /// The number of the key that was taken last; the greatest of all if it was no key.
@@ -384,6 +386,7 @@ struct OutboxState: Sendable {
 
     /// What the owner has, as far as is known at `now`.
     mutating func record(at now: HybridTimestamp, _ writes: DirectWrites) -> DeliveryRecord {
+        let mark = awaitedMark()
         record.advance(to: now, writes, mark: mark, frontier: frontier)
         return record
     }
@@ -495,6 +498,18 @@ struct OutboxState: Sendable {
     }
 
     // MARK: In flight
+
+    /// A mark behind everything that was put in so far; whoever waits for it is likely to do so again soon.
+    mutating func awaitedMark() -> UInt64 {
+        promptBatchCount = 16
+        return mark
+    }
+
+    /// Whether the acknowledgement of the next batch may be delayed.
+    mutating func takeDelay() -> Bool {
+        defer { promptBatchCount = max(0, promptBatchCount - 1) }
+        return promptBatchCount == 0
+    }
 
     /// A batch is written; if it had room for a part of a slot only, the next one goes on at `rest`.
     mutating func composed(_ batch: UInt64, oldestChange: HybridTimestamp?, rest: OutboxItem?) {
