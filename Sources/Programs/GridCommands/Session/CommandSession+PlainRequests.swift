@@ -18,7 +18,9 @@ extension CommandSession {
     ///
     /// - Returns: whether all are answered; otherwise go on with ``next(at:using:)``.
     package mutating func receive(_ bytes: Span<UInt8>, at now: WallTime, using replica: Replica) -> Bool {
-        let end = takePlainRequests(in: bytes, from: 0, upTo: directByteCount, by: replica, at: now)
+        assert(directByteCount == 0 || pipeline.isEmpty, "a request would overtake the pipeline")
+        let end = takePlainRequests(
+            in: bytes, from: 0, upTo: directByteCount, isFirst: true, by: replica, at: now)
         guard end < bytes.count || !pipeline.isEmpty else { return true }
         receive(bytes.extracting(droppingFirst: end))
         return false
@@ -31,18 +33,21 @@ extension CommandSession {
         else { return false }
         // A second reference to the same memory, so that the session can change while the bytes are borrowed.
         let (buffer, start) = (parser.request.buffer, parser.position)
-        let end = takePlainRequests(in: buffer.span, from: start, upTo: plainByteCount, by: replica, at: now)
+        let end = takePlainRequests(
+            in: buffer.span, from: start, upTo: plainByteCount, isFirst: pipeline.isEmpty, by: replica,
+            at: now)
         if end > start { parser.skip(to: end) }
         return end > start
     }
 
-    /// Returns where the first request begins that is neither answered nor in the pipeline.
+    /// Returns where the first request begins that is neither answered nor in the pipeline; only one that `isFirst` is answered.
     @inline(__always)
     private mutating func takePlainRequests(
-        in bytes: Span<UInt8>, from start: Int, upTo limit: Int, by replica: Replica, at now: WallTime
+        in bytes: Span<UInt8>, from start: Int, upTo limit: Int, isFirst: Bool, by replica: Replica,
+        at now: WallTime
     ) -> Int {
         let end =
-            pipeline.isEmpty
+            isFirst
             ? answerPlainRequests(in: bytes, from: start, upTo: limit, by: replica, at: now) : start
         guard end == start else { return end }
         return PlainRun(replica: replica, tally: tally, now: now).join(
