@@ -45,7 +45,7 @@ final class ClientHost {
             case .perform(let request): session.resume(with: answer(request))
             case .performAll(let requests): session.resume(with: requests.map(answer))
             case .dispatch:
-                for (request, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
+                for (request, _, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
                     _ = session.resume(with: answer(request), for: ticket)
                 }
             case .survey: session.resume(with: .success(SurveyFindings()))

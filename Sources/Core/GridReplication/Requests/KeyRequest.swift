@@ -37,21 +37,27 @@ package enum ReadSource: Hashable, Sendable {
 }
 
 extension CacheRequest {
-    /// Copies a request; a read then asks for the whole value.
-    private init(_ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>) {
-        let key = [UInt8](copying: key)
-        switch request.action {
+    /// The request with bytes of its own; it does not say which part of a value is read.
+    package init(_ action: KeyRequest.Action, key: [UInt8], operand: [UInt8]) {
+        switch action {
         case .read(.owners(let level), _): self = .read(key: key, level: level)
         case .read: self = .orderedRead(key: key)
         case .update(let rule, let concern):
-            self = .update(EntryUpdate(key: key, rule, operand: [UInt8](copying: operand)), concern: concern)
+            self = .update(EntryUpdate(key: key, rule, operand: operand), concern: concern)
         }
     }
 
     /// Copies the requests that `feed` hands over.
-    package static func copies(_ feed: (RequestSink) -> Void) -> [(request: CacheRequest, ticket: Int)] {
-        var requests: [(request: CacheRequest, ticket: Int)] = []
-        feed { requests.append((CacheRequest($0, key: $1, operand: $2), $3)) }
+    package static func copies(_ feed: (RequestSink) -> Void) -> [(
+        request: CacheRequest, part: ValuePart, ticket: Int
+    )] {
+        var requests: [(request: CacheRequest, part: ValuePart, ticket: Int)] = []
+        feed { request, key, operand, ticket in
+            let part: ValuePart = if case .read(_, let part) = request.action { part } else { .whole }
+            let copy = CacheRequest(
+                request.action, key: [UInt8](copying: key), operand: [UInt8](copying: operand))
+            requests.append((copy, part, ticket))
+        }
         return requests
     }
 

@@ -87,12 +87,10 @@ struct KeyedCommand: Sendable {
     private func cacheRequest(
         forKeyAt index: Int, in request: borrowing RESPRequest, of client: borrowing ClientState
     ) -> CacheRequest {
-        guard let rule else { return client.read(request.bytes(at: index)) }
-        let operand =
-            operandDistance == 0 ? operation?.bytes ?? [] : request.bytes(at: index + operandDistance)
-        return .update(
-            EntryUpdate(key: request.bytes(at: index), rule, operand: operand),
-            concern: client.concern(isRead: rule.isRead))
+        CacheRequest(
+            action(for: client), key: request.bytes(at: index),
+            operand: operandDistance == 0
+                ? operation?.bytes ?? [] : request.bytes(at: index + operandDistance))
     }
 
     /// The same command as one that waits for its answers before anything else is done.

@@ -275,9 +275,9 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         guard administration.trackedKeys.isInUse else {
             return plane.perform(for: self) { session.takeRequests($0) }
         }
-        for (request, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
+        for (request, part, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
             administration.trackedKeys.note(request, at: now)
-            plane.perform(request) { [self] answer in
+            plane.perform(request, part: part) { [self] answer in
                 note(request, answer)
                 receive(answer, for: ticket)
             }

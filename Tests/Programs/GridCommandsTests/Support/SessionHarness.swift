@@ -116,7 +116,7 @@ final class SessionHarness {
                 requests += batch
                 session.resume(with: batch.map { answer($0) as CacheAnswer })
             case .dispatch:
-                for (request, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
+                for (request, _, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
                     requests.append(request)
                     dispatched.append((request, ticket))
                     if !holdsAnswers { answerDispatched(at: 0) }
