@@ -109,7 +109,8 @@ static int call(lua_State *lua, int raises) {
     cgrid_lua_buffer *answer = &run->answer;
     answer->count = 0;
     // The reply ends with a zero, so that its lines can be searched.
-    int goes_on = run->task->command(run->task->context, arguments, (size_t)count, run->speaks_three, answer)
+    const cgrid_lua_task *task = run->task;
+    int goes_on = task->command(task->context, arguments, (size_t)count, run->speaks_three, &run->used_key_count, answer)
         && cgrid_lua_append(answer, "", 1);
     if (!goes_on) return end_script(lua, CGRID_LUA_ENDED);
     push_reply(lua, (const char *)answer->bytes);

@@ -61,7 +61,12 @@ static size_t nanoseconds(clockid_t clock) {
 // The processor time of this thread: what others do on a busy machine does not count.
 static size_t processor_time(void) { return nanoseconds(CLOCK_THREAD_CPUTIME_ID); }
 
-// What counts towards the limit at `now`, by the clock on the wall.
+static size_t without_free_time(const struct run *run, size_t duration) {
+    size_t free_time = run->used_key_count * CGRID_LUA_FREE_NANOSECONDS_PER_KEY;
+    return duration > free_time ? duration - free_time : 0;
+}
+
+// The time that has been used at `now`, by the clock on the wall.
 static size_t duration_at(const struct run *run, size_t now) {
     if (run->is_timed) return run->duration + processor_time() - run->began;
     return run->duration + (now - run->began < UNTIMED_DURATION ? now - run->began : UNTIMED_DURATION);
@@ -82,6 +87,7 @@ static int has_to_end(struct run *run, size_t step_count) {
         run->began = processor_time();
         run->is_timed = 1;
     }
+    duration = without_free_time(run, duration);
     if (duration > time_limit) {
         run->outcome = CGRID_LUA_TOO_LONG;
         return 1;
@@ -362,7 +368,7 @@ static int end_run(struct run *run) {
 int cgrid_lua_run(const cgrid_lua_task *task, size_t *duration, cgrid_lua_buffer *reply) {
     struct run run = begin_run(task, *duration, reply);
     if (!run_in_kept_state(&run)) run_in_own_state(&run, run_protected);
-    *duration = duration_at(&run, nanoseconds(CLOCK_MONOTONIC));
+    *duration = without_free_time(&run, duration_at(&run, nanoseconds(CLOCK_MONOTONIC)));
     return end_run(&run);
 }
 

@@ -20,6 +20,7 @@ CASES = {
         commands.script_clock,
         scripts.script_on_hot_key,
         scripts.script_on_large_set,
+        scripts.script_on_many_keys,
         scripts.script_in_rolling_restart,
         churn.capped_collections,
         churn.churn_without_eviction,

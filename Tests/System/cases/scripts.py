@@ -1,5 +1,6 @@
-"""Cases of scripts: on a hot key, on a large collection, and during a rolling restart."""
+"""Cases of scripts: on a hot key, on a large collection, on many keys, and during a rolling restart."""
 
+import itertools
 import random
 import statistics
 import time
@@ -16,6 +17,21 @@ local due = redis.call('ZRANGE', KEYS[1], 0, 49)
 for _, member in ipairs(due) do redis.call('ZREM', KEYS[1], member) end
 return #due
 """
+# Two usual ways to delete the keys that a set names.
+DELETIONS = {
+    "in chunks": """
+local keys, count = redis.call('SMEMBERS', KEYS[1]), 0
+for first = 1, #keys, 5000 do
+    count = count + redis.call('DEL', unpack(keys, first, math.min(first + 4999, #keys)))
+end
+return count + redis.call('DEL', KEYS[1])
+""",
+    "one by one": """
+local count = 0
+for _, key in ipairs(redis.call('SMEMBERS', KEYS[1])) do count = count + redis.call('UNLINK', key) end
+return count + redis.call('DEL', KEYS[1])
+""",
+}
 
 
 def _counting(stage: Stage, nodes: Sequence[Node], keys: Sequence[str], counts: list[Reply]) -> Traffic:
@@ -53,6 +69,27 @@ def script_on_large_set(stage: Stage) -> None:
             f"{size} members: {medians[-1]:.1f} ms, replies {replies}",
             holds=replies == {50} and medians[-1] <= 5 * max(medians[0], 0.5),
         )
+
+
+def script_on_many_keys(stage: Stage) -> None:
+    """A script deletes the 100,000 keys of a tag, in one slot or in all, and no other request fails."""
+    count = min(stage.vary(100_000), 130_000)
+    for node_count in (1, 4):
+        nodes = stage.cluster(node_count).nodes
+        client = stage.client(nodes[0])
+        for (way, script), stem in itertools.product(DELETIONS.items(), ("page", "{page}")):
+            keys = [f"{stem}:{n}" for n in range(count)]
+            client.perform(("SET", key, "x" * 100, "EX", 600) for key in keys)
+            client.perform(("SADD", "tag", *keys[n : n + 1_000]) for n in range(0, count, 1_000))
+            with Traffic(nodes, lambda other, n, _: [other.call("INCR", n)], stage.dice, pause=0.002) as beside:
+                start = time.monotonic()
+                reply = client.call("EVAL", script, 1, "tag")
+                seconds = time.monotonic() - start
+            left = client.number("EXISTS", "tag", *keys[::100])
+            stage.report(
+                f"{node_count} nodes, {stem}, {way}: {reply!r} in {seconds:.1f} s, {left} left; {beside}",
+                holds=reply == count + 1 and left == 0 and not beside.failures,
+            )
 
 
 def script_in_rolling_restart(stage: Stage) -> None:

@@ -30,7 +30,7 @@ package struct CrossSlotTransaction: Sendable {
         case read
     }
 
-    /// What concerns one slot.
+    /// What concerns one slot, or some of its keys if they are very many.
     private struct Part: Sendable {
         var keys: [[UInt8]] = []
         var requirements: [SlotTransaction.Requirement] = []
@@ -44,13 +44,15 @@ package struct CrossSlotTransaction: Sendable {
         case releasing(then: Outcome)
     }
 
+    package static let maximumKeyCount = 131_072
+
     private static let maximumRestartCount = 3
 
     private let steps: [SlotTransaction.Step]
     private let holder: UInt64
     private let concern: WriteConcern
     private let aim: Aim
-    /// In the order of their slots.
+    /// In the order of their slots and keys.
     private var parts: [Part] = []
     private var phase = Phase.locking
     private var waitCount = 0
@@ -68,20 +70,30 @@ package struct CrossSlotTransaction: Sendable {
         self.aim = aim
         let keys = requirements.map(\.key) + steps.map(\.key) + heldKeys
         let slots = keys.map { KeySlot(of: $0.span) }
+        let order = keys.indices.sorted {
+            slots[$0] != slots[$1] ? slots[$0] < slots[$1] : keys[$0].lexicographicallyPrecedes(keys[$1])
+        }
+        let partKeyCount = Self.partKeyCount(of: max(requirements.count, steps.count, heldKeys.count))
         var latest: KeySlot?
-        for index in keys.indices.sorted(by: { (slots[$0], $0) < (slots[$1], $1) }) {
-            if exchange(&latest, with: slots[index]) != slots[index] { parts.append(Part()) }
+        for index in order {
+            if parts.last?.keys.last != keys[index] {
+                if exchange(&latest, with: slots[index]) != slots[index]
+                    || parts.last?.keys.count == partKeyCount
+                {
+                    parts.append(Part())
+                }
+                parts[parts.count - 1].keys.append(keys[index])
+            }
             let (last, step) = (parts.count - 1, index - requirements.count)
             if step < 0 { parts[last].requirements.append(requirements[index]) }
             if steps.indices.contains(step) { parts[last].stepIndices.append(step) }
-            parts[last].keys.append(keys[index])
         }
-        for index in parts.indices {
-            let sorted = parts[index].keys.sorted { $0.lexicographicallyPrecedes($1) }
-            parts[index].keys = sorted.indices.filter { $0 == 0 || sorted[$0] != sorted[$0 - 1] }.map {
-                sorted[$0]
-            }
-        }
+        for index in parts.indices { parts[index].stepIndices.sort() }
+    }
+
+    /// How many of so many keys one request takes; where several are needed, none holds up its primary for long.
+    package static func partKeyCount(of keyCount: Int) -> Int {
+        keyCount <= SlotTransaction.maximumStepCount ? SlotTransaction.maximumStepCount : 1_024
     }
 
     package mutating func begin() -> Progress {

@@ -25,9 +25,10 @@ int cgrid_lua_append(cgrid_lua_buffer *buffer, const void *bytes, size_t count);
 void cgrid_lua_free(cgrid_lua_buffer *buffer);
 
 // Carries a command out and appends its reply, in version 2 of the protocol unless `speaks_three`. Returns 0 to end the
-// script at once.
+// script at once. Sets `used_key_count` to the number of different keys that the commands of this run have used.
 typedef int (*cgrid_lua_command)(
-    void *context, const cgrid_lua_text *arguments, size_t count, int speaks_three, cgrid_lua_buffer *reply);
+    void *context, const cgrid_lua_text *arguments, size_t count, int speaks_three, size_t *used_key_count,
+    cgrid_lua_buffer *reply);
 
 typedef struct {
     cgrid_lua_text script;
@@ -50,6 +51,8 @@ enum {
     CGRID_LUA_INSTRUCTION_LIMIT = 5000000,
     // How much processor time a command may take for scripts: meanwhile the other clients of its loop wait.
     CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS = 100,
+    // So much of it does not count for each key that a run uses: like MGET, a script may take time by the number of its keys.
+    CGRID_LUA_FREE_NANOSECONDS_PER_KEY = 10000,
     // How much memory a script may take, its reply included.
     CGRID_LUA_MEMORY_LIMIT = 64 << 20,
 };

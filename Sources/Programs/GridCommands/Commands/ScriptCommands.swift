@@ -135,9 +135,9 @@ extension ScriptCall {
     func perform(on workspace: inout Workspace, _ client: inout ClientState) throws(CommandError) {
         var trial = client
         trial.isScripted = true
-        let facilities = client.facilities
+        let (facilities, earlierWeight) = (client.facilities, workspace.weight)
         var (monitored, byteCount) = ([RESPRequest](), 0)
-        let outcome = run(for: &client) { request, speaksThree, reply in
+        let outcome = run(for: &client) { request, speaksThree, usedKeyCount, reply in
             trial.reply.version = speaksThree ? .three : .two
             byteCount += request.byteCount
             if facilities.isOverheard, byteCount <= CommandMonitor.maximumScriptedByteCount {
@@ -147,6 +147,7 @@ extension ScriptCall {
             guard workspace.admitsCommand(), carryOut(request, on: &workspace, &trial) else {
                 return false
             }
+            usedKeyCount = workspace.weight - earlierWeight
             defer { trial.reply.forgetOutput() }
             return reply(trial.reply.output)
         }

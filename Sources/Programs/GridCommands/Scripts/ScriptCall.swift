@@ -26,7 +26,11 @@ final class ScriptCall: Sendable {
     }
 
     /// Carries out one command and hands its reply over, in the version that the script has chosen; `false` interrupts the script.
-    typealias Command = (RESPRequest, _ speaksThree: Bool, _ reply: (Span<UInt8>) -> Bool) -> Bool
+    ///
+    /// It also tells how many different keys the script has used so far, each of which earns it more time.
+    typealias Command = (
+        RESPRequest, _ speaksThree: Bool, _ usedKeyCount: inout Int, _ reply: (Span<UInt8>) -> Bool
+    ) -> Bool
 
     /// Runs the script for `client`.
     func run(for client: inout ClientState, command: Command) -> Outcome {
@@ -58,11 +62,15 @@ final class ScriptCall: Sendable {
                     key_count: keys.count, arguments: texts.baseAddress?.advanced(by: 1 + keys.count),
                     argument_count: arguments.count, protocol_version: Int32(client.reply.version.rawValue),
                     redis_version: redisVersion,
-                    command: { context, arguments, count, speaksThree, reply in
-                        guard let context = unsafe context, let reply = unsafe reply else { return 0 }
+                    command: { context, arguments, count, speaksThree, keyCount, reply in
+                        guard let context = unsafe context, let keyCount = unsafe keyCount,
+                            let reply = unsafe reply
+                        else { return 0 }
                         let caller = unsafe Unmanaged<Caller>.fromOpaque(context).takeUnretainedValue()
                         let texts = unsafe UnsafeBufferPointer(start: arguments, count: count)
-                        let isAnswered = caller.command(unsafe RESPRequest(texts), speaksThree != 0) {
+                        let isAnswered = unsafe caller.command(
+                            RESPRequest(texts), speaksThree != 0, &keyCount.pointee
+                        ) {
                             bytes in
                             unsafe bytes.withUnsafeBytes {
                                 unsafe cgrid_lua_append(reply, $0.baseAddress, $0.count) != 0

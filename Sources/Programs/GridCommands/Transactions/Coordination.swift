@@ -12,11 +12,13 @@ struct Coordination: Sendable {
     private var transaction: CrossSlotTransaction
     private let continuation: Continuation
 
-    /// - Precondition: ``ClientState/canTransact(_:)`` says so for its keys.
+    /// - Precondition: one primary decides its keys, or the client ``ClientState/canLockKeys``.
     static func carryOut(
         _ transaction: SlotTransaction, for client: ClientState, then continuation: @escaping Continuation
     ) -> CommandOutcome {
-        guard let replica = client.facilities.replica, !client.canDecideTogether(slots: transaction.slots)
+        guard let replica = client.facilities.replica,
+            max(transaction.steps.count, transaction.requirements.count) > SlotTransaction.maximumStepCount
+                || !client.canDecideTogether(slots: transaction.slots)
         else {
             return .proceed([client.decide(transaction)]) { answers, client throws(CommandError) in
                 try continuation(answers[0].steps, &client)
@@ -77,24 +79,30 @@ extension CommandError {
 extension ClientState {
     /// Whether keys can be read and changed together, by one primary or by several.
     func canTransact(_ keys: [[UInt8]]) -> Bool {
-        canDecideTogether(keys)
-            || keys.count <= SlotTransaction.maximumStepCount
-                && facilities.replica?.collections.isOpen == true
+        canDecideTogether(keys) || keys.count <= SlotTransaction.maximumStepCount && canLockKeys
     }
+
+    /// Whether every member takes part in a ``CrossSlotTransaction``.
+    var canLockKeys: Bool { facilities.replica?.collections.isOpen == true }
 }
 
 extension SlotTransaction {
-    /// One transaction for each slot, in which these keys are read if these requirements hold; with `only` the keys are only named.
+    /// Transactions of one slot each, in which these keys are read if these requirements hold; with `only` the keys are only named.
     ///
     /// - Precondition: the key of each requirement is among them.
     static func reads(of keys: [[UInt8]], requiring requirements: [Requirement], only locking: Locking? = nil)
         -> [SlotTransaction]
     {
-        let required = Dictionary(grouping: requirements) { KeySlot(of: $0.key.span).index }
-        return Dictionary(grouping: keys) { KeySlot(of: $0.span).index }.sorted { $0.key < $1.key }.map {
-            slot, keys in
-            SlotTransaction(
-                requiring: required[slot] ?? [], steps: keys.map { .read(key: $0) }, locking: locking)
+        let count = CrossSlotTransaction.partKeyCount(of: keys.count)
+        let required = Dictionary(grouping: requirements, by: \.key)
+        return Dictionary(grouping: keys) { KeySlot(of: $0.span).index }.sorted { $0.key < $1.key }.flatMap {
+            _, keys in
+            stride(from: 0, to: keys.count, by: count).map { start in
+                let part = keys[start...].prefix(count)
+                return SlotTransaction(
+                    requiring: required.isEmpty ? [] : part.flatMap { required[$0] ?? [] },
+                    steps: part.map { .read(key: $0) }, locking: locking)
+            }
         }
     }
 }

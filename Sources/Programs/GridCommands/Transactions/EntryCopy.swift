@@ -13,6 +13,7 @@ struct EntryCopy: Sendable {
     /// What the commands made of it; of a collection that they have worked on, the elements are in the ``draft``.
     var current: FoundEntry?
     var draft: CollectionDraft?
+    var isUsed = false
     /// Whether a command depended on the original.
     var isRead = false
     var isChanged = false

@@ -24,8 +24,9 @@ struct Rehearsal: Sendable {
     private static let maximumConflictCount = 100
     /// After so many conflicts the keys are locked before they are read.
     private static let optimisticConflictCount = 2
-    /// How many entries there may be.
-    private static let maximumKeyCount = SlotTransaction.maximumStepCount
+    private static let maximumKeyCount = CrossSlotTransaction.maximumKeyCount
+    /// A conflict counts once more for each so many keys.
+    private static let keyCountPerConflict = 4_096
 
     /// The keys of which copies are needed, as far as they are known.
     private(set) var keys: [[UInt8]]
@@ -153,7 +154,7 @@ struct Rehearsal: Sendable {
     }
 
     private func readSlotBySlot(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
-        guard client.canTransact(keys) else { throw .severalSlots }
+        guard client.canLockKeys else { throw .severalSlots }
         let reads = SlotTransaction.reads(
             of: Array(keys[entries.count...]), requiring: entries.isEmpty ? watched : [])
         return .proceed(reads.map(client.decide)) { answers, client throws(CommandError) in
@@ -373,7 +374,8 @@ struct Rehearsal: Sendable {
     private func beginAgain(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         var next = restarted
         next.conflictCount += 1
-        guard next.conflictCount < Self.maximumConflictCount else {
+        guard next.conflictCount * (1 + keys.count / Self.keyCountPerConflict) < Self.maximumConflictCount
+        else {
             throw CommandError(
                 "BUSY others changed the keys \(next.conflictCount) times meanwhile; nothing was done, try again later"
             )

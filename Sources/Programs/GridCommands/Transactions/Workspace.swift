@@ -24,15 +24,26 @@ struct Workspace: Sendable {
     private var changeCount: UInt64 = 0
     /// Keys that commands asked for without a copy being there; they are taken to be absent, so that one run finds many.
     private(set) var missingKeys: [[UInt8]] = []
-    /// How many further requests are answered on that assumption.
+    /// How many further commands are answered on that assumption; more for each key or element that they may be about.
     private var guessCount: Int
+    private var usedKeyCount = 0
+    /// The most elements that one command has returned.
+    private var longestItemCount = 0
     var findings: RehearsalFindings
     /// What is to be published once the changes are made.
     private(set) var messages: [ChannelMessage] = []
     private var messageByteCount = 0
 
     /// Whether the run does not count, because something has to be fetched first.
-    var isInterrupted: Bool { !missingKeys.isEmpty || findings.question != nil }
+    var isInterrupted: Bool { !missingKeys.isEmpty || findings.question != nil || isTooLarge }
+
+    /// How many different keys the commands have used; four elements of their longest reply count as one more.
+    var weight: Int { usedKeyCount + min(longestItemCount, CrossSlotTransaction.maximumKeyCount) / 4 }
+
+    /// Whether a run at the primary would keep its shard locked for too long.
+    private var isTooLarge: Bool {
+        findings.answersAtOnce && longestItemCount > SlotTransaction.maximumStepCount
+    }
 
     /// - Precondition: `answers` are those to reads of `keys`, and none is a failure.
     init(
@@ -54,7 +65,12 @@ struct Workspace: Sendable {
     }
 
     private mutating func index(of key: [UInt8]) -> Int {
-        if let index = knownIndex(of: key) { return index }
+        let index = knownIndex(of: key) ?? addMissing(key)
+        if !exchange(&copies[index].isUsed, with: true) { usedKeyCount += 1 }
+        return index
+    }
+
+    private mutating func addMissing(_ key: [UInt8]) -> Int {
         missingKeys.append(key)
         keys.append(key)
         copies.append(EntryCopy(nil))
@@ -66,9 +82,9 @@ struct Workspace: Sendable {
     mutating func revert(to earlier: Workspace) {
         (messages, messageByteCount) = (earlier.messages, earlier.messageByteCount)
         for index in earlier.copies.indices {
-            let isRead = copies[index].isRead
+            let (isUsed, isRead) = (copies[index].isUsed, copies[index].isRead)
             copies[index] = earlier.copies[index]
-            copies[index].isRead = isRead
+            (copies[index].isUsed, copies[index].isRead) = (isUsed, isRead)
         }
     }
 
@@ -84,8 +100,11 @@ struct Workspace: Sendable {
 
     /// Counts a command; returns `false` when the run is to stop for what is missing.
     mutating func admitsCommand() -> Bool {
-        if !missingKeys.isEmpty { guessCount -= 1 }
-        return guessCount >= 0 && findings.question == nil
+        guard isInterrupted else { return true }
+        guessCount -= 1
+        // The primary declines the script, and has no use for further keys.
+        return guessCount >= 0 && findings.question == nil && !findings.answersAtOnce
+            && keys.count <= CrossSlotTransaction.maximumKeyCount
     }
 
     /// Answers as the cache would; `nil` when its primary has to be asked about a collection.
@@ -176,6 +195,9 @@ struct Workspace: Sendable {
             let (result, hasChanged) = copies[index].draft?.carryOut(
                 operand, limit: limit, mayDiverge: mayDiverge, knowing: &findings)
         else { return nil }
+        let growth = max(0, result.itemCount - longestItemCount)
+        (longestItemCount, guessCount) = (longestItemCount + growth, guessCount + 8 * growth)
+        guard !isTooLarge else { return nil }
         guard hasChanged, let version = change.version else {
             return CollectionReport(result: result)
         }
