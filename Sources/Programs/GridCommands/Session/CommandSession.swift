@@ -275,25 +275,19 @@ package struct CommandSession: ~Copyable {
                 return carryOut(outcome)
             }
             let keys = client.tracking.mode == nil ? [] : client.keysToTrack(of: parser.request)
-            guard client.keySpace == .zero else {
-                let request = table.localized(parser.request, client.keySpace)
-                return carryOut(try handler(request, &client), tracking: keys, by: replica, at: now)
-            }
-            return carryOut(try handler(parser.request, &client), tracking: keys, by: replica, at: now)
+            let outcome =
+                client.keySpace == .zero
+                ? try handler(parser.request, &client)
+                : try handler(table.localized(parser.request, client.keySpace), &client)
+            guard !keys.isEmpty else { return carryOut(outcome, by: replica, at: now) }
+            // The keys are tracked before they are read.
+            followUp = outcome
+            return .track(keys)
         } catch {
             client.write(error)
             if callBeganAt == nil { countErrors(isRejected: true) }
             return nil
         }
-    }
-
-    /// Has the keys tracked that a command reads, and then does what it needs.
-    private mutating func carryOut(
-        _ outcome: CommandOutcome, tracking keys: [TrackedKey], by replica: Replica?, at now: WallTime
-    ) -> SessionStep? {
-        guard !keys.isEmpty else { return carryOut(outcome, by: replica, at: now) }
-        followUp = outcome
-        return .track(keys)
     }
 
     /// Does what a command needs; a single request that this node can answer takes nothing from outside.
