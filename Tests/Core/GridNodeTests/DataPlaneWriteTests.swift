@@ -23,6 +23,7 @@ struct DataPlaneWriteTests {
         #expect(keys.map { cluster.held($0, at: 1) } == ["v", "v", "v"])
         #expect(keys.map { cluster.held($0, at: 2) } == [nil, nil, nil])
         #expect(cluster.wire.stations[0].machine.statistics.sentBatchCount == 2)
+        cluster.wire.advance(by: DelayedAcknowledgements.maximumDelay)
         #expect(cluster.leftovers == [0, 0, 0])
     }
 

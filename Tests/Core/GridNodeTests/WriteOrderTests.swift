@@ -27,6 +27,7 @@ struct WriteOrderTests {
             cluster.wire.advance(by: .milliseconds(5))
             #expect([0, 1].map { cluster.held(key, at: $0) } == ["by \(last)", "by \(last)"])
         }
+        cluster.wire.advance(by: DelayedAcknowledgements.maximumDelay)
         #expect(cluster.leftovers == [0, 0, 0])
     }
 

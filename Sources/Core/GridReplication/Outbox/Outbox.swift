@@ -275,7 +275,12 @@ package final class Outbox: Sendable {
     }
 
     /// A mark behind everything that was put in so far, for ``hasDelivered(before:)``.
-    package var mark: UInt64 { state.withLock { $0.awaitedMark() } }
+    package var mark: UInt64 {
+        state.withLock { state in
+            state.noteWaiter()
+            return state.mark
+        }
+    }
 
     /// Whether the owner has confirmed everything that was put in before `mark`.
     ///
@@ -314,9 +319,13 @@ package final class Outbox: Sendable {
         }
     }
 
-    /// Whether a change of this key waits, or was sent and is not confirmed.
+    /// Whether a change of this key waits, or was sent and is not confirmed; the caller is then taken to wait for it.
     package func isSending(_ key: [UInt8]) -> Bool {
-        state.withLock { $0.isSending(key) }
+        state.withLock { state in
+            guard state.isSending(key) else { return false }
+            state.noteWaiter()
+            return true
+        }
     }
 
     /// A batch may not have arrived: its entries wait again.

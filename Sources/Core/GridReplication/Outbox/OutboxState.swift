@@ -117,7 +117,7 @@ struct OutboxState: Sendable {
     /// Whether what the current comparison finds for a handoff is not wanted any more.
     private var isHandOverCancelled = false
     private var overflowCount: UInt64 = 0
-    private var mark: UInt64 = 0
+    private(set) var mark: UInt64 = 0
     /// How many of the next batches have to be acknowledged at once.
     private var promptBatchCount = 0
     /// What was put in earlier may have come back under any number below this one.
@@ -386,7 +386,7 @@ struct OutboxState: Sendable {
 
     /// What the owner has, as far as is known at `now`.
     mutating func record(at now: HybridTimestamp, _ writes: DirectWrites) -> DeliveryRecord {
-        let mark = awaitedMark()
+        noteWaiter()
         record.advance(to: now, writes, mark: mark, frontier: frontier)
         return record
     }
@@ -499,11 +499,8 @@ struct OutboxState: Sendable {
 
     // MARK: In flight
 
-    /// A mark behind everything that was put in so far; whoever waits for it is likely to do so again soon.
-    mutating func awaitedMark() -> UInt64 {
-        promptBatchCount = 16
-        return mark
-    }
+    /// Somebody waits for an acknowledgement, and is likely to do so again soon.
+    mutating func noteWaiter() { promptBatchCount = 16 }
 
     /// Whether the acknowledgement of the next batch may be delayed.
     mutating func takeDelay() -> Bool {

@@ -1,0 +1,68 @@
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import Testing
+
+@testable import GridNode
+
+@Suite("Data planes: delayed acknowledgements")
+struct DelayedAcknowledgementTests {
+    private let cluster = PlaneCluster(2)
+    private let key: [UInt8]
+    private let outbox: Outbox
+
+    init() throws {
+        key = cluster.key(ownedBy: [0, 1])
+        outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
+        cluster.warmUp()
+        cluster.wire.advance(by: .seconds(1))
+    }
+
+    /// Writes every 2 ms; returns how many batches were unconfirmed just before the next write.
+    private func write(times count: Int) -> [Int] {
+        (0..<count).map { number in
+            _ = cluster.write("\(number)", key, at: 0)
+            cluster.wire.advance(by: .milliseconds(2))
+            #expect(cluster.held(key, at: 1) == "\(number)")
+            return outbox.statistics.batchesInFlight
+        }
+    }
+
+    @Test("The first batch after a pause is acknowledged at once, and then three at a time")
+    func steadyWrites() {
+        var writeCount = 0
+        cluster.wire.onWritten = { station, _ in if station == 0 { writeCount += 1 } }
+
+        #expect(write(times: 4) == [0, 1, 2, 0])
+        #expect(writeCount == 2)
+    }
+
+    @Test("An acknowledgement waits for 10 ms at most, and does not count as lag")
+    func lastBatch() {
+        #expect(write(times: 2) == [0, 1])
+        let lag = outbox.statistics.lag
+
+        cluster.wire.advance(by: .milliseconds(8))
+
+        #expect(outbox.statistics.isEmpty && outbox.statistics.lag == lag)
+    }
+
+    @Test("An acknowledgement goes along with other traffic")
+    func otherTraffic() {
+        #expect(write(times: 2) == [0, 1])
+
+        _ = cluster.write("v", cluster.key(ownedBy: [1, 0]), at: 0)
+
+        #expect(outbox.statistics.batchesInFlight == 0)
+    }
+
+    @Test("None is delayed while somebody waits for deliveries, nor that of a write with confirmed copies")
+    func awaited() {
+        #expect(write(times: 1) == [0])
+        #expect(cluster.write("v", key, .all, at: 0) == applied)
+
+        _ = outbox.mark
+
+        #expect(write(times: 4) == [0, 0, 0, 0])
+    }
+}
