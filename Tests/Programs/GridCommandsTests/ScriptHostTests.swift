@@ -42,6 +42,21 @@ struct ScriptHostTests {
         #expect(client.command("LRANGE {a}log 0 -1") == "*2\r\n$1\r\n1\r\n$1\r\n2\r\n")
     }
 
+    @Test("A script that uses an undeclared key is declined at once, and then finds all such keys in one run")
+    func undeclaredKeys() {
+        for number in 0..<300 {
+            _ = client.command("SET k\(number) v") + client.command("SADD tag k\(number)")
+        }
+        let script = """
+            local n = 0 for _, key in ipairs(redis.call('SMEMBERS', KEYS[1])) do n = n + redis.call('DEL', key) end return n
+            """
+        let earlierCount = client.requests.count
+
+        #expect(evaluate(script, "1", "tag") == ":300\r\n")
+        // The primary, the set, its members, all keys, the members again, and the commit.
+        #expect(client.requests.count - earlierCount <= 6)
+    }
+
     @Test("A script that is ended by a limit changes and publishes nothing")
     func aborted() {
         let script = "redis.call('SET', KEYS[1], 'v') redis.call('PUBLISH', 'c', 'm') while true do end"
