@@ -124,8 +124,10 @@ final class MemberLife {
         (viewHash, viewRevision) = (node.viewHash, node.viewRevision)
         let identity = identity
         let replica = replica
-        planes = (0..<planeCount).map { _ in
-            PlaneBox(DataPlane(local: identity, replica: replica, configuration: configuration.dataPlane))
+        planes = (0..<planeCount).map {
+            PlaneBox(
+                DataPlane(
+                    number: $0, local: identity, replica: replica, configuration: configuration.dataPlane))
         }
         connections = Array(repeating: ConnectionTable(), count: planeCount + 1)
         deadlines = Array(repeating: nil, count: planeCount + 1)

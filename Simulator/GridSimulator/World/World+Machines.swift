@@ -171,6 +171,7 @@ extension World {
             queue.schedule(.dissent(life, dissenter), at: now + Self.mailTime)
         }
         for outbox in effects.wokenOutboxes { post(.wokenOutbox(outbox), of: life) }
+        for waiter in effects.wokenWaiters { post(.wokenWaiter(waiter), to: waiter.plane, of: life) }
         if effects.hasOpenRequestBatches {
             // Now and then an iteration takes long, so that request batches have several requests.
             var chance = random.stream(.lateness, UInt64(life.member), UInt64(number), now.nanoseconds)
@@ -209,6 +210,8 @@ extension World {
                 plane.ownershipChanged(to: ownership, at: moment, into: &effects)
             case .wokenOutbox(let outbox):
                 plane.outboxWoke(outbox, at: moment, into: &effects)
+            case .wokenWaiter(let waiter):
+                plane.resume(waiter, at: moment, into: &effects)
             case .requestBatches:
                 plane.sendRequestBatches(at: moment, into: &effects)
             }

@@ -55,6 +55,7 @@ enum WorldEvent {
 enum PlaneMail {
     case ownership(Ownership)
     case wokenOutbox(Outbox)
+    case wokenWaiter(LockWaiter)
     /// The iteration of its loop ends.
     case requestBatches
 }

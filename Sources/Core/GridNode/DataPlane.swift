@@ -42,14 +42,16 @@ package struct DataPlane: ~Copyable, LinkOwner {
     /// Names the next operation or survey of a user.
     private var nextNumber: UInt64 = 0
 
-    package init(local: LinkIdentity, replica: Replica, configuration: DataPlaneConfiguration) {
+    package init(
+        number: Int = 0, local: LinkIdentity, replica: Replica, configuration: DataPlaneConfiguration
+    ) {
         self.replica = replica
         self.configuration = configuration
         rpc = PeerRPC(local: local, clock: replica.clock, configuration: configuration)
         router = ReadRouter(replica: replica)
         reads = ReadCoordinator(replica: replica, configuration: configuration)
         boundedReads = BoundedReadCoordinator(replica: replica, configuration: configuration)
-        writes = WriteCoordinator(replica: replica, configuration: configuration)
+        writes = WriteCoordinator(replica: replica, plane: number, configuration: configuration)
         batcher = RequestBatcher(replica: replica, configuration: configuration)
         batchServer = RequestBatchServer(replica: replica)
         fences = FlushCoordinator(replica: replica, configuration: configuration)
@@ -164,6 +166,15 @@ package struct DataPlane: ~Copyable, LinkOwner {
         defer { swap(&effects, &rpc.effects) }
         sender.wake(outbox, over: &rpc, at: now)
         removals.claim(at: now)
+    }
+
+    /// It is the turn of an order of this plane that waits for a key lock.
+    package mutating func resume(_ waiter: LockWaiter, at now: Moment, into effects: inout DataPlaneEffects) {
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
+        writes.resume(waiter, over: &rpc, at: now)
+        resumeDegradedReads(at: now)
+        rpc.flush()
     }
 
     /// Another ownership was published.

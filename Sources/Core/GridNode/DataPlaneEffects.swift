@@ -48,6 +48,8 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
     package var traced: [TracedRequest] = []
     /// The outboxes that have something to send; their flushers must be told.
     package var wokenOutboxes: [Outbox] = []
+    /// The orders whose key locks were released; their data planes must be told.
+    package var wokenWaiters: [LockWaiter] = []
     /// A member that places the slots otherwise: the control plane is to compare views with it.
     package var dissenter: NodeAddress?
     /// Whether requests have begun to wait for ``DataPlane/sendRequestBatches(at:into:)``.
@@ -74,6 +76,7 @@ package struct DataPlaneEffects: LinkEffects, Sendable {
         if !messages.isEmpty { messages.removeAll(keepingCapacity: true) }
         if !traced.isEmpty { traced.removeAll(keepingCapacity: true) }
         if !wokenOutboxes.isEmpty { wokenOutboxes.removeAll(keepingCapacity: true) }
+        if !wokenWaiters.isEmpty { wokenWaiters.removeAll(keepingCapacity: true) }
         dissenter = nil
         hasOpenRequestBatches = false
     }

@@ -168,16 +168,12 @@ final class ControlDriver: @unchecked Sendable {
         observer(occurrence)
     }
 
-    /// Tells the flushers of outboxes that something waits there; from any thread.
-    func wake(_ outboxes: [Outbox]) {
+    /// Tells the data planes that something waits in their outboxes, or that it is the turn of their orders; from any thread.
+    func wake(_ outboxes: [Outbox], and waiters: [LockWaiter] = []) {
         for outbox in outboxes {
-            let plane = planes[Int(outbox.number) % planes.count]
-            let job: @Sendable () -> Void = {
-                plane.machine?.run { $0.outboxWoke(outbox, at: $1, into: &$2) }
-            }
-            // A loop that woke itself would pay three system calls for it.
-            if plane.loop.isCurrent { plane.loop.runAtIterationEnd(job) } else { plane.loop.submit(job) }
+            planes[Int(outbox.number) % planes.count].post { $0.outboxWoke(outbox, at: $1, into: &$2) }
         }
+        for waiter in waiters { planes[waiter.plane].post { $0.resume(waiter, at: $1, into: &$2) } }
     }
 
     /// Compares views with a member that places the slots otherwise; from any thread.

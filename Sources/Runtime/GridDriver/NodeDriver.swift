@@ -103,16 +103,16 @@ package final class NodeDriver: Sendable {
         }
         let (replica, configuration, control, listener) = (replica, configuration, control, listener)
         let channels = channels
-        for plane in planes {
+        for (number, plane) in planes.enumerated() {
             plane.loop.submit {
                 let machine = DataPlane(
-                    local: configuration.node.identity, replica: replica,
+                    number: number, local: configuration.node.identity, replica: replica,
                     configuration: configuration.node.dataPlane)
                 let timeout = configuration.node.dataPlane.link.connectTimeout
                 let transport = control.makeTransport(on: plane.loop, connectTimeout: timeout)
                 plane.start(
                     machine, over: transport, channels: channels, onTraced: { control.observer(.traced($0)) },
-                    onWoken: { control.wake($0) }, onDissent: { control.compareView(with: $0) })
+                    onWoken: { control.wake($0, and: $1) }, onDissent: { control.compareView(with: $0) })
             }
         }
         if let snapshots { return snapshots.start() }

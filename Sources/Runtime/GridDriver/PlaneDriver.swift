@@ -46,12 +46,14 @@ package final class PlaneDriver: @unchecked Sendable {
     /// Begins on the loop's thread.
     func start(
         _ plane: consuming DataPlane, over transport: LinkTransport, channels: ChannelFeed,
-        onTraced: @escaping (TracedRequest) -> Void, onWoken: @escaping ([Outbox]) -> Void,
+        onTraced: @escaping (TracedRequest) -> Void, onWoken: @escaping ([Outbox], [LockWaiter]) -> Void,
         onDissent: @escaping (NodeAddress) -> Void
     ) {
         let clusterTime = plane.replica.clusterTime
         driver = MachineDriver(plane, following: clusterTime, on: loop, over: transport) { [self] effects in
-            if !effects.wokenOutboxes.isEmpty { onWoken(effects.wokenOutboxes) }
+            if !effects.wokenOutboxes.isEmpty || !effects.wokenWaiters.isEmpty {
+                onWoken(effects.wokenOutboxes, effects.wokenWaiters)
+            }
             if let dissenter = effects.dissenter { onDissent(dissenter) }
             if effects.hasOpenRequestBatches { gather() }
             for index in effects.completed.indices {
@@ -68,6 +70,13 @@ package final class PlaneDriver: @unchecked Sendable {
     }
 
     var machine: MachineDriver<DataPlane>? { driver }
+
+    /// Lets an event happen to the plane soon; from any thread.
+    func post(_ event: @escaping @Sendable (inout DataPlane, Moment, inout DataPlaneEffects) -> Void) {
+        let job: @Sendable () -> Void = { self.driver?.run(event) }
+        // A loop that woke itself would pay three system calls for it.
+        if loop.isCurrent { loop.runAtIterationEnd(job) } else { loop.submit(job) }
+    }
 
     /// Carries a request out, and calls `completion` on this thread: at once when this node can answer by itself.
     ///

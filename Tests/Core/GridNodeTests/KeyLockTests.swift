@@ -66,34 +66,52 @@ struct KeyLockTests {
         #expect(!replica.locks.isLocked(a, at: time(602)))
     }
 
-    @Test("The oldest waiter that has claimed a key goes first")
-    func claim() {
+    @discardableResult
+    private func enqueue(_ keys: [[UInt8]], since start: UInt64, at now: UInt64) -> Instant? {
+        locks.enqueue(LockWaiter(plane: 0, ticket: start), for: keys, since: time(start), at: time(now))
+    }
+
+    private var woken: [UInt64] {
+        var waiters: [LockWaiter] = []
+        locks.takeWoken(into: &waiters)
+        return waiters.map(\.ticket)
+    }
+
+    @Test("The oldest waiter is woken and goes first, and the next one when it is done")
+    func queue() {
         #expect(take([a], for: 1, at: 1))
-        for start in [5, 2, 7] as [UInt64] { locks.noteWaiter(for: [a], since: time(start), at: time(20)) }
+        for start in [5, 2, 7, 2] as [UInt64] { #expect(enqueue([a], since: start, at: 20) == time(101)) }
         locks.release([a], of: 1, at: time(21))
 
+        #expect(woken == [2])
         #expect(!take([a], for: 3, at: 22) && !take([a], for: 4, since: 5, at: 22))
         #expect(take([a], for: 2, since: 2, at: 23))
+        locks.dequeue(LockWaiter(plane: 0, ticket: 2), from: [a], at: time(23))
+        #expect(woken == [])
+        locks.release([a], of: 2, at: time(24))
+        #expect(woken == [5])
+        locks.dequeue(LockWaiter(plane: 0, ticket: 5), from: [a], at: time(25))
+        #expect(woken == [7])
+        locks.dequeue(LockWaiter(plane: 0, ticket: 7), from: [a], at: time(26))
+        #expect(woken == [] && locks.isEmpty)
     }
 
     @Test("A waiter for several slots does not hold up the holder that it waits for")
-    func claimsInSlotOrder() {
+    func queuesInSlotOrder() {
         #expect(KeySlot(of: b.span) < KeySlot(of: a.span))
         #expect(take([b], for: 1, at: 1))
-        locks.noteWaiter(for: [a, b], since: time(2), at: time(20))
+        enqueue([a, b], since: 2, at: 20)
 
         #expect(take([a], for: 1, at: 21))
     }
 
-    @Test(
-        "A waiter claims nothing at first, and its claim ends unless it comes back",
-        arguments: [(19, 22), (2, 30)] as [(UInt64, UInt64)])
-    func noClaim(start: UInt64, now: UInt64) {
+    @Test("A waiter that queues just after the release is told that nobody will wake it")
+    func lateWaiter() {
         #expect(take([a], for: 1, at: 1))
-        locks.noteWaiter(for: [a], since: time(start), at: time(20))
-        locks.release([a], of: 1, at: time(21))
+        locks.release([a], of: 1, at: time(3))
 
-        #expect(take([a], for: 3, at: now))
+        #expect(enqueue([a], since: 2, at: 3) == nil)
+        #expect(enqueue([a], since: 3, at: 3) == .distantFuture)
     }
 }
 
@@ -179,6 +197,39 @@ struct CrossSlotTests {
         cluster.wire.advance(by: .milliseconds(50))
 
         #expect(cluster.answer(to: increment, at: entry) == applied && cluster.held(keys[0], at: 0) == "2")
+    }
+
+    @Test("Changes of a locked key follow the commit at once, in the order in which they came")
+    func queuedChanges() {
+        var transaction = storing("1", at: 2)
+        let commit = transaction.receive(answers(to: transaction.begin(), at: 2))
+        for (digit, entry) in zip(2...7, [1, 0, 2, 2, 0, 1]) {
+            let append = EntryUpdate(key: keys[0], value: .edit(.append(bytes("\(digit)"))), expiry: .keep)
+            _ = cluster.begin(.update(append, concern: .one), at: entry)
+            cluster.wire.advance(by: .microseconds(2_300))
+        }
+
+        _ = finish(&transaction, from: commit, at: 2)
+
+        #expect(cluster.held(keys[0], at: 0) == "1234567")
+        #expect(cluster.replicas.allSatisfy { $0.locks.isEmpty })
+    }
+
+    @Test("A slot with more keys than one request takes is locked and changed in parts")
+    func parts() {
+        let keys = (0...SlotTransaction.maximumStepCount).map { bytes("{a}\($0)") }
+        var transaction = CrossSlotTransaction(
+            requiring: keys.map { .init(key: $0, version: nil) },
+            steps: keys.map { .update(EntryUpdate(key: $0, value: .delete)) }, holder: 1, concern: .one)
+
+        guard case .ask(let requests) = transaction.begin() else {
+            Issue.record("nothing is asked")
+            return
+        }
+
+        let parts = requests.compactMap { if case .transaction(let part, _) = $0 { part } else { nil } }
+        #expect(parts.map(\.steps.count) == Array(repeating: 1_024, count: 16) + [1])
+        #expect(parts.allSatisfy { $0.requirements.map(\.key) == $0.steps.map(\.key) })
     }
 
     @Test(

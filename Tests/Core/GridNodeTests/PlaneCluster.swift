@@ -126,6 +126,7 @@ final class PlaneCluster {
         if let dissenter = effects.dissenter { dissenters[number, default: []].append(dissenter) }
         if !effects.traced.isEmpty { traced[number, default: []] += effects.traced }
         if effects.hasOpenRequestBatches, !holdsBatches { sendRequestBatches(at: number) }
+        for waiter in effects.wokenWaiters { wire.run(number) { $0.resume(waiter, at: $1, into: &$2) } }
         for outbox in effects.wokenOutboxes {
             wire.run(number) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         }

@@ -6,7 +6,8 @@ private import Synchronization
 
 /// The keys that transactions over several primaries have locked at this one; all threads share it.
 ///
-/// Nobody queues. Whoever finds a key locked looks again, and after a while claims it, so that younger transactions leave it alone.
+/// Whoever finds a key locked queues for it, by the time at which it began. The first in the queue is woken when the key is free, and
+/// no younger transaction takes the key before.
 /// A lock is taken before its holder looks into the store, and asked for within the lock of the shard or after a write; so a holder
 /// sees every change that was not held up.
 package final class KeyLocks: Sendable {
@@ -14,11 +15,13 @@ package final class KeyLocks: Sendable {
         var holder: UInt64 = 0
         /// Zero once it is released, or somebody has passed it after its time.
         var end = Instant.zero
-        /// When the oldest waiter began, and until when it is expected back.
-        var claim = (since: Instant.zero, end: Instant.zero)
+        /// The oldest comes first.
+        var queue: [(waiter: LockWaiter, since: Instant)] = []
+
+        func hasWaiter(olderThan start: Instant) -> Bool { queue.first.map { $0.since < start } ?? false }
 
         func isObsolete(at now: Instant) -> Bool {
-            (end == .zero || end + KeyLocks.memory <= now) && claim.end <= now
+            (end == .zero || end + KeyLocks.memory <= now) && queue.isEmpty
         }
     }
 
@@ -29,15 +32,14 @@ package final class KeyLocks: Sendable {
         var slotEnds: [Instant] = []
     }
 
-    /// How long a waiter waits before it claims its keys, and how long a claim lasts unless it is renewed.
-    private static var patience: Duration { .milliseconds(10) }
-
     /// How long a lock is remembered after its time, for a holder that is only slow.
     private static var memory: Duration { .seconds(5) }
 
     private let locks = FilteredTable<Lock>()
     /// Its lock also makes taking several keys one step.
     private let grants = Locked(Grants())
+    private let woken = Locked<[LockWaiter]>([])
+    private let hasWoken = Atomic(false)
     private let origin: OriginTag
     private let holderCount = Atomic<UInt32>(0)
 
@@ -90,16 +92,13 @@ package final class KeyLocks: Sendable {
                 return false
             }
             for case let lock? in hashes.map({ locks[$0] }) where lock.holder != holder || lock.end <= now {
-                if now < lock.end || now < lock.claim.end && lock.claim.since < start { return false }
+                if now < lock.end || lock.hasWaiter(olderThan: start) { return false }
             }
             if grants.slotEnds.isEmpty { grants.slotEnds = Array(repeating: .zero, count: KeySlot.count) }
             for (key, hash) in zip(keys, hashes) {
                 let slot = Int(KeySlot(of: key.span).index)
                 grants.slotEnds[slot] = max(grants.slotEnds[slot], end)
-                locks.update(hash) { lock in
-                    let claim = lock.flatMap { $0.claim.since == start ? nil : $0.claim }
-                    lock = Lock(holder: holder, end: end, claim: claim ?? (.zero, .zero))
-                }
+                locks.update(hash) { $0 = Lock(holder: holder, end: end, queue: $0?.queue ?? []) }
             }
             return true
         }
@@ -113,29 +112,73 @@ package final class KeyLocks: Sendable {
         }
     }
 
-    /// Somebody who began at `start` has found one of the keys locked.
+    /// Queues somebody who began at `start` and was stopped by a lock; a waiter that is queued already keeps its place.
     ///
-    /// It claims nothing above the lowest locked slot: the holder of that may be waiting for a higher one.
-    func noteWaiter(for keys: [[UInt8]], since start: Instant, at now: Instant) {
-        guard start + Self.patience <= now else { return }
+    /// It queues for nothing above the lowest locked slot: the holder of that may be waiting for a higher one.
+    ///
+    /// - Returns: when the first lock in its way times out, `distantFuture` if there are only older waiters, and `nil` if nothing
+    ///   is in its way any more, so that nobody will wake it.
+    func enqueue(_ waiter: LockWaiter, for keys: [[UInt8]], since start: Instant, at now: Instant) -> Instant?
+    {
         let obstacle = keys.filter { blocks($0.span, at: now) }.map { KeySlot(of: $0.span) }.min()
+        var end: Instant?
         for key in keys where obstacle.map({ KeySlot(of: key.span) <= $0 }) ?? true {
-            locks.update(HotCache.hash(of: key.span)) { lock in
-                var claimed = lock ?? Lock()
-                if claimed.claim.end <= now || start <= claimed.claim.since {
-                    claimed.claim = (start, now + Self.patience)
+            locks.update(HotCache.hash(of: key.span)) { held in
+                var lock = held.take() ?? Lock()
+                if now < lock.end || lock.hasWaiter(olderThan: start) {
+                    end = min(end ?? .distantFuture, now < lock.end ? lock.end : .distantFuture)
                 }
-                lock = claimed
+                if !lock.queue.contains(where: { $0.waiter == waiter }) {
+                    let place = lock.queue.firstIndex { start < $0.since } ?? lock.queue.count
+                    lock.queue.insert((waiter, start), at: place)
+                }
+                held = lock
             }
+        }
+        return end
+    }
+
+    /// A waiter has had its turn, or has given up.
+    func dequeue(_ waiter: LockWaiter, from keys: [[UInt8]], at now: Instant) {
+        change(keys, at: now) { lock in
+            let wasFirst = lock.queue.first?.waiter == waiter
+            lock.queue.removeAll { $0.waiter == waiter }
+            return wasFirst
         }
     }
 
     func release(_ keys: [[UInt8]], of holder: UInt64, at now: Instant) {
+        change(keys, at: now) { lock in
+            if lock.holder == holder { lock.end = .zero }
+            return lock.holder == holder
+        }
+    }
+
+    /// Hands over the waiters whose turn has come; their data planes have to be told.
+    func takeWoken(into waiters: inout [LockWaiter]) {
+        guard hasWoken.load(ordering: .acquiring) else { return }
+        waiters += woken.withLock {
+            hasWoken.store(false, ordering: .releasing)
+            return exchange(&$0, with: [])
+        }
+    }
+
+    /// `body` returns whether it may have cleared the way for the first waiter.
+    private func change(_ keys: [[UInt8]], at now: Instant, _ body: (inout Lock) -> Bool) {
+        var next: [LockWaiter] = []
         for key in keys {
-            locks.update(HotCache.hash(of: key.span)) { lock in
-                if lock?.holder == holder { lock?.end = .zero }
-                if lock?.isObsolete(at: now) == true { lock = nil }
+            locks.update(HotCache.hash(of: key.span)) { held in
+                guard var lock = held.take() else { return }
+                if body(&lock), lock.end <= now, let first = lock.queue.first?.waiter, first != next.last {
+                    next.append(first)
+                }
+                if !lock.isObsolete(at: now) { held = lock }
             }
+        }
+        guard !next.isEmpty else { return }
+        woken.withLock {
+            $0 += next
+            hasWoken.store(true, ordering: .releasing)
         }
     }
 

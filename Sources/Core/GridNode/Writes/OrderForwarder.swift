@@ -161,12 +161,6 @@ struct OrderForwarder: ~Copyable {
         return isDoubtUnknown ? timeOut(order) : .answer(order, answer)
     }
 
-    /// Looks again soon whether the keys of an order are still locked here.
-    mutating func waitForLock(_ order: consuming Order, at now: Moment) {
-        let dueAt = min(now.instant + .milliseconds(1), order.endsAt)
-        timetable.add(attempts.insert(.pausing(order)), at: dueAt)
-    }
-
     /// Takes the answer to an attempt; `clock` is that of its sender.
     mutating func receive(
         _ answer: OrderAnswer, clock: HybridTimestamp, for key: Key, over rpc: inout PeerRPC, at now: Moment

@@ -34,11 +34,13 @@ struct WriteCoordinator: ~Copyable {
     private let executor: OrderExecutor
     private var poll: WitnessPoll
     private var confirmer: WriteConfirmer
+    private var lockWaits: LockWaits
     private var paced = Timetable<Paced>()
     /// Reads of users that the primary has not answered.
     private var degradedReads: [Order] = []
 
-    init(replica: Replica, configuration: DataPlaneConfiguration) {
+    init(replica: Replica, plane: Int, configuration: DataPlaneConfiguration) {
+        lockWaits = LockWaits(for: replica.locks, plane: plane, interval: configuration.probeDelay)
         self.replica = replica
         self.configuration = configuration
         forwarder = OrderForwarder(replica: replica, configuration: configuration)
@@ -48,12 +50,18 @@ struct WriteCoordinator: ~Copyable {
     }
 
     /// How many orders are under way.
-    var count: Int { @inline(__always) get { forwarder.count + poll.count + confirmer.count + paced.count } }
+    var count: Int {
+        @inline(__always) get {
+            forwarder.count + poll.count + confirmer.count + lockWaits.count + paced.count
+        }
+    }
 
     var nextDeadline: Instant {
         // Mutating, or each component would be copied to lend it.
         mutating get {
-            min(min(forwarder.nextDeadline, poll.nextDeadline), min(confirmer.nextDeadline, paced.next))
+            min(
+                min(forwarder.nextDeadline, poll.nextDeadline),
+                min(confirmer.nextDeadline, min(lockWaits.nextDeadline, paced.next)))
         }
     }
 
@@ -147,6 +155,7 @@ struct WriteCoordinator: ~Copyable {
         let inquiry = try reader.readInquiry()
         let testimony = Testimony.answering(
             inquiry, of: rpc.links.peer(of: message.link), by: replica, at: now)
+        replica.locks.takeWoken(into: &rpc.effects.wokenWaiters)
         guard message.header.request != 0 else { return }
         rpc.reply(kind: DataKind.testimony, to: message.header.request, on: message.link, at: now) {
             $0.write(testimony)
@@ -223,7 +232,16 @@ struct WriteCoordinator: ~Copyable {
         proceed(step, over: &rpc, at: now)
     }
 
+    /// Gives an order that waits for a lock its turn.
+    mutating func resume(_ waiter: LockWaiter, over rpc: inout PeerRPC, at now: Moment) {
+        guard let order = lockWaits.beginTurn(of: waiter) else { return }
+        proceed(.route(order), over: &rpc, at: now)
+        lockWaits.endTurn(of: waiter, at: now.instant)
+        replica.locks.takeWoken(into: &rpc.effects.wokenWaiters)
+    }
+
     mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
+        while let waiter = lockWaits.takeDue(at: now.instant) { resume(waiter, over: &rpc, at: now) }
         while let (order, answer) = paced.takeDue(at: now.instant) {
             finish(order, answer, isDecidedHere: true, over: &rpc, at: now)
         }
@@ -262,6 +280,7 @@ struct WriteCoordinator: ~Copyable {
     private mutating func decide(
         _ order: Order, after findings: WitnessPoll.Findings?, over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
+        defer { replica.locks.takeWoken(into: &rpc.effects.wokenWaiters) }
         do throws(OperationFailure) {
             switch try executor.execute(order, after: findings, at: now) {
             case .made(let applied):
@@ -279,8 +298,7 @@ struct WriteCoordinator: ~Copyable {
             case .refused(let answer):
                 return .retry(order, after: answer)
             case .locked:
-                replica.locks.noteWaiter(for: order.decision.keys, since: order.beganAt, at: now.instant)
-                forwarder.waitForLock(order, at: now)
+                lockWaits.add(order, at: now.instant)
                 return nil
             }
         } catch {

@@ -1,0 +1,75 @@
+import GridCollections
+import GridDeterminism
+
+/// Names an order that waits for a key lock, among all data planes of a node.
+package struct LockWaiter: Hashable, Sendable {
+    /// The number of its data plane.
+    package let plane: Int
+    let ticket: UInt64
+}
+
+/// The orders of one data plane that are queued in the ``KeyLocks``.
+///
+/// An order keeps its place in the queue while it has its turn, so one that is stopped again loses nothing. Without being woken it has
+/// a turn when the lock times out, and after each `interval`: its deadline may have passed, or its slot may have another primary.
+struct LockWaits: ~Copyable {
+    private struct Wait: Sendable {
+        let keys: [[UInt8]]
+        /// `nil` during its turn.
+        var order: Order?
+        var dueAt = Instant.distantFuture
+    }
+
+    private typealias Key = GenerationalTable<Wait>.Key
+
+    private let locks: KeyLocks
+    private let plane: Int
+    private let interval: Duration
+    private var waits = GenerationalTable<Wait>()
+    private var timetable = Timetable<Key>()
+
+    init(for locks: KeyLocks, plane: Int, interval: Duration) {
+        self.locks = locks
+        self.plane = plane
+        self.interval = interval
+    }
+
+    var count: Int { waits.count }
+
+    var nextDeadline: Instant { timetable.next }
+
+    /// Queues an order that a lock has stopped.
+    mutating func add(_ order: consuming Order, at now: Instant) {
+        let (keys, former) = (order.decision.keys, order.lockTicket.map(Key.init))
+        let key = former.flatMap { waits.contains($0) ? $0 : nil } ?? waits.insert(Wait(keys: keys))
+        order.lockTicket = key.rawValue
+        let end = locks.enqueue(
+            LockWaiter(plane: plane, ticket: key.rawValue), for: keys, since: order.beganAt, at: now)
+        let dueAt = min(end ?? now + .milliseconds(1), now + interval, order.endsAt)
+        waits[key] = Wait(keys: keys, order: order, dueAt: dueAt)
+        timetable.add(key, at: dueAt)
+    }
+
+    /// Returns a waiter whose time for another turn has come.
+    mutating func takeDue(at now: Instant) -> LockWaiter? {
+        while let key = timetable.takeDue(at: now) {
+            guard waits.read(key, { $0.dueAt <= now }) == true else { continue }
+            return LockWaiter(plane: plane, ticket: key.rawValue)
+        }
+        return nil
+    }
+
+    /// Returns the order of a waiter, unless it has ended; ``endTurn(of:at:)`` has to follow.
+    mutating func beginTurn(of waiter: LockWaiter) -> Order? {
+        precondition(waiter.plane == plane, "plane \(plane) is told of a waiter of plane \(waiter.plane)")
+        return waits.update(Key(rawValue: waiter.ticket)) { $0.order.take() } ?? nil
+    }
+
+    /// Takes the waiter out of its queues, unless its order was added again.
+    mutating func endTurn(of waiter: LockWaiter, at now: Instant) {
+        let key = Key(rawValue: waiter.ticket)
+        guard waits.read(key, { $0.order == nil }) == true, let wait = waits.remove(key) else { return }
+        locks.dequeue(waiter, from: wait.keys, at: now)
+        timetable.skip { [waits] in !waits.contains($0) }
+    }
+}
