@@ -64,13 +64,6 @@ struct Testimony: Hashable, Sendable {
 }
 
 extension Testimony {
-    /// What the answer of a member of wire 1.0 to a plain read amounts to.
-    init(_ answer: ReplicaAnswer, marks: [Lineage.Mark]) {
-        self.init(
-            holdsKey: answer.form != nil, entry: answer.form, marks: marks,
-            isSettled: answer == .nothing(isSettled: true))
-    }
-
     /// Answers an inquiry of `asker`.
     static func answering(_ inquiry: Inquiry, of asker: NodeID?, by replica: Replica, at now: Moment)
         -> Testimony

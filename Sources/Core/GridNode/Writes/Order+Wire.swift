@@ -90,20 +90,6 @@ extension WireWriter {
         }
     }
 
-    /// Writes the request of wire 1.0 for the same, which has no deadline.
-    ///
-    /// - Precondition: it is no read.
-    mutating func write(legacy message: OrderMessage) {
-        write(message.concern.rawValue)
-        switch message.decision {
-        case .update(let update): write(update)
-        case .transaction(let transaction): write(transaction, isLegacy: true)
-        case .read: preconditionFailure("wire 1.0 has no ordered reads")
-        }
-        write(UInt8(message.terms.hopCount > 0 || message.terms.insists ? 1 : 0))
-        if message.terms.wantsNews { write(UInt8(1)) }
-    }
-
     mutating func write(_ answer: OrderAnswer) {
         switch answer {
         case .decided(let answer, let copies):
@@ -161,19 +147,6 @@ extension WireReader {
                 since: HybridTimestamp(packed: try readUInt64()))
         }
         return OrderMessage(decision: try readDecision(), concern: concern, terms: terms, timeout: timeout)
-    }
-
-    /// Reads an update or a transaction of wire 1.0; one that was passed on is to be decided by its receiver.
-    @_lifetime(self: copy self)
-    mutating func readLegacyOrderMessage(kind: UInt8, timeout: Duration) throws(WireError) -> OrderMessage {
-        let concern = WriteConcern(rawValue: try readUInt8()) ?? .one
-        let decision: Decision =
-            kind == DataKind.transaction
-            ? .transaction(try readSlotTransaction()) : .update(try readEntryUpdate())
-        var terms = OrderTerms()
-        terms.insists = remainingByteCount > 0 ? try readUInt8() == 1 : false
-        terms.wantsNews = remainingByteCount > 0 ? try readUInt8() == 1 : false
-        return OrderMessage(decision: decision, concern: concern, terms: terms, timeout: timeout)
     }
 
     @_lifetime(self: copy self)

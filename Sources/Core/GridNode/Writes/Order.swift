@@ -11,7 +11,7 @@ struct Order: Sendable {
     enum Client: Hashable, Sendable {
         case user(OperationID)
         case peer(LinkID, request: UInt64)
-        /// A member of wire 1.0, which takes no answer but a decision and "not the owner".
+        /// A member of wire 1.0.
         case legacyPeer(LinkID, request: UInt64)
     }
 

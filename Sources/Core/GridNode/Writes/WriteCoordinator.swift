@@ -173,20 +173,14 @@ struct WriteCoordinator: ~Copyable {
             step = forwarder.receive(
                 try reader.readOrderAnswer(), clock: header.clock, for: key, over: &rpc, at: now)
         case (.order(let key), DataKind.updateAnswer):
-            let answer: OrderAnswer =
-                if case .decided(let answer) = try reader.readUpdateAnswer() { .decided(answer) } else {
-                    .notPrimary
-                }
-            step = forwarder.receive(answer, clock: header.clock, for: key, over: &rpc, at: now)
+            step = forwarder.receive(
+                try reader.readLegacyOrderAnswer(), clock: header.clock, for: key, over: &rpc, at: now)
         case (.inquiry(let key, let node, let index), DataKind.testimony):
             step = poll.receive(
                 try reader.readTestimony(), from: node, about: index, for: key, over: &rpc, at: now)
         case (.inquiry(let key, let node, let index), DataKind.readAnswer):
-            let (answer, _, marks) = (
-                try reader.readReplicaAnswer(), try reader.readOwnerMark(), try reader.readMarks()
-            )
             step = poll.receive(
-                Testimony(answer, marks: marks), from: node, about: index, for: key, over: &rpc, at: now)
+                try reader.readLegacyTestimony(), from: node, about: index, for: key, over: &rpc, at: now)
         case (.confirmation(let key, let node, let index), DataKind.replicated):
             let receipt = ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries
             let isOwner = try reader.readOwnerMark() || replica.isLeaving
@@ -366,11 +360,9 @@ struct WriteCoordinator: ~Copyable {
         case .peer(let link, let request):
             rpc.reply(kind: DataKind.orderAnswer, to: request, on: link, at: now) { $0.write(answer) }
         case .legacyPeer(let link, let request):
-            let told: UpdateAnswer =
-                if case .decided(let decided, _) = answer { .decided(decided.withoutLabels) } else {
-                    .notOwner
-                }
-            rpc.reply(kind: DataKind.updateAnswer, to: request, on: link, at: now) { $0.write(told) }
+            rpc.reply(kind: DataKind.updateAnswer, to: request, on: link, at: now) {
+                $0.write(legacy: answer)
+            }
         }
     }
 
