@@ -22,6 +22,11 @@ struct TransactionExecutor {
 
     private var store: ShardedStore { replica.store }
 
+    /// What comes of a script that cannot run here; whoever runs it in another way would not look for an earlier attempt.
+    private var declined: Result<Outcome, Authority.Obstacle> {
+        authority.recovery?.earlierAttempt == nil ? .success(Outcome()) : .failure(.inDoubt)
+    }
+
     /// A step that fails changes nothing; the others are carried out all the same.
     ///
     /// It `isValidated` if its requirements were checked when its keys were locked.
@@ -31,7 +36,9 @@ struct TransactionExecutor {
         var result = Result<Outcome, Authority.Obstacle>.success(Outcome())
         if let script = transaction.script {
             // Before the shards are locked, because its own lock is held while others call the store.
-            let runner = replica.clients.scriptRunner
+            guard let runner = replica.clients.scriptRunner, replica.collections.isOpen else {
+                return declined
+            }
             var failure: OperationFailure?
             JointUpdate(of: store).withLocks(on: transaction.keys, at: wall) { make in
                 do throws(OperationFailure) {
@@ -103,16 +110,12 @@ struct TransactionExecutor {
 
     /// Reads the keys, lets the script work on what they hold, and applies its changes; the shards stay locked throughout.
     private func run(
-        _ script: [UInt8], of transaction: SlotTransaction, by runner: ScriptRunner?,
+        _ script: [UInt8], of transaction: SlotTransaction, by runner: ScriptRunner,
         making make: JointUpdate.Maker
     )
         throws(OperationFailure) -> Result<Outcome, Authority.Obstacle>
     {
         let keys = transaction.steps.dropLast().map(\.key)
-        // Whoever runs it in another way would not look for an earlier attempt.
-        let declined: Result<Outcome, Authority.Obstacle> =
-            authority.recovery?.earlierAttempt == nil ? .success(Outcome()) : .failure(.inDoubt)
-        guard let runner, replica.collections.isOpen else { return declined }
         let reading = apply(
             SlotTransaction(steps: keys.map { .read(key: $0) }), as: Decision.transaction(transaction).access,
             making: make)

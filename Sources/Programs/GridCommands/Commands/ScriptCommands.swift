@@ -121,6 +121,7 @@ extension ScriptCall {
             client.tracking.mode == nil, client.facilities.replica?.collections.isOpen == true,
             let slot = keys.first.map({ KeySlot(of: $0.span) }),
             keys.count < SlotTransaction.maximumStepCount,
+            arguments.reduce(0, { $0 + $1.count }) <= ForwardedScript.maximumByteCount,
             keys.allSatisfy({ KeySlot(of: $0.span) == slot })
         else { return nil }
         let transaction = SlotTransaction(
