@@ -105,6 +105,18 @@ struct KeyLockTests {
         #expect(take([a], for: 1, at: 21))
     }
 
+    @Test("A waiter gives up its place in a higher slot when a lower one stops it", arguments: [false, true])
+    func leavesHigherSlot(wasLocked: Bool) {
+        if wasLocked { #expect(take([a], for: 1, at: 1)) }
+        enqueue([a, b], since: 5, at: 5)
+        locks.release([a], of: 1, at: time(6))
+        #expect(take([b], for: 2, since: 4, at: 7))
+
+        enqueue([a, b], since: 5, at: 8)
+
+        #expect(take([a], for: 2, at: 9))
+    }
+
     @Test("A waiter that queues just after the release is told that nobody will wake it")
     func lateWaiter() {
         #expect(take([a], for: 1, at: 1))

@@ -19,6 +19,7 @@ CASES = {
         commands.tag_rights,
         commands.script_clock,
         scripts.script_on_hot_key,
+        scripts.script_on_contended_slots,
         scripts.script_on_large_set,
         scripts.script_on_many_keys,
         scripts.script_in_rolling_restart,

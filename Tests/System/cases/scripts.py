@@ -54,6 +54,28 @@ def script_on_hot_key(stage: Stage) -> None:
     stage.report(f"separate keys: {apart}", holds=together.count >= apart.count / 2)
 
 
+def script_on_contended_slots(stage: Stage) -> None:
+    """32 clients count on three keys of different slots: no error or repeat, and no lock times out."""
+    script = "redis.call('INCR', KEYS[1]) redis.call('INCR', KEYS[2]) return redis.call('INCR', KEYS[3])"
+    for node_count in (1, 4):
+        nodes, counts, times = stage.cluster(node_count).nodes, list[Reply](), list[float]()
+
+        def count(
+            client: RESPClient, *_: object, counts: list[Reply] = counts, times: list[float] = times
+        ) -> Sequence[Reply]:
+            counts.append(reply := client.call("EVAL", script, 3, "a", "b", "c"))
+            times.append(time.monotonic())
+            return [reply]
+
+        with Traffic(nodes * (stage.vary(32) // node_count), count, stage.dice, pause=0) as traffic:
+            time.sleep(4)
+        gap = max(later - earlier for earlier, later in itertools.pairwise(sorted(times)))
+        stage.report(
+            f"{node_count} nodes: {traffic}; longest pause {gap * 1_000:.0f} ms",
+            holds=not traffic.failures and len(set(counts)) == len(counts) and gap < 0.6,
+        )
+
+
 def script_on_large_set(stage: Stage) -> None:
     """A script removes 50 members; that takes at most 5 times as long with 100,000 as with 1,000."""
     clients, medians = [stage.client(node) for node in stage.cluster().nodes], []
@@ -81,7 +103,9 @@ def script_on_many_keys(stage: Stage) -> None:
             keys = [f"{stem}:{n}" for n in range(count)]
             client.perform(("SET", key, "x" * 100, "EX", 600) for key in keys)
             client.perform(("SADD", "tag", *keys[n : n + 1_000]) for n in range(0, count, 1_000))
-            with Traffic(nodes, lambda other, n, _: [other.call("INCR", n)], stage.dice, pause=0.002) as beside:
+            with Traffic(
+                nodes, lambda other, n, _: [other.call("INCR", n)], stage.dice, pause=0.002
+            ) as beside:
                 start = time.monotonic()
                 reply = client.call("EVAL", script, 1, "tag")
                 seconds = time.monotonic() - start

@@ -114,18 +114,22 @@ package final class KeyLocks: Sendable {
 
     /// Queues somebody who began at `start` and was stopped by a lock; a waiter that is queued already keeps its place.
     ///
-    /// It queues for nothing above the lowest locked slot: the holder of that may be waiting for a higher one.
+    /// It keeps no place above the lowest locked slot: the holder of that may be waiting for a higher one.
     ///
-    /// - Returns: when the first lock in its way times out, `distantFuture` if there are only older waiters, and `nil` if nothing
+    /// - Returns: when the first lock of that slot times out, `distantFuture` if there are only older waiters, and `nil` if nothing
     ///   is in its way any more, so that nobody will wake it.
     func enqueue(_ waiter: LockWaiter, for keys: [[UInt8]], since start: Instant, at now: Instant) -> Instant?
     {
-        let obstacle = keys.filter { blocks($0.span, at: now) }.map { KeySlot(of: $0.span) }.min()
+        let locked = keys.filter { blocks($0.span, at: now) }
+        guard let slot = (locked.isEmpty ? keys : locked).map({ KeySlot(of: $0.span) }).min() else {
+            return nil
+        }
+        dequeue(waiter, from: keys.filter { slot < KeySlot(of: $0.span) }, at: now)
         var end: Instant?
-        for key in keys where obstacle.map({ KeySlot(of: key.span) <= $0 }) ?? true {
+        for key in keys where KeySlot(of: key.span) <= slot {
             locks.update(HotCache.hash(of: key.span)) { held in
                 var lock = held.take() ?? Lock()
-                if now < lock.end || lock.hasWaiter(olderThan: start) {
+                if KeySlot(of: key.span) == slot, now < lock.end || lock.hasWaiter(olderThan: start) {
                     end = min(end ?? .distantFuture, now < lock.end ? lock.end : .distantFuture)
                 }
                 if !lock.queue.contains(where: { $0.waiter == waiter }) {
