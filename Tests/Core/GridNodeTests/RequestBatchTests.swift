@@ -101,6 +101,16 @@ struct RequestBatchTests {
         #expect(operations.map { cluster.text(cluster.answer(to: $0, at: 2)) } == ["v", "v", "v"])
     }
 
+    @Test("A request that is copied keeps the part that it asks for")
+    func copiedPart() {
+        let (key, part) = (keys(1)[0], ValuePart(start: 1, end: 3))
+        let request = KeyRequest(.read(.owners(.one), part), cluster.replicas[2].fingerprint(of: key.span))
+
+        let copies = CacheRequest.copies { $0(request, key.span, Span(), 7) }
+
+        #expect(copies.map(\.request) == [.read(key: key, level: .one)] && copies.map(\.part) == [part])
+    }
+
     @Test("Only the part of a value that is asked for travels")
     func part() {
         let key = keys(1)[0]

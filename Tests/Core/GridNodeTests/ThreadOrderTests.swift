@@ -110,7 +110,7 @@ struct ThreadOrderTests {
         #expect(tornCount == 0)
     }
 
-    @Test("A watch finds a version or the stamp of an absence, whatever happens to the key meanwhile")
+    @Test("A watch finds either a version or the stamp of an absence, whatever happens to the key meanwhile")
     func watchBesideDelete() async {
         let (replica, key) = (replica, key)
         var order = Order(
@@ -122,7 +122,7 @@ struct ThreadOrderTests {
             let outcome = try? OrderExecutor(replica: replica).execute(
                 order, after: nil, at: Moment(instant: .zero, wall: wall))
             guard case .read(.read(let form, _, let absentSince))? = outcome else { return true }
-            return absentSince != nil || form?.metadata.isTombstone == false
+            return (absentSince == nil) == (form?.metadata.isTombstone == false)
         } beside: {
             replica.apply(EntryUpdate(key: key, value: .store(bytes("0"))))
             replica.apply(EntryUpdate(key: key, value: .delete))

@@ -42,7 +42,7 @@ struct ScriptHostTests {
         #expect(client.command("LRANGE {a}log 0 -1") == "*2\r\n$1\r\n1\r\n$1\r\n2\r\n")
     }
 
-    @Test("A script that uses an undeclared key is declined at once, and then finds all such keys in one run")
+    @Test("A script that uses the keys in a set finds them all in one run")
     func undeclaredKeys() {
         for number in 0..<300 {
             _ = client.command("SET k\(number) v") + client.command("SADD tag k\(number)")
@@ -53,7 +53,7 @@ struct ScriptHostTests {
         let earlierCount = client.requests.count
 
         #expect(evaluate(script, "1", "tag") == ":300\r\n")
-        // The primary, the set, its members, all keys, the members again, and the commit.
+        // At most the primary, the set, its members, all keys, the members again, and the commit.
         #expect(client.requests.count - earlierCount <= 6)
     }
 

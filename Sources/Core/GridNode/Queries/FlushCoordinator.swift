@@ -9,9 +9,9 @@ import GridWire
 
 /// Flushes the cluster in two rounds, however many keys there are.
 ///
-/// In the first round every member holds its conditional changes and transactions, and its answer brings its clock. So the fence, stamped after that, is
-/// above every acknowledged write, and no value is carried over it by a change of its expiry or an increment. The second round raises the
-/// fence and releases the changes. A member that is silent is left to ``FenceGossip``.
+/// In the first round every member holds its conditional changes and transactions, and its answer brings its clock. So the fence,
+/// stamped after that, is above every acknowledged write, and no value is carried over it by a change of its expiry or an increment. The
+/// second round raises the fence and releases the changes. A member that is silent is left to ``FenceGossip``.
 struct FlushCoordinator: ~Copyable {
     typealias Key = GenerationalTable<Flush>.Key
 

@@ -155,12 +155,11 @@ struct OrderExecutor: Sendable {
             ) { metadata, stored, _ in form = StoredForm(metadata: metadata, copying: stored) }
             if case .obstructed(let obstacle) = result { return Outcome(obstacle) }
             guard result != .unsettled else { return .read(.unsettled) }
-            // Another thread has removed the key between the two looks.
-            if order.terms.watches, absentSince == nil, form?.metadata.isLive(at: now.wall) != true {
-                return .refused(.again)
-            }
+            // Another thread may have removed or written the key between the two looks.
+            let isLive = form?.metadata.isLive(at: now.wall) == true
+            if order.terms.watches, absentSince == nil, !isLive { return .refused(.again) }
             let isOld = form.map { replica.kinship.isOld($0.metadata.version, at: now.wall) } ?? false
-            return .read(.read(form, marks: isOld ? marks : [], absentSince: absentSince))
+            return .read(.read(form, marks: isOld ? marks : [], absentSince: isLive ? nil : absentSince))
         }
     }
 

@@ -27,7 +27,7 @@ final class ScriptCall: Sendable {
 
     /// Carries out one command and hands its reply over, in the version that the script has chosen; `false` interrupts the script.
     ///
-    /// It also tells how many different keys the script has used so far, each of which earns it more time.
+    /// It also tells the ``Workspace/weight`` of the run so far, which earns it more time.
     typealias Command = (
         RESPRequest, _ speaksThree: Bool, _ usedKeyCount: inout Int, _ reply: (Span<UInt8>) -> Bool
     ) -> Bool
