@@ -271,3 +271,6 @@ runs:
   - scenario: Simulator/regressions/collections-469.json
     seed: 469
     cause: the checker's ledger lacked a commit that a silent primary had applied before its stand-in did
+  - scenario: Simulator/regressions/collections-7222.json
+    seed: 7222
+    cause: two merges of the same versions of a sorted set, one with a hidden removal, gave different elements one version

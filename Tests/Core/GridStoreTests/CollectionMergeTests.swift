@@ -139,6 +139,27 @@ struct CollectionMergeTests {
     }
 
     @Test(
+        "Merges of the same two versions that give different elements give different versions",
+        arguments: [CollectionKind.hash, .set, .sortedSet])
+    func hiddenRemoval(kind: CollectionKind) throws {
+        let copies = Copies(seed: 0)
+        let (first, fresh) = (try copies.copy(), try copies.copy())
+        try copies.store.operate(.adding(members([0]), to: kind), first, version(1))
+        let emptied = try copies.copy(of: copies.state(first))
+        try copies.store.operate(.removing(members([0]), from: kind), emptied, version(2, origin: 2))
+        try copies.store.operate(.adding(members([8]), to: kind), fresh, version(3, origin: 3))
+        try copies.store.operate(.adding(members([9]), to: kind), first, version(4))
+        let informed = try copies.join(copies.state(emptied), copies.state(fresh))
+        #expect(try informed.metadata == copies.state(fresh).metadata)
+
+        let results = try [informed, copies.state(fresh)].map { try copies.join($0, copies.state(first)) }
+
+        #expect(results[0].metadata.version != results[1].metadata.version)
+        #expect(
+            try Set(copies.view(copies.join(results[0], results[1])).elements.keys) == Set(members([8, 9])))
+    }
+
+    @Test(
         "What either side has added is there, and a later removal wins",
         arguments: [CollectionKind.hash, .set, .sortedSet], [3, 30])
     func union(kind: CollectionKind, count: Int) throws {

@@ -16,6 +16,8 @@ struct CollectionJoin {
     private let older: EntryMetadata
     /// Whether an element has come, gone or changed.
     private var showsOther = false
+    /// A hash of the result's elements, if it shows others.
+    private var digest: UInt64 = 0
     /// Whether anything has changed.
     private(set) var hasChanged = false
     private(set) var expiry: WallTime?
@@ -73,6 +75,19 @@ struct CollectionJoin {
         }
         if body.header.inheritedExpiry.stamp != 0 { expiry = body.header.inheritedExpiry.expiry }
         if body.count > 0, expiry != newer.expiry { showsOther = true }
+        if showsOther { digest = Self.digest(of: body) }
+    }
+
+    private static func digest(of body: borrowing CollectionBody) -> UInt64 {
+        var sum: UInt64 = 0
+        body.forEachMember { member, element in
+            guard let value = element.value else { return }
+            var hash = StableHash()
+            member.withSpan { hash.combine($0) }
+            value.withSpan { hash.combine($0) }
+            sum &+= StableHash.mix(hash.value)
+        }
+        return sum
     }
 
     /// Within one stamp a removal wins, and then the greater value.
@@ -84,10 +99,12 @@ struct CollectionJoin {
     }
 
     /// The version of the result; both sides of a merge arrive at the same.
+    ///
+    /// It depends on the elements too: copies of one version may hold different removals, and then merge to different results.
     var version: Version {
         guard showsOther else { return newer.version }
         let origins = UInt64(newer.version.origin.rawValue) << 32 | UInt64(older.version.origin.rawValue)
-        let hash = StableHash.mix(origins ^ StableHash.mix(older.version.timestamp.packed))
+        let hash = StableHash.mix(origins ^ StableHash.mix(older.version.timestamp.packed &+ digest))
         return Version(
             timestamp: HybridTimestamp(packed: newer.version.timestamp.packed &+ 1),
             origin: OriginTag(rawValue: UInt32(hash >> 33)))
