@@ -274,3 +274,6 @@ runs:
   - scenario: Simulator/regressions/collections-7222.json
     seed: 7222
     cause: two merges of the same versions of a sorted set, one with a hidden removal, gave different elements one version
+  - scenario: Simulator/regressions/collections-7012.json
+    seed: 7012
+    cause: an EXPIRE whose TTL ran out in transit found no key, and its tombstone removed a member that the other side of a partition had added

@@ -91,6 +91,22 @@ struct WriteOrderTests {
     }
 
     @Test(
+        "A new expiry of an absent key leaves a tombstone only if the client has asked for a time in the past",
+        arguments: [false, true])
+    func expiryOfAbsentKey(isDeletion: Bool) {
+        let cluster = PlaneCluster()
+        let key = cluster.key(ownedBy: [0, 1])
+        cluster.plant("unknown to the primary", key, at: 1, age: .seconds(1))
+        let time = cluster.wire.moment(of: 0).wall - .milliseconds(1)
+        let expiry = EntryUpdate.ExpiryChange.requested(time, at: isDeletion ? time : time - .milliseconds(1))
+        let update = EntryUpdate(key: key, condition: .ifPresent, value: .keep, expiry: expiry)
+
+        #expect(cluster.ask(.update(update, concern: .one), at: 2) == skipped)
+
+        #expect((cluster.held(key, at: 1) == nil) == isDeletion)
+    }
+
+    @Test(
         "A change waits for a write of concern local that this member has made before it", arguments: [1, 2])
     func afterLocalWrite(number: Int) {
         let cluster = PlaneCluster()

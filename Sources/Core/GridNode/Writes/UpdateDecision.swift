@@ -40,7 +40,8 @@ package struct UpdateDecision {
         let expiry = newExpiry(replacing: live)
         let isPast = expiry.map { $0 <= wall } ?? false
         guard isConditionMet(by: live, newExpiry: expiry) else {
-            guard case .ifPresent = rule.condition, rule.action == .delete || rule.action == .keep && isPast,
+            guard case .ifPresent = rule.condition,
+                rule.action == .delete || rule.action == .keep && rule.expiry.isDeletion(at: wall),
                 !PlantedDefect.skippedTombstone.isPlanted
             else { return .none }
             // A member that is out of reach may hold the key, or a load of it may be under way.
