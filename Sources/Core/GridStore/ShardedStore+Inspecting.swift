@@ -28,8 +28,18 @@ extension ShardedStore {
         extent: CollectionExtent = .whole,
         _ body: (EntryMetadata, Span<UInt8>) -> Void
     ) -> Bool {
-        let fingerprint = settings.fingerprint(of: key, in: slot)
-        return shard(of: slot).withLock { shard in
+        visitStoredEntry(
+            forKey: key, settings.fingerprint(of: key, in: slot), readAt: now, extent: extent, body)
+    }
+
+    /// The same for a key that is hashed already.
+    @discardableResult
+    package func visitStoredEntry(
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, readAt now: WallTime?,
+        extent: CollectionExtent,
+        _ body: (EntryMetadata, Span<UInt8>) -> Void
+    ) -> Bool {
+        shard(of: fingerprint.slot).withLock { shard in
             let entry = heldEntry(key, fingerprint)
             if let now {
                 let outcome = ReadOutcome(reading: entry, shared.tags) { $0 <= now }

@@ -73,28 +73,41 @@ package struct Executor: Sendable {
         return form.map { replica.answer(from: $0, ofKey: key, at: wall) } ?? .missing
     }
 
-    package func answer(
+    private func answer(
         _ rule: UpdateRule, operand: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
         _ concern: WriteConcern, at wall: WallTime, waking woken: inout [Outbox]
     ) -> CacheAnswer? {
-        guard !concern.demandsOwners, replica.servesUsers else { return nil }
-        let (slot, isRead) = (fingerprint.slot, rule.isRead)
-        let isOrdered =
-            isRead
-            ? concern == .one || !replica.readable.contains(slot) || !replica.isSettled(slot)
-            : Self.isOrdered(concern) || !rule.isBlind || rule.labelling != .none
         var decision = decision(rule, operandByteCount: operand.count, at: wall)
         do throws(OperationFailure) {
-            guard
-                try execute(
-                    &decision, operand: operand, forKey: key, fingerprint, Authority(isOrdered: isOrdered),
-                    waking: &woken)
-            else { return nil }
+            let isDecided = try execute(
+                &decision, operand: operand, forKey: key, fingerprint, concern, waking: &woken)
+            return isDecided ? .updated(decision.result) : nil
         } catch {
             return .failed(error)
         }
-        if !isRead { noteOwnWrite(in: slot, mayRemove: rule.mayRemove, isOrdered: isOrdered, at: wall) }
-        return .updated(decision.result)
+    }
+
+    /// Decides an update, and leaves its result in `decision`; returns `false` when it has done nothing.
+    package func execute(
+        _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, _ concern: WriteConcern, waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> Bool {
+        guard !concern.demandsOwners, replica.servesUsers else { return false }
+        let (slot, isRead) = (fingerprint.slot, decision.rule.isRead)
+        let isOrdered =
+            isRead
+            ? concern == .one || !replica.readable.contains(slot) || !replica.isSettled(slot)
+            : Self.isOrdered(concern) || !decision.rule.isBlind || decision.rule.labelling != .none
+        guard
+            try execute(
+                &decision, operand: operand, forKey: key, fingerprint, Authority(isOrdered: isOrdered),
+                waking: &woken)
+        else { return false }
+        if !isRead {
+            noteOwnWrite(
+                in: slot, mayRemove: decision.rule.mayRemove, isOrdered: isOrdered, at: decision.wall)
+        }
+        return true
     }
 
     /// The same for a value that is stored whatever there is, and expires in the future if at all; it reads no entry.
@@ -108,28 +121,36 @@ package struct Executor: Sendable {
         guard !concern.demandsOwners, replica.servesUsers,
             admits(key, in: slot, isOrdered: isOrdered, isWrite: true, replica, at: wall)
         else { return nil }
-        let write: ShardedStore.StampedWrite?
-        do throws(StoreError) {
-            @inline(__always)
-            func store(_ stamp: ShardedStore.Stamping) throws(StoreError) -> ShardedStore.StampedWrite? {
-                try replica.store.store(
-                    value, forKey: key, fingerprint, expiry: expiry, at: wall, stamp: stamp)
-            }
-            // A closure that captures only one object is called without a thunk.
-            write =
-                try isOrdered
-                ? store { stamp($0, in: $1, Authority(), replica, at: $2) }
-                : store { stamp($0, in: $1, .unordered, replica, at: $2) }
-        } catch {
-            throw OperationFailure(error)
+        @inline(__always)
+        func store(_ stamp: ShardedStore.Stamping) throws(OperationFailure) -> Version? {
+            try Self.store(
+                value, forKey: key, fingerprint, expiry: expiry, in: replica, at: wall, stamp: stamp)
         }
-        guard let version = write?.version else { return nil }
+        // A closure that captures only one object is called without a thunk.
+        let stored =
+            try isOrdered
+            ? store { stamp($0, in: $1, Authority(), replica, at: $2) }
+            : store { stamp($0, in: $1, .unordered, replica, at: $2) }
+        guard let version = stored else { return nil }
         replica.commit(version, ofKey: key, in: slot, as: .stored)
         // Asked after the entry was stored: whoever joins later finds it there.
         guard !replica.slots.isAlone else { return version }
         try replica.replicate(version, nil, ofKey: key, in: slot, waking: &woken)
         Executor(replica).noteOwnWrite(in: slot, mayRemove: false, isOrdered: isOrdered, at: wall)
         return version
+    }
+
+    @inline(__always)
+    private static func store(
+        _ value: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, expiry: WallTime?,
+        in replica: Replica, at wall: WallTime, stamp: ShardedStore.Stamping
+    ) throws(OperationFailure) -> Version? {
+        do throws(StoreError) {
+            return try replica.store.store(
+                value, forKey: key, fingerprint, expiry: expiry, at: wall, stamp: stamp)?.version
+        } catch {
+            throw OperationFailure(error)
+        }
     }
 
     /// Whether a blind write of this concern is the primary's to stamp.
@@ -193,7 +214,7 @@ package struct Executor: Sendable {
             }
         if !isHeld {
             isHeld = store.visitStoredEntry(
-                forKey: key, in: slot, readAt: isWhole ? wall : nil, extent: .outline
+                forKey: key, fingerprint, readAt: isWhole ? wall : nil, extent: .outline
             ) {
                 body($0, $1, nil)
             }
@@ -209,13 +230,14 @@ package struct Executor: Sendable {
 
     /// An update that is yet to be decided.
     @inline(__always)
-    func decision(_ rule: UpdateRule, operandByteCount: Int, at wall: WallTime) -> UpdateDecision {
+    package func decision(_ rule: UpdateRule, operandByteCount: Int, at wall: WallTime) -> UpdateDecision {
         UpdateDecision(
             rule, operandByteCount: operandByteCount, at: wall,
             maximumValueByteCount: replica.store.configuration.maximumValueByteCount)
     }
 
     /// Applies an update and replicates it, if it can be answered at once; otherwise returns `false`, having done nothing.
+    @inline(__always)
     func execute(
         _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, _ authority: Authority, waking woken: inout [Outbox]
@@ -227,9 +249,20 @@ package struct Executor: Sendable {
                 at: decision.wall),
             rule.operates
                 ? replica.collections.isOpen
-                : !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key),
-            try apply(&decision, operand: operand, forKey: key, fingerprint, authority) == nil
+                : !rule.stores || operand.count <= replica.store.maximumValueByteCount(forKey: key)
         else { return false }
+        if case .some(let expiry) = decision.expiryOfBlindStore {
+            let version = try Self.store(
+                operand, forKey: key, fingerprint, expiry: expiry, in: replica, at: decision.wall
+            ) {
+                Self.stamp($0, in: $1, authority, replica, at: $2)
+            }
+            guard let version else { return false }
+            decision.conclude(storing: version)
+            replica.commit(version, ofKey: key, in: slot, as: .stored)
+        } else if try apply(&decision, operand: operand, forKey: key, fingerprint, authority) != nil {
+            return false
+        }
         // Asked after the entry was stored: whoever joins later finds it there.
         if let version = decision.written, !replica.slots.isAlone {
             try replica.replicate(version, decision.delta, ofKey: key, in: slot, waking: &woken)

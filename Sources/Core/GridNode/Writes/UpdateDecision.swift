@@ -26,6 +26,18 @@ package struct UpdateDecision {
         self.maximumValueByteCount = maximumValueByteCount
     }
 
+    /// The expiry, if the operand becomes the value whatever is held, and lives; ``conclude(storing:)`` is then all that it needs.
+    @inline(__always)
+    var expiryOfBlindStore: WallTime?? {
+        guard case .store = rule.action, case .none = rule.labelling, rule.isBlind else { return .none }
+        guard case .at(let time) = rule.expiry else { return .some(nil) }
+        return time > wall ? time : .none
+    }
+
+    mutating func conclude(storing version: Version) {
+        (result.version, written, effect) = (version, version, .stored)
+    }
+
     /// Looks at what is held and says what becomes of it, with the operand as the new value.
     ///
     /// `stamp` is called once, and only for a change.

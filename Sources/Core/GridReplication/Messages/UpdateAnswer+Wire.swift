@@ -33,9 +33,12 @@ extension WireWriter {
         case .updated(let result):
             write(result.isApplied ? AnswerTag.applied : AnswerTag.skipped)
             if let version = result.version { write(version) }
-            write(UInt8(result.previous == nil ? 0 : result.previous?.label == nil ? 1 : 2))
-            if let previous = result.previous { write(previous) }
-            if let label = result.previous?.label { writeCountedBytes(label.span) }
+            if let previous = result.previous {
+                write(UInt8(previous.label == nil ? 1 : 2))
+                write(previous)
+            } else {
+                write(UInt8(0))
+            }
             write(result.edit)
         case .failed(let failure):
             write(AnswerTag.failed)
@@ -50,7 +53,6 @@ extension WireWriter {
                 write(entry.label == nil ? AnswerTag.found : AnswerTag.foundWithLabel)
             }
             write(entry)
-            if let label = entry.label { writeCountedBytes(label.span) }
         case .decided(nil):
             write(AnswerTag.declined)
         case .decided(let answers?):
@@ -92,6 +94,7 @@ extension WireWriter {
         write(entry.version)
         write(entry.expiry?.milliseconds ?? WallTime.maximum.milliseconds)
         writeCountedBytes(entry.value.span)
+        if let label = entry.label { writeCountedBytes(label.span) }
     }
 }
 

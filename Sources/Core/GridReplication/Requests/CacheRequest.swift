@@ -224,12 +224,21 @@ package struct FoundEntry: Hashable, Sendable {
 
 /// How an ``EntryUpdate`` was decided.
 package struct UpdateResult: Hashable, Sendable {
+    /// Few results have an entry, which would double the size of every answer.
+    private indirect enum Box: Hashable, Sendable {
+        case entry(FoundEntry)
+    }
+
     /// Whether the condition held and the change was made.
     package var isApplied: Bool { version != nil }
     /// The version that the change was given; `nil` when it was not made.
     package var version: Version?
     /// The live entry before the change, when the update asked for it and there was one.
-    package var previous: FoundEntry?
+    package var previous: FoundEntry? {
+        get { if case .entry(let entry) = boxed { entry } else { nil } }
+        set { boxed = newValue.map(Box.entry) }
+    }
+    private var boxed: Box?
     /// What came of an edit, when the update is one and its condition held.
     package var edit: ValueEdit.Outcome?
 
@@ -245,8 +254,8 @@ package struct UpdateResult: Hashable, Sendable {
         version: Version? = nil, previous: FoundEntry? = nil, edit: ValueEdit.Outcome? = nil
     ) {
         self.version = version
-        self.previous = previous
         self.edit = edit
+        self.previous = previous
     }
 }
 

@@ -11,23 +11,6 @@ struct PlainOperation: Sendable {
         case scored
     }
 
-    /// The same as plain data, with the arity of its command.
-    struct Form: Sendable {
-        let operation: PlainOperation
-        let arity: Int
-
-        init(_ operation: PlainOperation, arity: Int) { (self.operation, self.arity) = (operation, arity) }
-
-        func takes(_ argumentCount: Int) -> Bool {
-            guard arity > 0 ? argumentCount == arity : argumentCount >= -arity else { return false }
-            return switch operation.items {
-            case .any: true
-            case .none: argumentCount == 2
-            case .pairs, .scored: argumentCount & 1 == 0
-            }
-        }
-    }
-
     let code: CollectionOperation.Code
     let kind: CollectionKind
     let options: CollectionOperation.Options
@@ -43,6 +26,25 @@ struct PlainOperation: Sendable {
             code: code, kind: kind, options: options, reply: reply, items: items,
             isRead: CollectionOperation(code, of: kind, options).isRead)
     }
+
+    /// Makes `operation` what `request` asks for; returns `false` unless that has the usual form.
+    @inline(__always)
+    func spell(_ request: borrowing RESPRequest, into operation: inout CollectionOperation) -> Bool {
+        guard items == .any || (items == .none ? request.count == 2 : request.count & 1 == 0) else {
+            return false
+        }
+        operation.restart(as: code, of: kind, options)
+        guard items == .scored else {
+            for index in 2..<request.count { operation.append(request.span(at: index)) }
+            return true
+        }
+        for pair in 1..<request.count / 2 {
+            guard let score = Score(spelledIn: request.span(at: 2 * pair)) else { return false }
+            operation.append(request.span(at: 2 * pair + 1))
+            operation.append(score)
+        }
+        return true
+    }
 }
 
 extension CommandSpecification {
@@ -51,12 +53,9 @@ extension CommandSpecification {
         _ plain: PlainOperation, otherwise handler: KeyedHandler? = nil
     ) -> CommandSpecification {
         let usual: KeyedHandler = { request, client throws(CommandError) in
-            guard plain.items != .pairs || request.count & 1 == 0 else {
-                throw .wrongArgumentCount(of: name)
-            }
-            return .operate(
-                CollectionOperation(plain.code, of: plain.kind, plain.options, items: request), client,
-                then: plain.reply)
+            var operation = CollectionOperation(plain.code, of: plain.kind, reserving: request.byteCount)
+            guard plain.spell(request, into: &operation) else { throw .wrongArgumentCount(of: name) }
+            return .operate(operation, client, then: plain.reply)
         }
         return CommandSpecification(
             name, arity: arity, flags, topics, keys: .one, keyed: handler ?? usual, plain: plain)

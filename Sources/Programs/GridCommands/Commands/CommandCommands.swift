@@ -95,7 +95,7 @@ extension CommandTable {
         }
         let argumentCount = request.count - 2
         guard command.keys != .none else { throw CommandError("ERR The command has no key arguments") }
-        guard command.accepts(argumentCount: argumentCount) else {
+        guard command.argumentCounts.contains(argumentCount) else {
             throw CommandError("ERR Invalid number of arguments specified for command")
         }
         let described = RESPRequest(arguments: request.bytes(from: 2))

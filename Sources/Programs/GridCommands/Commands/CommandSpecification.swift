@@ -52,7 +52,7 @@ final class CommandSpecification: Sendable {
     let keys: KeyPositions
     let handler: CommandHandler?
     let keyedHandler: KeyedHandler?
-    let plainOperation: PlainOperation.Form?
+    let plainOperation: PlainOperation?
     let subcommands: [CommandSpecification]
 
     init(
@@ -69,7 +69,7 @@ final class CommandSpecification: Sendable {
         self.topics = topics
         self.keys = keys
         keyedHandler = keyed
-        plainOperation = plain.map { PlainOperation.Form($0, arity: arity) }
+        plainOperation = plain
         self.handler = keyed.map { Self.handler(of: $0, orElse: handler) } ?? handler
         self.subcommands = subcommands
     }
@@ -86,10 +86,8 @@ final class CommandSpecification: Sendable {
         }
     }
 
-    /// Whether the command takes so many arguments, its names included.
-    func accepts(argumentCount: Int) -> Bool {
-        arity > 0 ? argumentCount == arity : argumentCount >= -arity
-    }
+    /// How many arguments the command takes, its names included.
+    var argumentCounts: Range<Int> { arity > 0 ? arity..<arity + 1 : -arity..<Int.max }
 
     /// The part of a subcommand's name that a client sends; for other commands the name.
     var lastName: Substring {

@@ -15,7 +15,8 @@ package struct CommandTable: Sendable {
     private let places: [UInt8]
     /// Where the commands of a ``PlainRequest`` are.
     private let plainPlaces: (get: CommandPlace, set: CommandPlace, setWithSeconds: CommandPlace)
-    private let plainOperations: [PlainOperation.Form?]
+    /// How many arguments each command takes if it has a ``KeyedHandler``; otherwise none.
+    private let keyedCounts: [Range<Int>]
 
     init(_ commands: [CommandSpecification]) {
         let pairs = commands.map { (name: PackedName(known: $0.name), command: $0) }
@@ -37,7 +38,7 @@ package struct CommandTable: Sendable {
             places[place] = UInt8(index + 1)
         }
         self.places = places
-        plainOperations = commands.map(\.plainOperation)
+        keyedCounts = commands.map { $0.keyedHandler == nil ? 0..<0 : $0.argumentCounts }
         func place(of name: String) -> CommandPlace {
             commands.firstIndex { $0.name == name }.map { CommandPlace(row: $0) } ?? CommandPlace()
         }
@@ -52,21 +53,13 @@ package struct CommandTable: Sendable {
         }
     }
 
-    /// The command that `request` asks for, if that has a ``KeyedHandler`` and takes so many arguments.
-    func keyedCommand(of request: borrowing RESPRequest) -> (CommandSpecification, CommandPlace)? {
-        guard let index = index(of: request.span(at: 0)) else { return nil }
-        let command = commands[index]
-        guard command.keyedHandler != nil, command.accepts(argumentCount: request.count) else { return nil }
-        return (command, CommandPlace(row: index))
-    }
-
-    /// The same for a command that is a ``PlainOperation``.
+    /// The row of the command that `request` asks for, if that has a ``KeyedHandler`` and takes so many arguments.
     @inline(__always)
-    func plainOperation(named name: Span<UInt8>, argumentCount: Int) -> (PlainOperation.Form, CommandPlace)? {
-        guard let index = index(of: name), let form = plainOperations[index], form.takes(argumentCount) else {
+    func keyedRow(of request: borrowing RESPRequest) -> Int? {
+        guard let row = index(of: request.span(at: 0)), keyedCounts[row].contains(request.count) else {
             return nil
         }
-        return (form, CommandPlace(row: index))
+        return row
     }
 
     /// The same for `EVAL` and its variants.
@@ -174,12 +167,13 @@ package struct CommandTable: Sendable {
     private static func checkedHandler(
         of command: CommandSpecification, _ request: RESPRequest
     ) throws(CommandError) -> CommandHandler {
-        guard command.accepts(argumentCount: request.count), let handler = command.handler else {
+        guard command.argumentCounts.contains(request.count), let handler = command.handler else {
             throw .wrongArgumentCount(of: command.name)
         }
         return handler
     }
 
+    @inline(__always)
     private func index(of name: Span<UInt8>) -> Int? {
         guard let name = PackedName(name) else { return nil }
         var place = name.place
@@ -219,6 +213,7 @@ private struct PackedName: Hashable, Comparable, Sendable {
     let low: UInt64
 
     /// Packs a name that a client sent, in lower case; `nil` when no command's name is so long.
+    @inline(__always)
     init?(_ name: Span<UInt8>) {
         guard name.count <= 16 else { return nil }
         var high: UInt64 = 0

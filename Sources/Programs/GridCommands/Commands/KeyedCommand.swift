@@ -28,10 +28,19 @@ struct KeyedCommand: Sendable {
     static func operate(
         _ operation: CollectionOperation, _ client: borrowing ClientState, then reply: CollectionReply
     ) -> KeyedCommand {
-        let isRead = operation.isRead
-        return KeyedCommand(
+        var command = operate(isRead: operation.isRead, client, then: reply)
+        command.operation = operation
+        return command
+    }
+
+    /// The same for a caller that keeps the operation.
+    @inline(__always)
+    static func operate(isRead: Bool, _ client: borrowing ClientState, then reply: CollectionReply)
+        -> KeyedCommand
+    {
+        KeyedCommand(
             rule: UpdateRule(.operate(isRead: isRead), expiry: client.keptExpiry), operandDistance: 0,
-            reply: .single(isRead ? .collectionRead(reply) : .collectionChange(reply)), operation: operation)
+            reply: .single(isRead ? .collectionRead(reply) : .collectionChange(reply)))
     }
 
     static func read(then reply: PendingReply) -> KeyedCommand {

@@ -196,7 +196,7 @@ extension CommandTable {
         guard let command = specification(of: request) else {
             throw CommandError("ERR Unknown Redis command called from script")
         }
-        guard command.accepts(argumentCount: request.count), let handler = command.handler else {
+        guard command.argumentCounts.contains(request.count), let handler = command.handler else {
             throw CommandError("ERR Wrong number of args calling Redis command from script")
         }
         guard !command.flags.contains(.notInScripts) else { throw .notInScripts }

@@ -24,14 +24,6 @@ struct PlainRequest {
         0x0A0D_3024_0A0D_302A + argumentCount << 8 + letterCount << 40
     }
 
-    /// Whether the request at `start` can be a plain one or an ``OperationRequest``: its name begins with G, H, L, R, S or Z.
-    @inline(__always)
-    static func mayBegin(in bytes: Span<UInt8>, at start: Int) -> Bool {
-        guard start >= 0, bytes.count &- start >= 16 else { return false }
-        let letter = bytes[bytes[start &+ 2] == UInt8(ascii: "\r") ? start &+ 8 : start &+ 9]
-        return UInt32(0x040C_1180) >> UInt32(letter & 31) & 1 == 1
-    }
-
     /// Reads the request that begins at `start`; returns whether it is a plain one, and complete.
     @inline(__always)
     mutating func read(_ bytes: Span<UInt8>, at start: Int) -> Bool {
@@ -55,23 +47,6 @@ struct PlainRequest {
         }
         return form == Self.form(argumentCount: 4, letterCount: 5)
             && readAside { $0.readSetWithSeconds(bytes, at: start) }
-    }
-
-    /// Finds where any short request at `position` would have a key, and moves that behind the request; returns whether it did.
-    static func findLikelyKey(in bytes: Span<UInt8>, at position: inout Int, into key: inout Range<Int>)
-        -> Bool
-    {
-        guard bytes.count &- position >= 16, let count = bytes.readArgumentCount(at: &position),
-            (2...9).contains(count)
-        else { return false }
-        // `EVAL` and `EVALSHA` have the script and a count first.
-        let keyIndex = (bytes.word(at: position &+ 4) as UInt32) & 0xDFDF_DFDF == 0x4C41_5645 ? 3 : 1
-        var argument = 0..<0
-        for index in 0..<count {
-            guard bytes.readArgument(at: &position, into: &argument) else { return false }
-            if index == keyIndex { key = argument }
-        }
-        return true
     }
 
     /// Goes on in a copy, so that a request that does not come here can stay in registers.

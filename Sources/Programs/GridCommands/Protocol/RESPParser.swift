@@ -81,9 +81,6 @@ package struct RESPParser: Sendable {
             return true
         }
         releaseRequest()
-        if case .betweenRequests = state, dialect == .redis, position == request.start, readShortRequest() {
-            return true
-        }
         do throws(RESPProtocolError) {
             while try advance() {
                 if case .complete = state { return true }
@@ -96,31 +93,35 @@ package struct RESPParser: Sendable {
         return false
     }
 
-    /// Reads a request that is complete and far from every limit, a word at a time; returns `false`, having done nothing, for any other.
+    /// Prepares for ``readAhead(at:after:)``; returns whether the next byte begins a request of the Redis protocol.
+    mutating func beginReadingAhead() -> Bool {
+        guard isBetweenRequests, dialect == .redis, position < request.buffer.count else { return false }
+        releaseRequest()
+        return true
+    }
+
+    /// Reads the request at `end` a word at a time, and moves that behind it; its ranges follow the `first` ones of ``request``.
+    ///
+    /// It is `nil` unless the request is complete and far from every limit. ``skip(to:)`` has to follow the last call.
     @inline(__always)
-    private mutating func readShortRequest() -> Bool {
-        var end = position
+    mutating func readAhead(at end: inout Int, after first: Int) -> Range<Int>? {
         // The buffer is not changed meanwhile.
-        let isRead =
-            unsafe request.buffer.withUnsafeBufferPointer { buffer in
-                let (bytes, start) = (unsafe buffer.span, end)
-                guard let count = bytes.readArgumentCount(at: &end), count <= limits.maximumArgumentCount
-                else { return false }
-                var argument = 0..<0
-                for _ in 0..<count {
-                    guard bytes.readArgument(at: &end, into: &argument) else { return false }
-                    request.ranges.append(
-                        RESPRequest.ArgumentRange(
-                            offset: argument.lowerBound &- start, byteCount: argument.count))
-                }
-                return end &- start <= limits.plainRequestByteCount
+        unsafe request.buffer.withUnsafeBufferPointer { buffer in
+            let (bytes, start) = (unsafe buffer.span, end)
+            guard let count = bytes.readArgumentCount(at: &end), count <= limits.maximumArgumentCount
+            else { return nil }
+            while request.ranges.count < first &+ count {
+                request.ranges.append(.init(offset: 0, byteCount: 0))
             }
-        if isRead {
-            (position, state) = (end, .complete)
-        } else {
-            request.ranges.removeAll(keepingCapacity: true)
+            var ranges = request.ranges.mutableSpan
+            var argument = 0..<0
+            for index in first..<first &+ count {
+                guard bytes.readArgument(at: &end, into: &argument) else { return nil }
+                ranges[index] = RESPRequest.ArgumentRange(
+                    offset: argument.lowerBound &- start, byteCount: argument.count)
+            }
+            return end &- start <= limits.plainRequestByteCount ? first..<first &+ count : nil
         }
-        return isRead
     }
 
     /// Whether the next byte begins a request.
@@ -147,9 +148,8 @@ package struct RESPParser: Sendable {
 
     /// Passes over whole requests that somebody else has read, up to this byte.
     mutating func skip(to end: Int) {
-        releaseRequest()
-        position = end
-        state = .complete
+        (position, state) = (end, .complete)
+        request.select(0..<0, from: end)
     }
 
     /// Takes one step; returns `false` when the bytes for it have not arrived.
@@ -286,7 +286,7 @@ package struct RESPParser: Sendable {
     /// Gives up the arguments of the request, and goes on with the one of this length as if it were the first.
     private mutating func refuse(_ refusal: RESPRefusal, remaining: Int, byteCount: Int) {
         request.refusal = refusal
-        request.ranges = []
+        request.removeArguments()
         discardedByteCount = byteCount
         state = .discarding(remaining: remaining, byteCount: byteCount)
     }
@@ -377,7 +377,7 @@ package struct RESPParser: Sendable {
         guard case .complete = state else { return }
         state = .betweenRequests
         request.start = position
-        request.ranges.removeAll(keepingCapacity: request.ranges.count <= 1024)
+        request.removeArguments()
         request.refusal = nil
     }
 

@@ -21,39 +21,61 @@ package struct RESPRequest: Sendable {
     var buffer: [UInt8] = []
     /// Where the request begins in ``buffer``.
     var start = 0
+    /// From ``firstRange`` on those of its arguments; others belong to requests that the parser has read ahead, or are room.
     var ranges: [ArgumentRange] = []
+    private var firstRange = 0
+    /// How many arguments the request has, its name included.
+    package private(set) var count = 0
     /// Why the arguments were not kept; then there are none, and the request must not be carried out.
     package internal(set) var refusal: RESPRefusal?
 
     init(buffer: [UInt8] = [], ranges: [ArgumentRange] = [], refusal: RESPRefusal? = nil) {
         self.buffer = buffer
-        self.ranges = ranges
+        (self.ranges, count) = (ranges, ranges.count)
         self.refusal = refusal
     }
 
     /// Makes a request that no client has sent.
     init(arguments: [[UInt8]]) {
-
         for argument in arguments {
-            ranges.append(ArgumentRange(offset: buffer.count, byteCount: argument.count))
+            append(argument: buffer.count..<buffer.count + argument.count)
             buffer += argument
         }
     }
 
     /// Adds an argument that lies in the buffer.
     mutating func append(argument: Range<Int>) {
-        ranges.append(ArgumentRange(offset: argument.lowerBound - start, byteCount: argument.count))
+        let range = ArgumentRange(offset: argument.lowerBound - start, byteCount: argument.count)
+        if firstRange + count < ranges.count {
+            ranges[firstRange + count] = range
+        } else {
+            ranges.append(range)
+        }
+        count += 1
     }
 
-    /// How many arguments the request has, its name included.
-    package var count: Int { ranges.count }
+    /// Forgets the arguments, and keeps their room unless it is large.
+    @inline(__always)
+    mutating func removeArguments() {
+        (firstRange, count) = (0, 0)
+        if ranges.count > 2_048 { ranges = [] }
+    }
+
+    /// Becomes the request that begins at `start` and has these of the ranges.
+    @inline(__always)
+    mutating func select(_ own: Range<Int>, from start: Int) {
+        (self.start, firstRange, count) = (start, own.lowerBound, own.count)
+    }
 
     /// How many bytes the request has up to the end of its last argument.
-    var byteCount: Int { ranges.last.map { Int($0.offset + $0.byteCount) } ?? 0 }
+    var byteCount: Int { count == 0 ? 0 : range(at: count - 1).upperBound - start }
 
     /// The same request with bytes of its own, which stay when the receive buffer goes on.
     var copy: RESPRequest {
-        RESPRequest(buffer: Array(buffer[start..<start + byteCount]), ranges: ranges, refusal: refusal)
+        RESPRequest(
+            buffer: Array(buffer[start..<start + byteCount]),
+            ranges: Array(ranges[firstRange..<firstRange + count]),
+            refusal: refusal)
     }
 
     /// The bytes of one argument, in place.
@@ -68,8 +90,10 @@ package struct RESPRequest: Sendable {
     /// Where an argument lies in ``buffer``.
     @inline(__always)
     func range(at index: Int) -> Range<Int> {
-        let lowerBound = start &+ Int(ranges[index].offset)
-        return lowerBound..<lowerBound &+ Int(ranges[index].byteCount)
+        assert(index < count, "argument \(index) of \(count)")
+        let range = ranges[firstRange &+ index]
+        let lowerBound = start &+ Int(range.offset)
+        return lowerBound..<lowerBound &+ Int(range.byteCount)
     }
 
     /// A copy of the bytes of one argument.

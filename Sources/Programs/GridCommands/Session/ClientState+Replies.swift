@@ -26,6 +26,7 @@ extension ClientState {
     }
 
     /// Writes the reply of a command that made one request; a failure is an error, never a missing value.
+    @inline(__always)
     mutating func write(_ pending: PendingReply, _ answer: CacheAnswer) {
         if case .failed(let failure) = answer {
             reply.writeError(CommandError(failure, isUpdate: pending.isOfUpdate).message)

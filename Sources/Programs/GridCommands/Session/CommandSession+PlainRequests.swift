@@ -12,47 +12,29 @@ extension CommandSession {
     @inline(__always)
     var plainByteCount: Int { client.actsPlainly ? parser.limits.plainRequestByteCount : 0 }
 
-    /// Answers or queues the plain requests with which `bytes` begin, and keeps the rest as ``receive(_:)`` does.
+    /// Answers the plain requests with which `bytes` begin, and keeps the rest as ``receive(_:)`` does.
     ///
     /// Afterwards ``wokenOutboxes`` are to be woken.
     ///
     /// - Returns: whether all are answered; otherwise go on with ``next(at:using:)``.
     package mutating func receive(_ bytes: Span<UInt8>, at now: WallTime, using replica: Replica) -> Bool {
         assert(directByteCount == 0 || pipeline.isEmpty, "a request would overtake the pipeline")
-        let end = takePlainRequests(
-            in: bytes, from: 0, upTo: directByteCount, isFirst: true, by: replica, at: now)
+        let end = answerPlainRequests(in: bytes, from: 0, upTo: directByteCount, by: replica, at: now)
         guard end < bytes.count || !pipeline.isEmpty else { return true }
+        hasTriedPlainRequest = directByteCount > 0
         receive(bytes.extracting(droppingFirst: end))
         return false
     }
 
-    /// Answers or queues the plain requests that the parser would find next; returns whether there were any.
-    mutating func takeBufferedRequests(by replica: Replica, at now: WallTime) -> Bool {
-        guard parser.isBetweenRequests, !parser.isDrained,
-            PlainRequest.mayBegin(in: parser.request.buffer.span, at: parser.position)
-        else { return false }
+    /// Answers the plain requests that the parser would find next; returns whether there were any.
+    mutating func answerBufferedRequests(by replica: Replica, at now: WallTime) -> Bool {
+        guard !exchange(&hasTriedPlainRequest, with: false), parser.isBetweenRequests else { return false }
         // A second reference to the same memory, so that the session can change while the bytes are borrowed.
         let (buffer, start) = (parser.request.buffer, parser.position)
-        let end = takePlainRequests(
-            in: buffer.span, from: start, upTo: plainByteCount, isFirst: pipeline.isEmpty, by: replica,
-            at: now)
+        let end = answerPlainRequests(
+            in: buffer.span, from: start, upTo: plainByteCount, by: replica, at: now)
         if end > start { parser.skip(to: end) }
         return end > start
-    }
-
-    /// Returns where the first request begins that is neither answered nor in the pipeline; only one that `isFirst` is answered.
-    @inline(__always)
-    private mutating func takePlainRequests(
-        in bytes: Span<UInt8>, from start: Int, upTo limit: Int, isFirst: Bool, by replica: Replica,
-        at now: WallTime
-    ) -> Int {
-        let end =
-            isFirst
-            ? answerPlainRequests(in: bytes, from: start, upTo: limit, by: replica, at: now) : start
-        guard end == start else { return end }
-        return PlainRun(replica: replica, tally: tally, now: now).join(
-            &pipeline, from: start, in: bytes, upTo: limit, for: &client, counting: &commandCount,
-            waking: &wokenOutboxes)
     }
 
     /// Returns where the first request begins that is not answered.
@@ -62,15 +44,9 @@ extension CommandSession {
         at now: WallTime
     ) -> Int {
         var first = PlainRequest()
-        guard first.read(bytes, at: start) else {
-            guard PlainRequest.mayBegin(in: bytes, at: start), maximumByteCount > 0 else { return start }
-            return OperationBurst.answer(
-                bytes, from: start, within: parser.limits, by: replica, to: &client, countingIn: tally,
-                and: &commandCount, at: now, waking: &wokenOutboxes)
-        }
-        guard first.end &- start <= maximumByteCount, client.facilities.supervision.isIdle else {
-            return start
-        }
+        guard first.read(bytes, at: start), first.end &- start <= maximumByteCount,
+            client.facilities.supervision.isIdle
+        else { return start }
         guard first.end == bytes.count else {
             return answerInGroups(bytes, from: start, by: replica, at: now)
         }
@@ -157,7 +133,10 @@ extension CommandSession {
             if case .elsewhere = visit { return false }
             return true
         }
-        let expiry = request.expiry(for: client, at: now)
+        let expiry =
+            request.lifetimeInMilliseconds > 0
+            ? WallTime(milliseconds: now.milliseconds + request.lifetimeInMilliseconds)
+            : client.configuration.defaultTimeToLive.map { now + $0 }
         do throws(OperationFailure) {
             // The value lies within the bytes, too.
             let version = try Executor.store(
@@ -180,7 +159,7 @@ extension CommandSession {
     }
 
     @inline(__always)
-    mutating func noteCalls(
+    private mutating func noteCalls(
         _ count: Int, of place: CommandPlace, since start: Instant?, at now: WallTime
     ) {
         tally.countPlainCalls(count, of: place, since: start)

@@ -37,10 +37,11 @@ package struct CommandSession: ~Copyable {
     var client: ClientState
     private var phase: SessionPhase = .ready
     var pipeline = Pipeline()
-    private var lookAhead = LookAhead()
     private var scripts = ScriptGroup()
     /// How long a plain request may be that is answered as it arrives; zero while anything else has to come first.
     private(set) var directByteCount = 0
+    /// Whether the first of the bytes that were kept has just failed to begin a plain request that this node can answer.
+    var hasTriedPlainRequest = false
     /// How often the command in progress has found nothing and was blocked.
     private var blockCount = 0
     /// Whether the command in progress, or the last one, had to wait for an answer, and nobody has asked yet how long.
@@ -175,8 +176,7 @@ package struct CommandSession: ~Copyable {
                 phase = .closing
                 continue
             }
-            if let replica, takeBufferedRequests(by: replica, at: now) { continue }
-            if let replica { lookAhead.advance(parser, in: replica) }
+            if let replica, !parser.isDrained, takeShortRequests(by: replica, at: now) { continue }
             do throws(RESPProtocolError) {
                 guard try parser.nextRequest() else {
                     if parser.isDrained, pipeline.isEmpty { directByteCount = plainByteCount }
@@ -212,21 +212,21 @@ package struct CommandSession: ~Copyable {
         }
     }
 
-    /// Carries out the request that the parser holds at once or beside others; returns `false` when it has to go on its own.
+    /// Answers the next requests or has them join the pipeline, if they are short and on keys; returns whether there were any.
+    private mutating func takeShortRequests(by replica: Replica, at now: WallTime) -> Bool {
+        if pipeline.isEmpty, answerBufferedRequests(by: replica, at: now) { return true }
+        guard var run = KeyedRun(for: client, at: replica, countingIn: tally, at: now) else { return false }
+        let count = run.takeShortRequests(of: &parser, for: &client, into: &pipeline, waking: &wokenOutboxes)
+        commandCount += UInt64(count)
+        return count > 0
+    }
+
+    /// The same for the request that the parser holds.
     private mutating func beginKeyedCommand(by replica: Replica, at now: WallTime) -> Bool {
-        client.now = now
-        guard let run = KeyedRun(parser, in: table, of: client, by: replica) else { return false }
-        let start = tally.startOfPlainCall(of: run.place, at: now)
-        if pipeline.isEmpty, run.replyAtOnce(to: &client, waking: &wokenOutboxes) {
-            noteCalls(1, of: run.place, since: start, at: now)
-            if client.reply.hasErrors { countErrors(isRejected: false) }
-            return true
-        }
-        guard run.join(&pipeline, from: parser, since: start, for: client, waking: &wokenOutboxes) else {
-            return false
-        }
+        guard var run = KeyedRun(for: client, at: replica, countingIn: tally, at: now),
+            run.takeRequest(of: parser, for: &client, into: &pipeline, waking: &wokenOutboxes)
+        else { return false }
         commandCount += 1
-        client.latestCommand = run.place
         return true
     }
 

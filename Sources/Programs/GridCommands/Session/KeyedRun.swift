@@ -4,88 +4,159 @@ import GridNode
 import GridReplication
 import GridStore
 
-/// Carries a ``KeyedCommand`` out as far as this node can by itself, on the bytes of its request, and leaves the rest to a ``Pipeline``.
+/// Carries ``KeyedCommand``s out as far as this node can by itself, on the bytes of their requests, and leaves the rest to a ``Pipeline``.
+///
+/// A request is parsed and hashed once. Short ones are read sixteen at a time, so that their look-ups wait for memory together.
 struct KeyedRun: ~Copyable {
-    let place: CommandPlace
-    private let command: KeyedCommand
-    private let request: RESPRequest
+    /// A request that was read ahead.
+    private struct Found {
+        var (row, ranges, end) = (0, 0..<0, 0)
+        var fingerprint = KeyFingerprint.placeholder
+    }
+
     private let executor: Executor
+    private let tally: CommandTally
     private let now: WallTime
+    /// The operand of the command on a collection that is being taken; a ``PlainOperation`` uses its memory again.
+    private var operation = CollectionOperation()
 
     private var replica: Replica { executor.replica }
 
-    /// Recognises the request that the parser holds; `nil` when it has to go on its own, as has every request that gets an error.
+    /// `nil` while the client's commands have to go one by one.
     @inline(__always)
     init?(
-        _ parser: borrowing RESPParser, in table: borrowing CommandTable, of client: borrowing ClientState,
-        by replica: Replica
+        for client: borrowing ClientState, at replica: Replica, countingIn tally: CommandTally,
+        at now: WallTime
     ) {
-        guard client.mayRunAhead(parser, at: replica),
-            let (specification, place) = table.keyedCommand(of: parser.request),
-            client.mayBeServedHere(parser, as: specification, in: table)
-        else { return nil }
-        let request =
-            client.keySpace == .zero ? parser.request : table.localized(parser.request, client.keySpace)
-        // The error comes up again, and is written then.
-        guard let command = try? specification.keyedHandler?(request, client) else { return nil }
-        guard command.hasValidKeys(in: request) else { return nil }
-        self.place = place
-        self.command = command
-        self.request = request
-        executor = Executor(replica)
-        now = client.now
+        guard client.actsDirectly, client.facilities.supervision.isIdle, replica.servesUsers else {
+            return nil
+        }
+        (executor, self.tally, self.now) = (Executor(replica), tally, now)
     }
 
-    /// Whether this node owns every key.
-    private var isOfOwnedKeys: Bool {
-        guard !replica.slots.isAlone else { return true }
-        for number in 0..<command.keyCount(in: request)
-        where !replica.owns(KeySlot(of: request.span(at: command.index(ofKey: number)))) {
+    /// Takes the next requests of the parser, up to one that has to go on its own; returns how many.
+    @inline(never)
+    mutating func takeShortRequests(
+        of parser: inout RESPParser, for client: inout ClientState, into pipeline: inout Pipeline,
+        waking woken: inout [Outbox]
+    ) -> Int {
+        guard pipeline.hasRoom(forStepCount: 1), parser.beginReadingAhead() else { return 0 }
+        var found = InlineArray<16, Found>(repeating: Found())
+        let foundCount = readAhead(&parser, into: &found)
+        var (count, position) = (0, parser.position)
+        while count < foundCount, client.reply.byteCount < client.configuration.outputHighWaterByteCount {
+            let next = found[count]
+            parser.request.select(next.ranges, from: position)
+            guard
+                take(
+                    parser.request, inRow: next.row, next.fingerprint,
+                    spelling: parser.request.buffer.span.extracting(position..<next.end),
+                    isLast: next.end == parser.request.buffer.count, for: &client, into: &pipeline,
+                    waking: &woken)
+            else { break }
+            (count, position) = (count + 1, next.end)
+        }
+        parser.skip(to: position)
+        return count
+    }
+
+    /// Takes the request that the parser holds; returns `false`, having done nothing, when it has to go on its own.
+    @inline(never)
+    mutating func takeRequest(
+        of parser: borrowing RESPParser, for client: inout ClientState, into pipeline: inout Pipeline,
+        waking woken: inout [Outbox]
+    ) -> Bool {
+        guard parser.request.refusal == nil, let row = tally.table.keyedRow(of: parser.request) else {
             return false
         }
-        return true
-    }
-
-    /// Writes the reply, if it is one that needs no copy of anything; returns `false`, having done nothing, otherwise.
-    func replyAtOnce(to client: inout ClientState, waking woken: inout [Outbox]) -> Bool {
-        let key = request.span(at: 1)
-        switch command.reply {
-        case .single(let reply):
-            let fingerprint = replica.fingerprint(of: key)
-            if let rule = command.rule {
-                guard replica.owns(fingerprint.slot) else { return false }
-                let concern = client.concern(isRead: rule.isRead)
-                let answer = withOperand(ofKeyAt: 1) {
-                    executor.answer(
-                        rule, operand: $0, forKey: key, fingerprint, concern, at: now, waking: &woken)
-                }
-                guard let answer else { return false }
-                client.write(reply, answer)
-                return true
-            }
-            guard client.readsOneCopy else { return false }
-            let visit = replica.visitLocalEntry(forKey: key, fingerprint, part: reply.part, at: now) {
-                reply.write($0, of: $1, to: &client.reply)
-            }
-            if case .missing = visit { reply.write(.missing, to: &client.reply) }
-            return visit.isAnswer
-        case .combined(let reply):
-            return reply == .values && client.readsOneCopy && isOfOwnedKeys
-                && writeValues(to: &client)
-        }
-    }
-
-    /// Adds the command to a pipeline; returns `false`, having done nothing, when there is no room.
-    func join(
-        _ pipeline: inout Pipeline, from parser: borrowing RESPParser, since start: Instant?,
-        for client: borrowing ClientState, waking woken: inout [Outbox]
-    ) -> Bool {
-        guard pipeline.hasRoom(forStepCount: command.keyCount(in: request)) else { return false }
         let (buffer, range) = parser.spelling
-        let (spelling, action) = (buffer.span.extracting(range), command.action(for: client))
+        return take(
+            parser.request, inRow: row, replica.fingerprint(of: parser.request.span(at: 1)),
+            spelling: buffer.span.extracting(range), isLast: parser.isDrained, for: &client, into: &pipeline,
+            waking: &woken)
+    }
+
+    private func readAhead(_ parser: inout RESPParser, into found: inout InlineArray<16, Found>) -> Int {
+        var owned = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        var (count, ownedCount, rangeCount, start, end) = (0, 0, 0, parser.position, parser.position)
+        while count < found.count, let ranges = parser.readAhead(at: &end, after: rangeCount) {
+            parser.request.select(ranges, from: start)
+            guard let row = tally.table.keyedRow(of: parser.request) else { break }
+            let fingerprint = replica.fingerprint(of: parser.request.span(at: 1))
+            found[count] = Found(row: row, ranges: ranges, end: end, fingerprint: fingerprint)
+            if replica.owns(fingerprint.slot),
+                ownedCount == 0 || owned[ownedCount - 1].hash != fingerprint.hash
+            {
+                owned[ownedCount] = fingerprint
+                ownedCount += 1
+            }
+            (count, rangeCount, start) = (count + 1, ranges.upperBound, end)
+        }
+        if ownedCount > 1 { replica.prefetch(owned.span.extracting(first: ownedCount)) }
+        return count
+    }
+
+    /// `fingerprint` is that of the first key as the client has named it. A request that gets an error is not taken.
+    private mutating func take(
+        _ request: borrowing RESPRequest, inRow row: Int, _ fingerprint: KeyFingerprint,
+        spelling: Span<UInt8>,
+        isLast: Bool, for client: inout ClientState, into pipeline: inout Pipeline,
+        waking woken: inout [Outbox]
+    ) -> Bool {
+        let specification = tally.table.commands[row]
+        if client.isRestricted, (try? client.authorize(request, as: specification)) == nil { return false }
+        if client.followsRedirections, isLast, tally.table.redirectedSlot(of: request, client) != nil {
+            return false
+        }
+        guard client.keySpace != .zero else {
+            return run(
+                request, of: specification, CommandPlace(row: row), fingerprint, spelling, &client, &pipeline,
+                &woken)
+        }
+        let localized = tally.table.localized(request, client.keySpace)
+        return run(
+            localized, of: specification, CommandPlace(row: row),
+            replica.fingerprint(of: localized.span(at: 1)), spelling,
+            &client, &pipeline, &woken)
+    }
+
+    private mutating func run(
+        _ request: borrowing RESPRequest, of specification: CommandSpecification, _ place: CommandPlace,
+        _ fingerprint: KeyFingerprint, _ spelling: Span<UInt8>, _ client: inout ClientState,
+        _ pipeline: inout Pipeline,
+        _ woken: inout [Outbox]
+    ) -> Bool {
+        client.now = now
+        if let plain = specification.plainOperation, plain.spell(request, into: &operation) {
+            let command = KeyedCommand.operate(isRead: plain.isRead, client, then: plain.reply)
+            return run(command, request, place, fingerprint, spelling, &client, &pipeline, &woken)
+        }
+        // The error comes up again, and is written then.
+        guard let command = try? specification.keyedHandler?(request, client) else { return false }
+        if let own = command.operation { operation = own }
+        return run(command, request, place, fingerprint, spelling, &client, &pipeline, &woken)
+    }
+
+    @inline(__always)
+    private func run(
+        _ command: borrowing KeyedCommand, _ request: borrowing RESPRequest, _ place: CommandPlace,
+        _ fingerprint: KeyFingerprint, _ spelling: Span<UInt8>, _ client: inout ClientState,
+        _ pipeline: inout Pipeline,
+        _ woken: inout [Outbox]
+    ) -> Bool {
+        guard command.hasValidKeys(in: request) else { return false }
+        let start = tally.startOfPlainCall(of: place, at: now)
+        if pipeline.isEmpty, replyAtOnce(to: command, request, fingerprint, &client, &woken) {
+            tally.countPlainCalls(1, of: place, since: start)
+            client.latestCommand = place
+            if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
+            return true
+        }
+        guard pipeline.hasRoom(forStepCount: command.keyCount(in: request)) else { return false }
+        let action = command.action(for: client)
         pipeline.beginCommand(spelling: spelling)
-        _ = forEachKey { index, fingerprint in
-            withOperand(ofKeyAt: index) {
+        _ = forEachKey(of: command, request, fingerprint) { index, fingerprint in
+            withOperand(of: command, request, keyAt: index) {
                 pipeline.add(
                     KeyRequest(action, fingerprint), key: request.span(at: index), operand: $0,
                     spelling: spelling,
@@ -94,14 +165,58 @@ struct KeyedRun: ~Copyable {
             return true
         }
         pipeline.endCommand(replying: command.reply, of: place, since: start, spelling: spelling, at: now)
+        client.latestCommand = place
         return true
     }
 
-    private func writeValues(to client: inout ClientState) -> Bool {
+    /// Writes the reply, if it is one that needs no copy of anything; returns `false`, having done nothing, otherwise.
+    @inline(__always)
+    private func replyAtOnce(
+        to command: borrowing KeyedCommand, _ request: borrowing RESPRequest, _ fingerprint: KeyFingerprint,
+        _ client: inout ClientState, _ woken: inout [Outbox]
+    ) -> Bool {
+        guard replica.owns(fingerprint.slot) else { return false }
+        guard case .single(let reply) = command.reply else {
+            guard case .combined(.values) = command.reply, client.readsOneCopy else { return false }
+            return writeValues(of: command, request, fingerprint, to: &client)
+        }
+        let key = request.span(at: 1)
+        if let rule = command.rule {
+            return withOperand(of: command, request, keyAt: 1) { operand in
+                var decision = executor.decision(rule, operandByteCount: operand.count, at: now)
+                do throws(OperationFailure) {
+                    let concern = client.concern(isRead: rule.isRead)
+                    guard
+                        try executor.execute(
+                            &decision, operand: operand, forKey: key, fingerprint, concern, waking: &woken)
+                    else { return false }
+                    reply.write(decision.result, to: &client.reply)
+                } catch {
+                    client.write(reply, .failed(error))
+                }
+                return true
+            }
+        }
+        guard client.readsOneCopy else { return false }
+        let visit = replica.visitLocalEntry(forKey: key, fingerprint, part: reply.part, at: now) {
+            reply.write($0, of: $1, to: &client.reply)
+        }
+        if case .missing = visit { reply.write(.missing, to: &client.reply) }
+        return visit.isAnswer
+    }
+
+    private func writeValues(
+        of command: borrowing KeyedCommand, _ request: borrowing RESPRequest, _ first: KeyFingerprint,
+        to client: inout ClientState
+    ) -> Bool {
+        for index in 2..<request.count
+        where !replica.slots.isAlone && !replica.owns(KeySlot(of: request.span(at: index))) {
+            return false
+        }
         let (maximum, now) = (client.configuration.maximumReplyByteCount, now)
         client.reply.hold()
         client.reply.beginArray(count: request.count - 1)
-        let isComplete = forEachKey { index, fingerprint in
+        let isComplete = forEachKey(of: command, request, first) { index, fingerprint in
             let visit = replica.visitLocalValue(
                 forKey: request.span(at: index), fingerprint, hasPassed: { $0 <= now }
             ) {
@@ -115,27 +230,36 @@ struct KeyedRun: ~Copyable {
     }
 
     @inline(__always)
-    private func withOperand<Result>(ofKeyAt index: Int, _ body: (Span<UInt8>) -> Result) -> Result {
-        if let operation = command.operation { return body(operation.span) }
+    private func withOperand<Result>(
+        of command: borrowing KeyedCommand, _ request: borrowing RESPRequest, keyAt index: Int,
+        _ body: (Span<UInt8>) -> Result
+    ) -> Result {
+        if command.rule?.operates == true { return body(operation.span) }
         return body(request.buffer.span.extracting(command.operand(ofKeyAt: index, in: request)))
     }
 
     /// Calls `body` for the keys in their order until it returns `false`; their look-ups wait for memory together.
-    private func forEachKey(_ body: (_ index: Int, KeyFingerprint) -> Bool) -> Bool {
+    @inline(__always)
+    private func forEachKey(
+        of command: borrowing KeyedCommand, _ request: borrowing RESPRequest, _ first: KeyFingerprint,
+        _ body: (_ index: Int, KeyFingerprint) -> Bool
+    ) -> Bool {
         let count = command.keyCount(in: request)
-        guard count > 1 else { return body(1, replica.fingerprint(of: request.span(at: 1))) }
-        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
-        for first in stride(from: 0, to: count, by: fingerprints.count) {
-            let groupCount = min(count - first, fingerprints.count)
-            for offset in 0..<groupCount {
+        guard count > 1 else { return body(1, first) }
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: first)
+        var start = 0
+        while start < count {
+            let groupCount = min(fingerprints.count, count - start)
+            for offset in (start == 0 ? 1 : 0)..<groupCount {
                 fingerprints[offset] = replica.fingerprint(
-                    of: request.span(at: command.index(ofKey: first + offset)))
+                    of: request.span(at: command.index(ofKey: start + offset)))
             }
-            if groupCount > 1 { replica.prefetch(fingerprints.span.extracting(first: groupCount)) }
+            replica.prefetch(fingerprints.span.extracting(first: groupCount))
             for offset in 0..<groupCount
-            where !body(command.index(ofKey: first + offset), fingerprints[offset]) {
+            where !body(command.index(ofKey: start + offset), fingerprints[offset]) {
                 return false
             }
+            start += groupCount
         }
         return true
     }

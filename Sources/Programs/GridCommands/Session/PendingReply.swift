@@ -55,36 +55,51 @@ enum PendingReply: Hashable, Sendable {
     /// Writes the reply.
     ///
     /// - Precondition: the answer is not a failure, and of the kind of the request.
+    @inline(__always)
     func write(_ answer: CacheAnswer, to writer: inout RESPWriter) {
+        switch answer {
+        case .updated(let result): write(result, to: &writer)
+        case .found(let entry): write(entry, to: &writer)
+        case .missing: writeAbsence(to: &writer)
+        case .decided, .failed: preconditionFailure("one request is not answered by \(answer)")
+        }
+    }
+
+    @inline(__always)
+    func write(_ result: UpdateResult, to writer: inout RESPWriter) {
         switch self {
-        case .value where answer.entry?.kind != nil, .valuePart where answer.entry?.kind != nil,
-            .valueByteCount where answer.entry?.kind != nil,
-            .previousValue where answer.update.collection != nil:
-            writer.writeError(CommandError.wrongType.message)
         case .collectionRead(let reply), .collectionChange(let reply):
-            reply.write(answer.update.collection, to: &writer)
-        case .value:
-            writer.writeValue(of: answer.entry)
-        case .valuePart(let part):
-            let value = answer.entry?.value ?? []
-            let isCut = answer.entry?.wholeByteCount != nil
-            writer.writeBulk(isCut ? value.span : value.span.extracting(part.range(inByteCount: value.count)))
-        case .valueByteCount:
-            writer.writeInteger(Int64(answer.entry.map { $0.wholeByteCount ?? $0.value.count } ?? 0))
-        case .type:
-            writer.writeSimpleString(answer.entry.map(\.kind.typeName) ?? "none")
-        case .expiry(let form):
-            writer.writeInteger(form.number(for: answer.entry))
-        case .okay:
-            writer.writeOkay()
-        case .okayOrNull:
-            if answer.update.isApplied { writer.writeOkay() } else { writer.writeNull() }
-        case .previousValue:
-            writer.writeValue(of: answer.update.previous)
-        case .isApplied:
-            writer.writeInteger(answer.update.isApplied ? 1 : 0)
-        case .edited:
-            writer.write(answer.update.edit)
+            guard case .collection(let outcome) = result.edit else { return reply.write(nil, to: &writer) }
+            reply.write(outcome, to: &writer)
+        case .okay: writer.writeOkay()
+        case .okayOrNull: if result.isApplied { writer.writeOkay() } else { writer.writeNull() }
+        case .previousValue where result.collection != nil: writer.writeError(CommandError.wrongType.message)
+        case .previousValue: writer.writeValue(of: result.previous)
+        case .isApplied: writer.writeInteger(result.isApplied ? 1 : 0)
+        case .edited: writer.write(result.edit)
+        case .value, .valuePart, .valueByteCount, .type, .expiry:
+            preconditionFailure("a read has changed an entry")
+        }
+    }
+
+    private func write(_ entry: FoundEntry, to writer: inout RESPWriter) {
+        let (value, isCut) = (entry.value, entry.wholeByteCount != nil || self == .value)
+        write(
+            isCut ? value.span : value.span.extracting(part.range(inByteCount: value.count)),
+            of: EntryOutline(
+                version: entry.version, expiry: entry.expiry, byteCount: entry.wholeByteCount ?? value.count,
+                kind: entry.kind), to: &writer)
+    }
+
+    private func writeAbsence(to writer: inout RESPWriter) {
+        switch self {
+        case .value: writer.writeNull()
+        case .valuePart: writer.writeBulk("")
+        case .valueByteCount: writer.writeInteger(0)
+        case .type: writer.writeSimpleString("none")
+        case .expiry: writer.writeInteger(-2)
+        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .collectionRead, .collectionChange:
+            preconditionFailure("an update is not answered by a miss")
         }
     }
 
@@ -163,13 +178,7 @@ struct ExpiryReply: Hashable, Sendable {
     /// Since when the remaining time counts, or `nil` to tell the time of expiry itself.
     let now: WallTime?
 
-    /// −2 without an entry, −1 without an expiry, else the time; seconds are rounded to the nearest.
-    func number(for entry: FoundEntry?) -> Int64 {
-        guard let entry else { return -2 }
-        return number(forExpiry: entry.expiry)
-    }
-
-    /// The number for a live entry.
+    /// −1 without an expiry, else the time; seconds are rounded to the nearest.
     func number(forExpiry expiry: WallTime?) -> Int64 {
         guard let expiry else { return -1 }
         let start = now?.milliseconds ?? 0

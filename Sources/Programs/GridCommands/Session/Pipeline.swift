@@ -57,7 +57,7 @@ struct Pipeline: Sendable {
     private var removedTranscriptCount = 0
     /// Where the command that is being added begins in the transcript, and its first step.
     private var adding = (byte: 0, step: 0)
-    // Side by side; the answers apart, so that a search through the steps touches no references.
+    // Side by side; the answers apart, so that a search through the steps touches no references. Those without a step are missing.
     private var steps: [Step] = []
     private var answers: [CacheAnswer] = []
     private var firstStep = 0
@@ -111,14 +111,16 @@ struct Pipeline: Sendable {
         by executor: Executor, at now: WallTime, waking woken: inout [Outbox]
     ) {
         let isUpdate = request.isUpdate
+        if answers.count == steps.count { answers.append(.missing) }
         let isBlocked = blocks(request.fingerprint.hash, isUpdate: isUpdate)
         if !isBlocked, executor.replica.owns(request.fingerprint.slot),
             let answer = executor.answer(request, key: key, operand: operand, at: now, waking: &woken)
         {
             let byteCount = answer.valueByteCount
             heldByteCount += byteCount
-            steps.append(Step(request: request, isUpdate: isUpdate, state: .answered, byteCount: byteCount))
-            return answers.append(answer)
+            answers[steps.count] = answer
+            return steps.append(
+                Step(request: request, isUpdate: isUpdate, state: .answered, byteCount: byteCount))
         }
         if isBlocked { blockedCount += 1 }
         if isUpdate { openUpdateCount += 1 }
@@ -126,7 +128,6 @@ struct Pipeline: Sendable {
             request: request, isUpdate: isUpdate, state: isBlocked ? .blocked : .ready,
             key: keep(key, spelling: spelling), operand: keep(operand, spelling: spelling))
         steps.append(step)
-        answers.append(.missing)
     }
 
     /// Finds `bytes` in the transcript, and copies them there unless they are a part of the command's `spelling`.
@@ -259,8 +260,8 @@ struct Pipeline: Sendable {
         let (range, latest) = (firstStep..<firstStep + command.stepCount, (client.latestCommand, client.now))
         (client.latestCommand, client.now) = (command.place, command.beganAt)
         switch command.reply {
-        case .single(let reply): client.write(reply, answers.span[firstStep])
-        case .combined(let reply): client.write(reply, Array(answers[range]))
+        case .single(let reply): client.write(reply, exchange(&answers[firstStep], with: .missing))
+        case .combined(let reply): client.write(reply, range.map { exchange(&answers[$0], with: .missing) })
         }
         tally.countPlainCalls(1, of: command.place, since: command.start)
         if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
@@ -287,7 +288,7 @@ struct Pipeline: Sendable {
     private mutating func compact() {
         commands.removeFirst(firstCommand)
         steps.removeFirst(firstStep)
-        answers.removeFirst(firstStep)
+        if !isEmpty { answers.removeFirst(firstStep) }
         (firstTicket, cursor) = (firstTicket + firstStep, max(0, cursor - firstStep))
         transcript.removeFirst(firstByte)
         removedTranscriptCount += firstByte

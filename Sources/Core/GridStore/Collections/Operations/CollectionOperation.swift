@@ -113,11 +113,15 @@ package struct CollectionOperation: Sendable {
         restart(as: code, of: kind, options, first: first, second: second)
     }
 
+    /// Takes no memory until ``restart(as:of:_:first:second:)``, which must come first.
+    package init() { room = [] }
+
     /// Becomes another operation, without items, in the same memory.
     package mutating func restart(
         as code: Code, of kind: CollectionKind, _ options: Options, first: Int64 = 0, second: Int64 = 0
     ) {
         byteCount = 0
+        if room.isEmpty { room = [UInt8](repeating: 0, count: 208) }
         write { memory, count in
             guard first != 0 || second != 0 || options.rawValue >= 0x80 else {
                 let head = UInt64(code.rawValue) | UInt64(kind.rawValue) << 8 | UInt64(options.rawValue) << 16

@@ -3,8 +3,8 @@ import Testing
 
 @testable import GridCommands
 
-@Suite("Commands on collections that are answered where they arrive")
-struct OperationBurstTests {
+@Suite("Commands on keys that are answered where they arrive")
+struct KeyedRunTests {
     private static let forms = [
         "HSET h # #", "hset h # # # # # # # # # #", "HSET h #", "HSET h # # #", "HGET h #", "HDEL h # #",
         "HLEN h",
