@@ -58,7 +58,7 @@ struct DivergedOwners {
     private mutating func send(_ write: (inout WireWriter) -> Void) {
         var writer = WireWriter()
         write(&writer)
-        byteCount += writer.bytes.count + Self.headerByteCount
+        byteCount += writer.count + Self.headerByteCount
         messageCount += 1
     }
 

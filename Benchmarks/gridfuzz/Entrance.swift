@@ -107,7 +107,7 @@ private func readFrames(_ bytes: Span<UInt8>) {
     precondition(frames(in: bytes, pieceByteCount: 7) == whole, "it matters how a stream is cut")
     var writer = WireWriter()
     writer.writeFrame(kind: 40) { $0.writeBytes(bytes) }
-    let copy = frames(in: writer.bytes.span, pieceByteCount: 1_000)
+    let copy = frames(in: writer.span, pieceByteCount: 1_000)
     precondition(copy == [[40] + [UInt8](copying: bytes)], "a frame is not read as it was written")
 }
 
@@ -128,7 +128,7 @@ private func readHello(_ payload: Span<UInt8>) {
     var writer = WireWriter()
     writer.writeFrame(kind: HandshakeKind.hello) { $0.writeBytes(payload) }
     var handshake = InboundHandshake(local: Founder.identity)
-    if case .needsMoreBytes = handshake.receive(writer.bytes.span) {
+    if case .needsMoreBytes = handshake.receive(writer.span) {
         preconditionFailure("a whole frame is no answer")
     }
     for kind in [HandshakeKind.welcome, HandshakeKind.refusal] {

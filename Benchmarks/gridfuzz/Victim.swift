@@ -29,7 +29,7 @@ final class Victim<Machine: LinkOwner & ~Copyable> {
         }
         var effects = makeEffects()
         let link = machine.accept(peer, at: Founder.now, into: &effects)
-        machine.receive(writer.bytes.span, on: link, at: Founder.now, into: &effects)
+        machine.receive(writer.span, on: link, at: Founder.now, into: &effects)
         machine.closed(link, reason: .reset, at: Founder.now, into: &effects)
         refuseConnections(effects)
     }

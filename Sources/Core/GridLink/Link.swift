@@ -105,7 +105,7 @@ struct Link: Sendable {
     }
 
     /// How many bytes wait until the peer, or the way to it, takes them.
-    var waitingByteCount: Int { output.bytes.count + unsentByteCount }
+    var waitingByteCount: Int { output.count + unsentByteCount }
 }
 
 extension LinkID {

@@ -27,7 +27,7 @@ extension LinkTable {
         guard limit > 0 else { return false }
         var writer = WireWriter()
         writer.writeFrame(kind: kind, payload)
-        guard writer.bytes.count <= limit else { return false }
+        guard writer.count <= limit else { return false }
         effects.append(.sendDatagram(link, writer.takeBytes()))
         if let now {
             _ = links.update(link.key) { $0.noteMessage(at: now) }

@@ -158,7 +158,7 @@ package struct LinkTable: ~Copyable, Sendable {
         for link in unflushed {
             let bytes = links.update(link.key) { link in
                 link.isDue = false
-                return link.phase.isEstablished && !link.output.bytes.isEmpty ? link.output.takeBytes() : []
+                return link.phase.isEstablished && link.output.count > 0 ? link.output.takeBytes() : []
             }
             if let bytes, !bytes.isEmpty { write(bytes, on: link, into: &effects) }
         }
@@ -371,7 +371,7 @@ package struct LinkTable: ~Copyable, Sendable {
             guard case .greeting = link.phase else { return false }
             link.phase = .established(hello.identity.node)
             link.capabilities = hello.identity.capabilities
-            link.unansweredSince = link.output.bytes.isEmpty ? nil : now
+            link.unansweredSince = link.output.count == 0 ? nil : now
             return true
         }
         guard isExpected == true, let address = address(of: link) else { throw .malformedHello }

@@ -84,7 +84,7 @@ extension WireWriter {
     package mutating func writeFrame<Failure: Error>(
         kind: UInt8, _ payload: (inout WireWriter) throws(Failure) -> Void
     ) throws(Failure) {
-        let start = bytes.count
+        let start = count
         if start == 0 { reserveFirstFrame() }
         // Neither the length nor the checksums are known yet.
         writeRoom(ofByteCount: FrameHeader.byteCount)
@@ -94,7 +94,7 @@ extension WireWriter {
             truncate(to: start)
             throw error
         }
-        let header = FrameHeader(kind: kind, bytes.span.extracting((start + FrameHeader.byteCount)...))
+        let header = FrameHeader(kind: kind, span.extracting((start + FrameHeader.byteCount)...))
         header.write(at: start, into: &self)
     }
 }

@@ -1,32 +1,32 @@
-private import GridCollections
+import GridCollections
 
 /// Appends the fields of messages to a buffer that is reused: the counterpart of ``WireReader``.
-///
-/// Single bytes and counts are inlinable, for the forwarded requests of `gridbench sessions`.
-@usableFromInline
 package struct WireWriter: Sendable {
-    /// Everything written so far.
-    @usableFromInline package internal(set) var bytes: [UInt8]
+    private var buffer: ByteBuffer
 
-    package init(reservingByteCount capacity: Int = 0) {
-        bytes = []
-        bytes.reserveCapacity(capacity)
+    package init(reservingByteCount capacity: Int = 0) { buffer = ByteBuffer(reservingByteCount: capacity) }
+
+    /// How many bytes have been written.
+    package var count: Int { buffer.count }
+
+    /// Everything written so far, where it lies.
+    package var span: Span<UInt8> {
+        @_lifetime(borrow self) borrowing get { buffer.span }
     }
+
+    /// A copy of that.
+    package var bytes: [UInt8] { [UInt8](copying: span) }
 
     /// Forgets what was written and keeps the memory.
-    package mutating func removeAll() {
-        bytes.removeAll(keepingCapacity: true)
-    }
+    package mutating func removeAll() { buffer.truncate(to: 0) }
 
-    /// Makes room for a small message at once, where growing byte by byte would allocate four times.
+    /// Makes room for a small message at once, where growing byte by byte would allocate three times.
     mutating func reserveFirstFrame() {
-        if bytes.capacity == 0 { bytes.reserveCapacity(224) }
+        // Nothing is written.
+        if count == 0 { unsafe buffer.append(upTo: 176) { _ in 0 } }
     }
 
-    @inlinable
-    package mutating func write(_ value: UInt8) {
-        bytes.append(value)
-    }
+    package mutating func write(_ value: UInt8) { buffer.append(value) }
 
     package mutating func write(_ value: UInt16) { writeBigEndian(value) }
 
@@ -44,17 +44,15 @@ package struct WireWriter: Sendable {
     }
 
     /// Writes `value` in base 128, least significant group first (LEB128): one byte below 128, ten at most.
-    @usableFromInline
     package mutating func writeVariableInteger(_ value: UInt64) {
         var rest = value
         while rest >= 0x80 {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
+            buffer.append(UInt8(truncatingIfNeeded: rest) | 0x80)
             rest >>= 7
         }
-        bytes.append(UInt8(rest))
+        buffer.append(UInt8(rest))
     }
 
-    @inlinable
     package mutating func writeCount(_ count: Int) {
         if UInt(bitPattern: count) < 0x80 { return write(UInt8(truncatingIfNeeded: count)) }
         precondition(count >= 0, "a count is not negative: \(count)")
@@ -62,7 +60,7 @@ package struct WireWriter: Sendable {
     }
 
     package mutating func writeBytes(_ source: Span<UInt8>) {
-        bytes.append(copying: source)
+        buffer.append(copying: source)
     }
 
     /// Writes the count of `source` and then its bytes.
@@ -74,14 +72,13 @@ package struct WireWriter: Sendable {
     /// Writes the UTF-8 bytes of `text` after their count.
     package mutating func writeText(_ text: String) {
         writeCount(text.utf8.count)
-        bytes.append(contentsOf: text.utf8)
+        buffer.append(contentsOf: text.utf8)
     }
 
     /// Leaves room for what is known only at the end: lengths and checksums.
     mutating func writeRoom(ofByteCount byteCount: Int) {
-        bytes.append(addingCapacity: byteCount) { output in
-            for _ in 0..<byteCount { output.append(0) }
-        }
+        // Whoever asks overwrites all of it.
+        unsafe buffer.append(upTo: byteCount) { _ in byteCount }
     }
 
     /// Overwrites as many bytes from `offset` on as the integer has.
@@ -91,36 +88,30 @@ package struct WireWriter: Sendable {
         at offset: Int, with value: Word
     ) {
         precondition(
-            offset >= 0 && offset + MemoryLayout<Word>.size <= bytes.count,
-            "offset \(offset) exceeds \(bytes.count) bytes")
+            offset >= 0 && offset + MemoryLayout<Word>.size <= count,
+            "offset \(offset) exceeds \(count) bytes")
         // The bytes are there.
-        unsafe bytes.withUnsafeMutableBytes {
+        unsafe buffer.withUnsafeMutableBytes {
             unsafe $0.storeBytes(of: value.bigEndian, toByteOffset: offset, as: Word.self)
         }
     }
 
     /// Forgets everything but the first `byteCount` bytes: for a message that cannot be finished.
     package mutating func truncate(to byteCount: Int) {
-        bytes.removeSubrange(byteCount...)
+        buffer.truncate(to: byteCount)
     }
 
     /// Takes the bytes and leaves the writer empty.
-    package mutating func takeBytes() -> [UInt8] {
-        defer { bytes = [] }
-        return bytes
-    }
+    package mutating func takeBytes() -> [UInt8] { buffer.takeBytes() }
 
     /// Writes the `byteCount` most significant bytes.
     private mutating func writeBigEndian<Word: FixedWidthInteger & BitwiseCopyable>(
         _ value: Word, byteCount: Int = MemoryLayout<Word>.size
     ) {
-        bytes.append(addingCapacity: MemoryLayout<Word>.size) { output in
-            unsafe output.withUnsafeMutableBufferPointer { buffer, initializedCount in
-                // There is room for the integer behind the bytes that are there.
-                let room = UnsafeMutableRawBufferPointer(buffer)
-                unsafe room.storeBytes(of: value.bigEndian, toByteOffset: initializedCount, as: Word.self)
-                initializedCount += byteCount
-            }
+        // There is room for the integer.
+        unsafe buffer.append(upTo: MemoryLayout<Word>.size) { room in
+            unsafe room.storeBytes(of: value.bigEndian, as: Word.self)
+            return byteCount
         }
     }
 }

@@ -95,17 +95,17 @@ extension MembershipMessage {
         message.write(content.kind.rawValue)
         message.writeCountedBytes(sender.span)
         message.write(content)
-        message.writeCountedBytes(claims.bytes.span)
+        message.writeCountedBytes(claims.claims.span)
         return message.takeBytes()
     }
 }
 
 /// The claims of one message, added as long as they fit: a buffer that is used again.
 struct ClaimsWriter: Sendable {
-    private var claims = WireWriter()
+    private(set) var claims = WireWriter()
     private var scratch = WireWriter()
 
-    var byteCount: Int { claims.bytes.count }
+    var byteCount: Int { claims.count }
     var bytes: [UInt8] { claims.bytes }
 
     /// Adds `claim`; does nothing and returns `false` when more than `byteLimit` bytes would be taken.
@@ -113,8 +113,8 @@ struct ClaimsWriter: Sendable {
         scratch.removeAll()
         scratch.write(claim)
         // Up to four bytes before the claim.
-        guard claims.bytes.count + scratch.bytes.count + 4 <= byteLimit else { return false }
-        let encoded = scratch.bytes
+        guard claims.count + scratch.count + 4 <= byteLimit else { return false }
+        let encoded = scratch
         claims.writeCountedBytes(encoded.span)
         return true
     }
@@ -175,18 +175,18 @@ extension WireWriter {
             area.write(target)
             area.write(address)
             area.writeVariableInteger(patience.wholeMilliseconds)
-            writeCountedBytes(area.bytes.span)
+            writeCountedBytes(area.span)
         case .pushPullRequest(let view, let parts):
             var area = WireWriter(reservingByteCount: 24 + parts.count * 8)
             area.write(view.high)
             area.write(view.low)
             area.write(parts)
-            writeCountedBytes(area.bytes.span)
+            writeCountedBytes(area.span)
         case .pushPullReply(let differing):
             var area = WireWriter(reservingByteCount: 40)
             area.write(UInt16(differing.partCount))
             area.write(differing.words)
-            writeCountedBytes(area.bytes.span)
+            writeCountedBytes(area.span)
         }
     }
 

@@ -69,7 +69,7 @@ struct RequestBatch: Sendable {
     /// Whether a request may be hedged.
     private(set) var hasOwnerReads = false
 
-    var byteCount: Int { keys.bytes.count + fields.bytes.count }
+    var byteCount: Int { keys.count + fields.count }
 
     var isFull: Bool { items.count == Self.maximumCount || byteCount >= Self.maximumByteCount }
 
@@ -98,7 +98,7 @@ struct RequestBatch: Sendable {
             fields.write(rule, operand: operand)
             if rule.hasOperand { operandByteCount = operand.count }
         }
-        let (keyEnd, end) = (keys.bytes.count, fields.bytes.count)
+        let (keyEnd, end) = (keys.count, fields.count)
         items.append(
             Item(
                 id: id, request: request, task: task, key: keyEnd - key.count..<keyEnd,
@@ -117,8 +117,8 @@ struct RequestBatch: Sendable {
     func single(at index: Int, since start: Instant) -> SingleRequest {
         let item = items[index]
         return SingleRequest(
-            id: item.id, action: item.request.action, key: Array(keys.bytes[item.key]),
-            operand: Array(fields.bytes[item.operand]), beganAt: start)
+            id: item.id, action: item.request.action, key: [UInt8](copying: keys.span.extracting(item.key)),
+            operand: [UInt8](copying: fields.span.extracting(item.operand)), beganAt: start)
     }
 }
 
@@ -126,7 +126,7 @@ extension WireWriter {
     /// Writes a batch without its deadline.
     mutating func write(_ batch: borrowing RequestBatch) {
         writeCount(batch.items.count)
-        let (keys, fields) = (batch.keys.bytes, batch.fields.bytes)
+        let (keys, fields) = (batch.keys, batch.fields)
         writeCountedBytes(keys.span)
         writeBytes(fields.span)
     }

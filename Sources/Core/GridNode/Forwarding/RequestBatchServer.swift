@@ -53,9 +53,9 @@ struct RequestBatchServer: ~Copyable {
         }
         // Stamped only now: whoever writes because of a reply must not do so with an earlier stamp.
         rpc.reply(kind: DataKind.requestBatchReply, to: message.header.request, on: message.link, at: now) {
-            $0.writeBytes(replies.bytes.span)
+            $0.writeBytes(replies.span)
         }
-        if replies.bytes.count > RequestBatch.maximumByteCount { replies = WireWriter() }
+        if replies.count > RequestBatch.maximumByteCount { replies = WireWriter() }
     }
 
     private mutating func serve(
@@ -63,7 +63,7 @@ struct RequestBatchServer: ~Copyable {
         updatingWith authority: Authority?, at wall: WallTime, waking woken: inout [Outbox]
     ) throws(WireError) {
         let task: RequestBatch.Task = try reader.readTag("batched request")
-        let isWelcome = replies.bytes.count < Self.maximumByteCount && !key.isEmpty
+        let isWelcome = replies.count < Self.maximumByteCount && !key.isEmpty
         var isAnswered = false
         switch task {
         case .readAtOwner, .readAtPrimary, .orderedRead:
@@ -101,7 +101,7 @@ struct RequestBatchServer: ~Copyable {
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, from source: ReadSource, _ part: ValuePart,
         at wall: WallTime
     ) -> Bool {
-        let (start, hadToldMarks, executor) = (replies.bytes.count, hasToldMarks, executor)
+        let (start, hadToldMarks, executor) = (replies.count, hasToldMarks, executor)
         let result = executor.read(key, fingerprint, from: source, part: part, at: wall) {
             metadata, stored, wholeByteCount in
             guard stored.count <= Self.maximumValueByteCount else { return }
@@ -121,7 +121,7 @@ struct RequestBatchServer: ~Copyable {
             replies.truncate(to: start)
             hasToldMarks = hadToldMarks
         }
-        return replies.bytes.count > start
+        return replies.count > start
     }
 
     private mutating func write(_ answer: CacheAnswer) {

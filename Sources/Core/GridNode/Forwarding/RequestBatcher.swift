@@ -212,7 +212,7 @@ struct RequestBatcher: ~Copyable {
     ) throws(WireError) {
         var replies = RequestBatchReplies(replica: replica, askedAt: pending.attempt.stamp.wall)
         let (items, keys, fields) = (
-            pending.batch.items, pending.batch.keys.bytes, pending.batch.fields.bytes
+            pending.batch.items, pending.batch.keys, pending.batch.fields
         )
         while index < items.count {
             if index.isMultiple(of: RequestBatchReplies.groupCount) {

@@ -294,7 +294,7 @@ struct ReplicationSender: ~Copyable {
             flushes[index].hintCount = 0
             return nil
         }
-        handOverBytes.spend(flushes[index].hintCount > 0 ? batch.bytes.count : content.remarks.slotByteCount)
+        handOverBytes.spend(flushes[index].hintCount > 0 ? batch.count : content.remarks.slotByteCount)
         flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
         let (source, placement) = (rpc.links.local.node, placement)
         let kind = content.deltaCount > 0 ? DataKind.replicateWithDeltas : DataKind.replicate
@@ -308,7 +308,7 @@ struct ReplicationSender: ~Copyable {
             }
             writer.write(placement)
             writer.write(marks: marks)
-            writer.writeBytes(batch.bytes.span)
+            writer.writeBytes(batch.span)
             writer.write(content.remarks)
         }
         guard isSent else {

@@ -60,7 +60,7 @@ struct BatchComposer {
     var hasFewChanges: Bool { stepCount == content.keyCount && !isFull }
 
     var isFull: Bool {
-        scan != nil || entries.bytes.count + deltas.bytes.count >= byteLimit
+        scan != nil || entries.count + deltas.count >= byteLimit
             || stepCount >= Self.maximumStepCount
     }
 
@@ -99,10 +99,10 @@ struct BatchComposer {
             entryCount += 1
             content.keyCount += 1
         case .slot(let delivery, let cursor):
-            let start = entries.bytes.count
-            byteLimit = min(byteLimit, start + deltas.bytes.count + slotByteLimit)
+            let start = entries.count
+            byteLimit = min(byteLimit, start + deltas.count + slotByteLimit)
             add(delivery, from: cursor, store)
-            content.remarks.slotByteCount += entries.bytes.count - start
+            content.remarks.slotByteCount += entries.count - start
         case .complete(let slots):
             finishedSlots.formUnion(slots)
         case .gaps(let slots):
@@ -151,10 +151,10 @@ struct BatchComposer {
     func write(settledSlots: SlotSet, into writer: inout WireWriter) {
         if content.deltaCount > 0 {
             writer.writeCount(content.deltaCount)
-            writer.writeBytes(deltas.bytes.span)
+            writer.writeBytes(deltas.span)
         }
         writer.writeCount(entryCount)
-        writer.writeBytes(entries.bytes.span)
+        writer.writeBytes(entries.span)
         writer.write(settledSlots)
     }
 }

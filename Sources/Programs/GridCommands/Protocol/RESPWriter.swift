@@ -23,7 +23,7 @@ package struct RESPWriter: Sendable {
     /// The version of the replies that follow.
     package var version: RESPVersion
 
-    private var buffer = ReplyBuffer()
+    private var buffer = ByteBuffer()
     /// From where on the bytes are held back.
     private var heldOffset: Int?
     /// Whether nobody wants what is held back.
@@ -36,7 +36,7 @@ package struct RESPWriter: Sendable {
     }
 
     /// A copy of everything written and not yet taken.
-    package var bytes: [UInt8] { Array(buffer.bytes) }
+    package var bytes: [UInt8] { [UInt8](copying: buffer.span) }
 
     /// How many bytes can be taken.
     package var byteCount: Int { heldOffset ?? buffer.count }
@@ -65,7 +65,7 @@ package struct RESPWriter: Sendable {
 
     /// Adds what another writer wrote.
     mutating func append(_ other: RESPWriter) {
-        buffer.append(contentsOf: other.buffer.bytes)
+        buffer.append(copying: other.buffer.span)
         if other.hasErrors { errors += other.errors }
     }
 

@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridNode
 package import GridReplication
@@ -51,7 +52,7 @@ struct Pipeline: Sendable {
     private var commands: [Command] = []
     private var firstCommand = 0
     /// The requests of the commands as they were received: the steps borrow their bytes from it, and so does the slow log.
-    private var transcript = ReplyBuffer()
+    private var transcript = ByteBuffer()
     private var firstByte = 0
     /// How many bytes have been removed from the front of the transcript.
     private var removedTranscriptCount = 0

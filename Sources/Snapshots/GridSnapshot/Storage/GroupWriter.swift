@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 private import GridReplication
@@ -68,13 +69,13 @@ struct GroupWriter: Sendable {
     mutating func nextPart(at wall: WallTime) -> (name: String, bytes: [UInt8])? {
         var (part, bytes) = (SnapshotPart(fileName: "\(namePrefix)-\(parts.count)"), Envelope.part.header)
         var piles = gather(at: wall)
-        bytes.reserveCapacity(piles.reduce(bytes.count) { $0 + $1.pile.writer.bytes.count })
+        bytes.reserveCapacity(piles.reduce(bytes.count) { $0 + $1.pile.writer.count })
         var (entries, count, first) = ([UInt8](), 0, 0)
         while let (slot, pile) = piles.popLast() {
             if count == 0 {
-                (first, entries) = (slot, pile.writer.bytes)
+                (first, entries) = (slot, [UInt8](copying: pile.writer.span))
             } else {
-                entries += pile.writer.bytes
+                entries.append(copying: pile.writer.span)
             }
             count += pile.count
             guard entries.count >= Self.blockByteCount || piles.isEmpty else { continue }
@@ -97,12 +98,12 @@ struct GroupWriter: Sendable {
             walk.step(byteLimit: Self.longBlockByteCount) { key, slot, metadata, stored in
                 guard metadata.isOfUse(stored, at: wall) else { return }
                 let index = Int(slot.index) - firstSlot
-                byteCount -= piles[index].writer.bytes.count
+                byteCount -= piles[index].writer.count
                 piles[index].writer.writeEntry(key: key, metadata: metadata, stored: stored)
                 piles[index].count += 1
-                byteCount += piles[index].writer.bytes.count
+                byteCount += piles[index].writer.count
                 sum &+= KeyVersion(metadata.version, ofKey: key).hash
-                guard piles[index].writer.bytes.count >= Self.longBlockByteCount else { return }
+                guard piles[index].writer.count >= Self.longBlockByteCount else { return }
                 full.append((Int(slot.index), exchange(&piles[index], with: Pile())))
             }
         }

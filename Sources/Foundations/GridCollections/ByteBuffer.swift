@@ -1,0 +1,116 @@
+/// Bytes that are gathered to be sent, with room behind them.
+///
+/// An array that is appended to and emptied takes several calls into the runtime each time. This one keeps its length, and the room
+/// is written over. Inlinable for `gridbench sessions`.
+@usableFromInline
+package struct ByteBuffer: Sendable {
+    /// More room than that served a burst, and ``removeFirst(_:)`` gives it back.
+    @inlinable static var maximumKeptByteCount: Int { 64 << 10 }
+    /// No more room is made ahead, so that memory is touched only when it will soon be needed.
+    private static var maximumRoomByteCount: Int { 4_096 }
+
+    @usableFromInline var storage: [UInt8] = []
+    @usableFromInline package internal(set) var count = 0
+
+    package init(reservingByteCount capacity: Int = 0) {
+        if capacity > 0 { storage.reserveCapacity(capacity) }
+    }
+
+    @inlinable
+    package var span: Span<UInt8> {
+        @_lifetime(borrow self) borrowing get { storage.span.extracting(first: count) }
+    }
+
+    /// Lends `body` room for so many bytes, and keeps as many as it says that it has written.
+    @inlinable @inline(__always)
+    @unsafe package mutating func append(upTo byteCount: Int, _ body: (UnsafeMutableRawPointer) -> Int) {
+        if storage.count &- count <= byteCount { grow(by: byteCount) }
+        let offset = count
+        // There is room, so the array is not empty.
+        count &+= unsafe storage.withUnsafeMutableBytes {
+            unsafe body($0.baseAddress.unsafelyUnwrapped + offset)
+        }
+    }
+
+    @inlinable
+    package mutating func append(_ byte: UInt8) {
+        if storage.count == count { grow(by: 1) }
+        storage[count] = byte
+        count &+= 1
+    }
+
+    @inlinable
+    package mutating func append(contentsOf bytes: some Collection<UInt8>) {
+        let byteCount = bytes.count
+        // As many are copied as there is room for.
+        unsafe append(upTo: byteCount) { room in
+            unsafe UnsafeMutableRawBufferPointer(start: room, count: byteCount).copyBytes(from: bytes)
+            return byteCount
+        }
+    }
+
+    package mutating func append(copying bytes: Span<UInt8>) {
+        guard bytes.count <= max(Self.maximumRoomByteCount, storage.count &- count) else {
+            // Room would be filled twice.
+            storage.removeLast(storage.count - count)
+            storage.append(copying: bytes)
+            return count = storage.count
+        }
+        // The bytes stay where they are during the call, and there is room for them.
+        unsafe append(upTo: bytes.count) { room in
+            unsafe bytes.withUnsafeBytes { source in
+                if let start = source.baseAddress {
+                    unsafe room.copyMemory(from: start, byteCount: source.count)
+                }
+                return source.count
+            }
+        }
+    }
+
+    /// Lends `body` the bytes to change them.
+    @inlinable
+    @unsafe package mutating func withUnsafeMutableBytes(_ body: (UnsafeMutableRawBufferPointer) -> Void) {
+        let count = count
+        unsafe storage.withUnsafeMutableBytes {
+            unsafe body(UnsafeMutableRawBufferPointer(rebasing: $0[..<count]))
+        }
+    }
+
+    /// Forgets all but the first bytes.
+    @inlinable
+    package mutating func truncate(to byteCount: Int) { count = min(count, byteCount) }
+
+    /// Forgets the first bytes.
+    @inlinable @inline(__always)
+    package mutating func removeFirst(_ byteCount: Int) {
+        count -= byteCount
+        if count > 0 || storage.count > Self.maximumKeptByteCount { shrink(by: byteCount) }
+    }
+
+    /// Takes the bytes with their memory.
+    package mutating func takeBytes() -> [UInt8] {
+        storage.removeLast(storage.count - exchange(&count, with: 0))
+        return exchange(&storage, with: [])
+    }
+
+    @usableFromInline @inline(never)
+    mutating func shrink(by byteCount: Int) {
+        if count > 0 { storage.removeFirst(byteCount) } else { storage = [] }
+    }
+
+    @usableFromInline @inline(never)
+    mutating func grow(by byteCount: Int) {
+        let total = count + byteCount + 1
+        if total > storage.capacity { storage.reserveCapacity(max(2 * storage.capacity, total + 47)) }
+        let addedCount = min(storage.capacity, total + Self.maximumRoomByteCount) - storage.count
+        storage.append(addingCapacity: addedCount) { output in
+            // So many bytes are free.
+            unsafe output.withUnsafeMutableBufferPointer { buffer, initializedCount in
+                let room = unsafe UnsafeMutableRawPointer(
+                    buffer.baseAddress.unsafelyUnwrapped + initializedCount)
+                unsafe room.initializeMemory(as: UInt8.self, repeating: 0, count: addedCount)
+                initializedCount += addedCount
+            }
+        }
+    }
+}
