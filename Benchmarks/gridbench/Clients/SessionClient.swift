@@ -19,10 +19,12 @@ final class SessionClient {
     init(isForwarded: Bool) throws(CommandProblem) {
         pair = isForwarded ? try PlanePair() : nil
         if let pair { replica = pair.replica } else { replica = try LoneNode().replica }
+        let facilities = ClientFacilities(replica: replica)
+        facilities.hostScripts(SessionConfiguration())
         session = CommandSession(
             connection: ClientConnection(
                 id: 1, remoteAddress: "127.0.0.1:1", localAddress: "127.0.0.1:2", openedAt: LoneNode.now),
-            facilities: ClientFacilities(replica: replica))
+            facilities: facilities)
     }
 
     func owns(_ key: String) -> Bool {

@@ -6,17 +6,18 @@ import GridIdentity
 package struct JointUpdate {
     package typealias Decision = (_ index: Int, _ held: EntryMetadata?, _ liveValue: Span<UInt8>?) ->
         EntryChange
-    /// Does what ``make(_:at:hearing:decide:)`` does.
-    package typealias Maker = ([PlannedUpdate], _ report: (CollectionReport) -> Void, Decision) ->
-        [StoreError?]
     private typealias Prepared = (KeyFingerprint, stored: [UInt8], EntryMetadata.Encoding)
 
     /// How many shards one caller may lock at a time: each takes room on the stack.
     private static let maximumLockCount = 1_024
 
     private let store: ShardedStore
+    private let holding: HeldShard?
 
-    package init(of store: ShardedStore) { self.store = store }
+    /// With `holding` all keys are of that shard.
+    package init(of store: ShardedStore, within holding: HeldShard? = nil) {
+        (self.store, self.holding) = (store, holding)
+    }
 
     /// Whether entries of so many slots can be changed together.
     package func canLock(slotCount: Int) -> Bool { min(slotCount, store.shardCount) <= Self.maximumLockCount }
@@ -36,32 +37,17 @@ package struct JointUpdate {
         // Others do not wait for the compression.
         let prepared = prepare(updates)
         var failures: [StoreError?] = []
-        lock(updates.lazy.map(\.slot)) { locks, shards in
+        var isNeeded = [Bool](repeating: false, count: store.shards.count)
+        for update in updates { isNeeded[store.shard(of: update.slot).number] = true }
+        var lockedShards = LockedShards(count: store.shards.count)
+        if let holding { lockedShards.include(holding) }
+        let shards = store.shards.filter { isNeeded[$0.number] }
+        lockedShards.lock(shards[...]) { locks in
             failures = make(
                 updates, prepared, within: locks, of: shards, at: now, hearing: report, decide: decide)
         }
-        for update in updates { store.trim(afterWriting: update.key.span, at: now) }
+        for update in updates where holding == nil { store.trim(afterWriting: update.key.span, at: now) }
         return failures
-    }
-
-    /// Keeps other writers away from `keys` while `body` makes several joint updates of them.
-    ///
-    /// - Precondition: ``canLock(slotCount:)`` says so for their slots, and `body` updates no other key.
-    package func withLocks(on keys: [[UInt8]], at now: WallTime, _ body: (Maker) -> Void) {
-        lock(keys.lazy.map { KeySlot(of: $0.span) }) { locks, shards in
-            body { make($0, prepare($0), within: locks, of: shards, at: now, hearing: $1, decide: $2) }
-        }
-        for key in keys { store.trim(afterWriting: key.span, at: now) }
-    }
-
-    private func lock(
-        _ slots: some Sequence<KeySlot>, then body: (borrowing LockedShards, [LockedShard]) -> Void
-    ) {
-        var isNeeded = [Bool](repeating: false, count: store.shards.count)
-        for slot in slots { isNeeded[store.shard(of: slot).number] = true }
-        var lockedShards = LockedShards(count: store.shards.count)
-        let shards = store.shards.filter { isNeeded[$0.number] }
-        lockedShards.lock(shards[...]) { body($0, shards) }
     }
 
     private func prepare(_ updates: [PlannedUpdate]) -> [Prepared] {

@@ -36,10 +36,10 @@ extension ShardedStore {
     @discardableResult
     package func visitStoredEntry(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, readAt now: WallTime?,
-        extent: CollectionExtent,
+        extent: CollectionExtent, within holding: HeldShard? = nil,
         _ body: (EntryMetadata, Span<UInt8>) -> Void
     ) -> Bool {
-        shard(of: fingerprint.slot).withLock { shard in
+        shard(of: fingerprint.slot).withLock(unless: holding) { shard in
             let entry = heldEntry(key, fingerprint)
             if let now {
                 let outcome = ReadOutcome(reading: entry, shared.tags) { $0 <= now }

@@ -140,6 +140,16 @@ extension ShardedStore {
     /// lock and must not call the store.
     package typealias EntryDecision = (_ held: EntryMetadata?, _ liveValue: Span<UInt8>?) -> EntryChange
 
+    /// Keeps other writers away from `keys`, which are in `slot`, while `body` reads and changes them by the calls that take a held shard.
+    package func hold(_ keys: [[UInt8]], in slot: KeySlot, at now: WallTime, _ body: (HeldShard) -> Void) {
+        let locked = shard(of: slot)
+        locked.withLock { shard in
+            let address = unsafe withUnsafeMutablePointer(to: &shard) { UInt(bitPattern: $0) }
+            body(HeldShard(number: locked.number, address: address))
+        }
+        for key in keys { trim(afterWriting: key.span, at: now) }
+    }
+
     /// Changes an entry depending on what it is, with no other write in between.
     ///
     /// `readsValue`: whether the decision depends on the value itself. If not, others need not wait until it is expanded.
@@ -149,13 +159,14 @@ extension ShardedStore {
     /// - Returns: `nil` when nothing was to be changed, or an expiry without a live entry.
     package func update(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, newValue: Span<UInt8>,
-        readsValue: Bool = true, compresses: Bool = true, decide: EntryDecision
+        readsValue: Bool = true, compresses: Bool = true, within holding: HeldShard? = nil,
+        decide: EntryDecision
     ) throws(StoreError) -> MergeOutcome? {
         try check(key: key, valueByteCount: newValue.count)
-        defer { trim(afterWriting: key, at: now) }
+        defer { if holding == nil { trim(afterWriting: key, at: now) } }
         return try compressor.withStoredForm(of: compresses ? newValue : Span()) {
             (stored, encoding) throws(StoreError) in
-            try shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
+            try shard(of: fingerprint.slot).withLock(unless: holding) { (shard) throws(StoreError) in
                 var held = heldEntry(key, fingerprint)
                 if _slowPath(held?.isExpired(at: now) == true) {
                     shard.endExpired(key, fingerprint, at: now)

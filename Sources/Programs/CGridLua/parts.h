@@ -24,7 +24,7 @@ struct run {
     // Since the last look at a clock.
     size_t step_count;
     size_t instruction_count;
-    size_t used_key_count;
+    size_t weight;
     int outcome;
     // Whether the script has chosen version 3 of the protocol, where nothing is `nil` and not `false`.
     int speaks_three;

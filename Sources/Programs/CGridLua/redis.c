@@ -30,9 +30,12 @@ static void push_absence(lua_State *lua) {
 // Pushes what a reply means in Lua and returns where the next one begins. Replies are made by this program, so they are
 // whole and not nested deeply.
 static const char *push_reply(lua_State *lua, const char *reply) {
-    const char *end = strstr(reply, "\r\n");
+    const char *end = reply + 1 + (reply[1] == '-');
+    unsigned long long magnitude = 0;
+    for (; *end != '\r'; end++) magnitude = magnitude * 10 + (unsigned long long)(*end - '0');
     const char *next = end + 2;
-    long long number = reply[0] == '+' || reply[0] == '-' ? 0 : strtoll(reply + 1, NULL, 10);
+    // It means something only where the line is a number.
+    long long number = (long long)(reply[1] == '-' ? -magnitude : magnitude);
     luaL_checkstack(lua, 4, "a reply is nested too deeply");
     switch (reply[0]) {
     case ':':
@@ -94,7 +97,8 @@ static int call(lua_State *lua, int raises) {
     struct run *run = run_of(lua);
     int count = lua_gettop(lua);
     if (!count) return fail(lua, "ERR Please specify at least one argument for this redis lib call", raises);
-    cgrid_lua_text *arguments = lua_newuserdata(lua, (size_t)count * sizeof *arguments);
+    cgrid_lua_text few[16];
+    cgrid_lua_text *arguments = count <= 16 ? few : lua_newuserdata(lua, (size_t)count * sizeof *arguments);
     for (int index = 0; index < count; index++) {
         if (lua_type(lua, index + 1) == LUA_TNUMBER) {
             char digits[64];
@@ -110,7 +114,7 @@ static int call(lua_State *lua, int raises) {
     answer->count = 0;
     // The reply ends with a zero, so that its lines can be searched.
     const cgrid_lua_task *task = run->task;
-    int goes_on = task->command(task->context, arguments, (size_t)count, run->speaks_three, &run->used_key_count, answer)
+    int goes_on = task->command(task->context, arguments, (size_t)count, run->speaks_three, &run->weight, answer)
         && cgrid_lua_append(answer, "", 1);
     if (!goes_on) return end_script(lua, CGRID_LUA_ENDED);
     push_reply(lua, (const char *)answer->bytes);

@@ -25,26 +25,10 @@
 #define KEPT_MEMORY (4 << 20)
 #define KEPT_SCRIPT_SIZE (64 << 10)
 
+// Where the registry keeps `describe_error`.
+#define HANDLER_INDEX 1
+
 static const size_t time_limit = (size_t)CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS * 1000000;
-
-int cgrid_lua_append(cgrid_lua_buffer *buffer, const void *bytes, size_t count) {
-    if (count > buffer->capacity - buffer->count) {
-        if (count > SIZE_MAX / 4 || buffer->count > SIZE_MAX / 4) return 0;
-        size_t capacity = 2 * (buffer->count + count) + 64;
-        unsigned char *larger = realloc(buffer->bytes, capacity);
-        if (!larger) return 0;
-        buffer->bytes = larger;
-        buffer->capacity = capacity;
-    }
-    if (count) memcpy(buffer->bytes + buffer->count, bytes, count);
-    buffer->count += count;
-    return 1;
-}
-
-void cgrid_lua_free(cgrid_lua_buffer *buffer) {
-    free(buffer->bytes);
-    *buffer = (cgrid_lua_buffer){0};
-}
 
 struct run *run_of(lua_State *lua) {
     void *run;
@@ -62,7 +46,7 @@ static size_t nanoseconds(clockid_t clock) {
 static size_t processor_time(void) { return nanoseconds(CLOCK_THREAD_CPUTIME_ID); }
 
 static size_t without_free_time(const struct run *run, size_t duration) {
-    size_t free_time = run->used_key_count * CGRID_LUA_FREE_NANOSECONDS_PER_KEY;
+    size_t free_time = run->weight * CGRID_LUA_FREE_NANOSECONDS_PER_KEY;
     return duration > free_time ? duration - free_time : 0;
 }
 
@@ -185,6 +169,10 @@ static int describe_error(lua_State *lua) {
     return 1;
 }
 
+static void push_digest(lua_State *lua, const struct run *run) {
+    lua_pushlstring(lua, (const char *)run->task->digest.bytes, run->task->digest.count);
+}
+
 static void push_texts(lua_State *lua, const char *name, const cgrid_lua_text *texts, size_t count) {
     lua_createtable(lua, (int)count, 0);
     for (size_t index = 0; index < count; index++) {
@@ -200,9 +188,10 @@ static void append_failure(lua_State *lua, struct run *run) {
     lua_getfield(lua, -2, "line");
     const char *message = lua_tostring(lua, -2);
     const char *line = lua_tostring(lua, -1);
+    push_digest(lua, run);
     lua_pushfstring(
         lua, "%s script: %s, on @user_script:%s.", message ? message : "ERR unknown error",
-        run->task->digest, line ? line : "0");
+        lua_tostring(lua, -1), line ? line : "0");
     size_t count;
     const char *text = lua_tolstring(lua, -1, &count);
     append_error(lua, run, text, count);
@@ -230,6 +219,8 @@ static int open_protected(lua_State *lua) {
     lua_gc(lua, LUA_GCSTOP, 0);
     set_arguments(lua, &(cgrid_lua_task){0});
     open_sandbox(lua);
+    lua_pushcfunction(lua, describe_error);
+    lua_rawseti(lua, LUA_REGISTRYINDEX, HANDLER_INDEX);
     return 0;
 }
 
@@ -237,7 +228,7 @@ static int run_protected(lua_State *lua) {
     struct run *run = run_of(lua);
     open_protected(lua);
     set_arguments(lua, run->task);
-    lua_pushcfunction(lua, describe_error);
+    lua_rawgeti(lua, LUA_REGISTRYINDEX, HANDLER_INDEX);
     if (load_script(lua, run->task->script)) return call_script(lua, run);
     lua_pushfstring(lua, "ERR Error compiling script (new function): %s", lua_tostring(lua, -1));
     size_t count;
@@ -249,8 +240,9 @@ static int run_protected(lua_State *lua) {
 // The registry has each script under its digest: compiled, or `false` if it needs a state of its own.
 static int run_kept_protected(lua_State *lua) {
     struct run *run = run_of(lua);
-    lua_pushcfunction(lua, describe_error);
-    lua_getfield(lua, LUA_REGISTRYINDEX, run->task->digest);
+    lua_rawgeti(lua, LUA_REGISTRYINDEX, HANDLER_INDEX);
+    push_digest(lua, run);
+    lua_rawget(lua, LUA_REGISTRYINDEX);
     if (lua_isnil(lua, -1)) {
         lua_pop(lua, 1);
         if (!load_script(lua, run->task->script) || !is_isolated(lua)) {
@@ -258,8 +250,9 @@ static int run_kept_protected(lua_State *lua) {
             lua_pop(lua, 1);
             lua_pushboolean(lua, 0);
         }
-        lua_pushvalue(lua, -1);
-        lua_setfield(lua, LUA_REGISTRYINDEX, run->task->digest);
+        push_digest(lua, run);
+        lua_pushvalue(lua, -2);
+        lua_rawset(lua, LUA_REGISTRYINDEX);
     }
     run->needs_own_state = !lua_isfunction(lua, -1);
     if (run->needs_own_state) return 0;

@@ -1,3 +1,4 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
@@ -10,9 +11,9 @@ import Testing
 @Suite("Data planes: scripts")
 struct ScriptOrderTests {
     /// Appends the script to the value of its first key, and answers with the result.
-    private static let appending = ScriptRunner { input, _ in
+    private static let appending = ScriptRunner { script, input, _ in
         let held: FoundEntry? = if case .found(let entry) = input.entries[0] { entry } else { nil }
-        let value = (held?.value ?? []) + input.script
+        let value = (held?.value ?? []) + [UInt8](copying: script)
         return ScriptRunner.Output(
             requiring: [.init(key: input.keys[0], version: held?.version)],
             changes: [(0, EntryUpdate(key: input.keys[0], value: .store(value)))], result: value)
@@ -27,8 +28,29 @@ struct ScriptOrderTests {
         for replica in cluster.replicas { replica.clients.scriptRunner = Self.appending }
     }
 
-    private var request: CacheRequest {
-        .transaction(SlotTransaction(running: bytes("x"), on: [key], isReadOnly: false), concern: .one)
+    /// Begins the script as a pipeline does, or as an order of its own.
+    private func begin(isBatched: Bool, at number: Int, in cluster: PlaneCluster? = nil) -> BegunOperation {
+        let (cluster, key, script) = (cluster ?? self.cluster, key, bytes("x"))
+        let action = KeyRequest.Action.script(isReadOnly: false, .one)
+        guard isBatched else {
+            return cluster.begin(CacheRequest(action, key: key, operand: script), at: number)
+        }
+        let (id, request) = (
+            OperationID(rawValue: 1 << 40),
+            KeyRequest(action, cluster.replicas[number].fingerprint(of: key.span))
+        )
+        cluster.wire.run(number) {
+            $0.begin(request, key: key.span, operand: script.span, named: id, at: $1, into: &$2)
+        }
+        return .pending(id)
+    }
+
+    private func result(isBatched: Bool, at number: Int, in cluster: PlaneCluster? = nil) -> String? {
+        let (operation, cluster) = (
+            begin(isBatched: isBatched, at: number, in: cluster), cluster ?? self.cluster
+        )
+        cluster.wire.advance(by: .milliseconds(100))
+        return result(of: cluster.answer(to: operation, at: number))
     }
 
     private func result(of answer: CacheAnswer?) -> String? {
@@ -39,37 +61,41 @@ struct ScriptOrderTests {
         }
     }
 
-    @Test("The primary runs a script, and an entry node that owns the key holds the result when it is told")
-    func ownWrite() {
+    @Test(
+        "The primary runs a script, and an entry node that owns the key holds the result when it is told",
+        arguments: [false, true])
+    func ownWrite(isBatched: Bool) {
         cluster.wire.stations[0].onEffects = nil
         cluster.replicas[1].clients.scriptRunner = nil
 
-        #expect(result(of: cluster.ask(request, at: 1)) == "x")
+        #expect(result(of: cluster.answer(to: begin(isBatched: isBatched, at: 1), at: 1)) == "x")
         #expect([0, 1].map { cluster.held(key, at: $0) } == ["x", "x"])
     }
 
-    @Test("A script sees what its primary has evicted and another owner has not")
-    func evicted() {
+    @Test("A script sees what its primary has evicted and another owner has not", arguments: [false, true])
+    func evicted(isBatched: Bool) {
         for owner in 0..<2 { cluster.plant("old", key, at: owner, age: .seconds(5)) }
         cluster.evict(key, at: 0)
 
-        #expect(result(of: cluster.wait(for: request, at: 2)?.answer) == "oldx")
+        #expect(result(isBatched: isBatched, at: 2) == "oldx")
     }
 
     @Test(
         "A primary without an interpreter declines, and so does one of an older release",
-        arguments: [false, true])
-    func declined(isOlder: Bool) {
+        arguments: [false, true], [false, true])
+    func declined(isOlder: Bool, isBatched: Bool) {
         let cluster = PlaneCluster(legacy: isOlder ? [0] : [])
 
-        #expect(result(of: cluster.wait(for: request, at: 2)?.answer) == "declined")
+        #expect(result(isBatched: isBatched, at: 2, in: cluster) == "declined")
         #expect(cluster.held(key, at: 0) == nil)
     }
 
-    @Test("A script takes effect once, however long its primary is silent", arguments: [30, 100, 400, 2_000])
-    func silence(milliseconds: Int) {
+    @Test(
+        "A script takes effect once, however long its primary is silent", arguments: [30, 100, 400, 2_000],
+        [false, true])
+    func silence(milliseconds: Int, isBatched: Bool) {
         cluster.wire.stations[0].isDeaf = true
-        let operation = cluster.begin(request, at: 2)
+        let operation = begin(isBatched: isBatched, at: 2)
 
         cluster.wire.advance(by: .milliseconds(milliseconds))
         cluster.wire.undeafen(0)
@@ -79,10 +105,10 @@ struct ScriptOrderTests {
         #expect([0, 1].map { cluster.held(key, at: $0) } == ["x", "x"])
     }
 
-    @Test("A script whose answer is lost does not run again")
-    func lostAnswer() {
+    @Test("A script whose answer is lost does not run again", arguments: [false, true])
+    func lostAnswer(isBatched: Bool) {
         cluster.wire.stations[2].isDeaf = true
-        let operation = cluster.begin(request, at: 2)
+        let operation = begin(isBatched: isBatched, at: 2)
         cluster.wire.cut(0)
         cluster.wire.undeafen(2)
 

@@ -89,53 +89,6 @@ struct PipelineTests {
         #expect(replies == lines.map(sequential.command).joined())
     }
 
-    @Test("Scripts of different keys share one round of reads and one of changes")
-    func scripts() {
-        let replies = send(["a", "b", "c", "a"].map { "EVAL \(Self.increment) 1 \($0)" })
-
-        #expect(replies == ":1\r\n:1\r\n:1\r\n:2\r\n")
-        #expect(harness.requests.map(\.isUpdate) == [false, false, false, true, true, true, false, true])
-    }
-
-    @Test("A script sees what an earlier one did to a key that it had not declared")
-    func undeclaredKey() {
-        let replies = send([
-            "EVAL \(Self.increment) 1 {t}a", "EVAL return·redis.call('incrby','{t}c',10) 1 {t}b",
-            "EVAL \(Self.increment) 1 {t}c",
-        ])
-
-        #expect(replies == ":1\r\n:10\r\n:11\r\n")
-    }
-
-    @Test(
-        "A script whose key was changed meanwhile runs again, but not on other keys when later scripts have run",
-        arguments: [
-            ("return·redis.call('incr',KEYS[1])", ":8"),
-            ("return·redis.call('incr',redis.call('get',KEYS[1])·and·'{t}b'·or·KEYS[1])", "-BUSY"),
-        ])
-    func conflict(script: String, reply: String) {
-        let other = EntryUpdate(key: Array("{t}a".utf8), value: .store(Array("7".utf8)))
-        harness.interference = { [unowned harness] request in
-            guard request.isUpdate else { return }
-            harness.interference = nil
-            _ = harness.keyspace.answer(.update(other, concern: .one), at: harness.now)
-        }
-
-        let replies = send(["EVAL \(script) 1 {t}a", "EVAL \(Self.increment) 1 {t}b"]).split(
-            separator: "\r\n")
-
-        #expect(replies.map { $0.prefix { $0 != " " } } == [reply[...], ":1"])
-    }
-
-    @Test("A failure is the reply of its own script alone")
-    func scriptFailure() {
-        harness.failures = [("b", .notReady)]
-
-        let replies = send(["a", "b", "c"].map { "EVAL \(Self.increment) 1 \($0)" }).split(separator: "\r\n")
-
-        #expect(replies.map { $0.prefix(1) } == [":", "-", ":"])
-    }
-
     @Test("A failure is the reply of its own command alone")
     func failure() {
         harness.failures = [("b", .notReady)]

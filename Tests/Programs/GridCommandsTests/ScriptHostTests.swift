@@ -162,16 +162,19 @@ struct ScriptHostTests {
     }
 
     @Test("A forwarded script arrives whole or not at all")
-    func encoding() {
-        let call = ScriptCall(
-            script: Script(Array("return 1".utf8)), keys: [[1]], arguments: [[], [2]], isReadOnly: true)
-        let forwarded = ForwardedScript(call, of: &client.session.client)
-        let result = ForwardedScript.Result(
-            messages: [ChannelMessage(channel: [1], content: [2])], reply: [3])
+    func encoding() throws {
+        let request = RESPRequest(
+            arguments: ["EVAL_RO", "return 1", "1", "k", "", "a"].map { Array($0.utf8) })
+        let bytes = try ScriptRequest(request, of: client.session.client).call
 
-        #expect(ForwardedScript(forwarded.bytes) == forwarded)
-        #expect(forwarded.bytes.indices.allSatisfy { ForwardedScript(Array(forwarded.bytes[..<$0])) == nil })
-        #expect(ForwardedScript.Result(result.bytes) == result)
-        #expect(result.bytes.indices.allSatisfy { ForwardedScript.Result(Array(result.bytes[..<$0])) == nil })
+        let read = ScriptCall(bytes.span)
+        let call = try #require(read)
+
+        var texts = [Array(bytes[call.code])]
+        call.forEachText(in: bytes.span) { texts.append(Array(bytes[$1])) }
+        #expect(texts == ["return 1", "k", "", "a"].map { Array($0.utf8) })
+        #expect(call.isReadOnly && call.keyCount == 1)
+        let wholeCount = bytes.indices.count { ScriptCall(bytes.span.extracting(first: $0)) != nil }
+        #expect(wholeCount == 0)
     }
 }

@@ -271,8 +271,12 @@ struct ScriptTests {
         let scripts = (0...1_000).map { Script(Array("return \($0)".utf8)) }
         for script in scripts { library.insert(script) }
 
-        #expect(library.script(withDigest: scripts[0].digest) == nil)
-        #expect(library.script(withDigest: scripts[1].digest.uppercased()) == scripts[1])
-        #expect(library.script(withDigest: scripts[1_000].digest) == scripts[1_000])
+        func find(_ digest: String) -> Script? {
+            let bytes = Array(digest.utf8)
+            return library.script(withDigest: bytes.span)
+        }
+        #expect(find(scripts[0].digest) == nil)
+        #expect(find(scripts[1].digest.uppercased()) == scripts[1])
+        #expect(find(scripts[1_000].digest) == scripts[1_000])
     }
 }

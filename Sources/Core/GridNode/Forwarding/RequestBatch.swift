@@ -22,6 +22,11 @@ struct RequestBatch: Sendable {
         case update = 3
         /// The entry node is an owner, and wants the new entry with the reply.
         case updateAndCopy = 4
+        case readOnlyScript = 5
+        case script = 6
+        case scriptAndCopy = 7
+
+        var wantsCopy: Bool { self == .updateAndCopy || self == .scriptAndCopy }
     }
 
     /// How the reply to a request begins; the numbers are part of the protocol.
@@ -68,6 +73,8 @@ struct RequestBatch: Sendable {
     private(set) var fields = WireWriter()
     /// Whether a request may be hedged.
     private(set) var hasOwnerReads = false
+    /// What its receiver has to understand.
+    private(set) var capabilities = Capabilities.requestBatches
 
     var byteCount: Int { keys.count + fields.count }
 
@@ -97,6 +104,12 @@ struct RequestBatch: Sendable {
             fields.write(task.rawValue)
             fields.write(rule, operand: operand)
             if rule.hasOperand { operandByteCount = operand.count }
+        case .script(let isReadOnly, _):
+            task = isReadOnly ? .readOnlyScript : wantsCopy ? .scriptAndCopy : .script
+            fields.write(task.rawValue)
+            fields.writeCountedBytes(operand)
+            operandByteCount = operand.count
+            capabilities.insert(.scripts)
         }
         let (keyEnd, end) = (keys.count, fields.count)
         items.append(
@@ -110,7 +123,7 @@ struct RequestBatch: Sendable {
         items.removeAll(keepingCapacity: true)
         keys.removeAll()
         fields.removeAll()
-        hasOwnerReads = false
+        (hasOwnerReads, capabilities) = (false, .requestBatches)
     }
 
     /// A request with bytes of its own.

@@ -35,7 +35,7 @@ struct RequestBatchReplies {
         var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
         var count = 0
         for index in items.extracting(first: Self.groupCount).indices
-        where items[index].task == .updateAndCopy {
+        where items[index].task.wantsCopy {
             fingerprints[count] = items[index].request.fingerprint
             count += 1
         }
@@ -75,21 +75,20 @@ struct RequestBatchReplies {
             guard byteCount != nil, case .found(var entry) = answer else { return .told(answer) }
             entry.wholeByteCount = byteCount
             return .told(.found(entry))
-        case (.decided, .update(let rule, _)):
-            guard case .decided(let answer) = try reader.readUpdateAnswer(), rule.isAnswered(by: answer)
-            else {
-                break
-            }
-            let isRead = rule.isRead
-            if !isRead { adoption.noteWrite(in: slot, mayRemove: rule.mayRemove, at: wall) }
+        case (.decided, .update), (.decided, .script):
+            guard case .decided(let answer) = try reader.readUpdateAnswer(),
+                item.request.action.isAnswered(by: answer)
+            else { break }
+            let (isRead, mayRemove) = item.request.action.effects
+            if !isRead { adoption.noteWrite(in: slot, mayRemove: mayRemove, at: wall) }
             let isOwner = adoption.merges(slot)
             let hasCopy = try readCopy(&reader, ofKey: key, in: slot, operand, merges: isOwner, at: wall)
-            guard isWanted, isRead || !isOwner || hasCopy && item.task == .updateAndCopy else {
+            guard isWanted, isRead || !isOwner || hasCopy && item.task.wantsCopy else {
                 return .unfinished(.decided(answer))
             }
             if !isRead { adoption.announce(answer, ofKey: key, isMerged: isOwner) }
             return .told(answer)
-        case (.nothing, .update), (.held, .update), (.part, .update), (.decided, .read), (.marks, _):
+        case (.nothing, _), (.held, _), (.part, _), (.decided, .read), (.marks, _):
             break
         }
         throw .invalidValue(field: "batched reply", value: UInt64(tag.rawValue))
@@ -114,6 +113,28 @@ struct RequestBatchReplies {
             return try reader.readDelta {
                 !merges || adoption.merge($0, $1, $2, forKey: key, in: slot, at: wall)
             }
+        }
+    }
+}
+
+extension KeyRequest.Action {
+    @inline(__always)
+    fileprivate var effects: (isRead: Bool, mayRemove: Bool) {
+        switch self {
+        case .read: (true, false)
+        case .update(let rule, _): (rule.isRead, rule.mayRemove)
+        case .script(let isReadOnly, _): (isReadOnly, true)
+        }
+    }
+
+    /// Whether `answer` is of the kind that an update or a script gets, whatever a peer says.
+    @inline(__always)
+    fileprivate func isAnswered(by answer: CacheAnswer) -> Bool {
+        if case .update(let rule, _) = self { return rule.isAnswered(by: answer) }
+        switch answer {
+        case .failed, .decided(nil): return true
+        case .decided(let steps?): return if steps.count == 2, case .found = steps[1] { true } else { false }
+        case .found, .missing, .updated: return false
         }
     }
 }

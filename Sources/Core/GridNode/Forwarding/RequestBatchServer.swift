@@ -80,18 +80,29 @@ struct RequestBatchServer: ~Copyable {
                 isAnswered = try executor.execute(
                     &decision, operand: operand, forKey: key, fingerprint, authority, waking: &woken)
             } catch {
-                write(.failed(error))
-                return replies.write(RequestBatch.Copy.none.rawValue)
+                return write(.failed(error))
             }
             guard isAnswered else { break }
-            write(.updated(decision.result))
-            guard task == .updateAndCopy, let version = decision.written else {
-                return replies.write(RequestBatch.Copy.none.rawValue)
+            write(
+                .updated(decision.result), copying: task.wantsCopy ? decision.written : nil, decision.delta,
+                ofKey: key,
+                in: fingerprint.slot, isOperand: rule.stores)
+        case .readOnlyScript, .script, .scriptAndCopy:
+            let script = try reader.readCountedBytes("script", maximum: Int(UInt32.max))
+            guard isWelcome, let authority else { break }
+            do throws(OperationFailure) {
+                let outcome = try executor.execute(
+                    script: script, isReadOnly: task == .readOnlyScript, forKey: key, in: fingerprint.slot,
+                    authority,
+                    at: wall, waking: &woken)
+                guard let outcome else { break }
+                let made = task.wantsCopy ? outcome.writes.first : nil
+                return write(
+                    .decided(outcome.answers), copying: made?.version, made?.delta, ofKey: key,
+                    in: fingerprint.slot)
+            } catch {
+                return write(.failed(error))
             }
-            EntryNodeCopy.visit(
-                version, decision.delta, ofKey: key, in: fingerprint.slot, isOperand: rule.stores,
-                from: replica.store
-            ) { write($0, $1, stored: $2) }
         }
         if !isAnswered { replies.write(RequestBatch.Reply.declined.rawValue) }
     }
@@ -125,8 +136,22 @@ struct RequestBatchServer: ~Copyable {
     }
 
     private mutating func write(_ answer: CacheAnswer) {
+        write(answer, copying: nil, nil, ofKey: Span(), in: KeySlot(index: 0))
+    }
+
+    /// Writes how a request was decided, and with a `version` the entry that it has made.
+    @inline(__always)
+    private mutating func write(
+        _ answer: CacheAnswer, copying version: Version?, _ delta: ValueDelta?, ofKey key: Span<UInt8>,
+        in slot: KeySlot,
+        isOperand: Bool = false
+    ) {
         replies.write(RequestBatch.Reply.decided.rawValue)
         replies.write(UpdateAnswer.decided(answer))
+        guard let version else { return replies.write(RequestBatch.Copy.none.rawValue) }
+        EntryNodeCopy.visit(version, delta, ofKey: key, in: slot, isOperand: isOperand, from: replica.store) {
+            write($0, $1, stored: $2)
+        }
     }
 
     private mutating func write(_ copy: EntryNodeCopy, _ metadata: EntryMetadata, stored: Span<UInt8>) {

@@ -115,6 +115,8 @@ struct RequestBatcher: ~Copyable {
             return true
         case .read(.ordered, _):
             break
+        case .script(_, let concern):
+            guard concern == .one else { return false }
         case .update(let rule, let concern):
             guard concern == .one || rule.isRead, case .none = rule.labelling,
                 !rule.operates || replica.collections.isOpen && !replica.waits.isAwaited(key),
@@ -150,7 +152,7 @@ struct RequestBatcher: ~Copyable {
     ) -> Bool {
         let (address, age) = (pending.address, now.instant.elapsed(since: pending.beganAt))
         guard age < configuration.probeDelay, pending.ownership === replica.ownership,
-            rpc.links.capabilities(at: address)?.contains(.requestBatches) == true,
+            rpc.links.capabilities(at: address)?.contains(pending.batch.capabilities) == true,
             rpc.links.probeStart(at: address) == nil
         else { return false }
         // As for a single order: without another owner nobody could stand in.

@@ -58,6 +58,21 @@ package struct Executor: Sendable {
             return replica.localAnswer(forKey: key, request.fingerprint, part: part, at: wall)
         case .read(let source, _):
             return answer(forKey: key, request.fingerprint, from: source, at: wall)
+        case .script(let isReadOnly, let concern):
+            guard !concern.demandsOwners, replica.servesUsers else { return nil }
+            let slot = request.fingerprint.slot
+            do throws(OperationFailure) {
+                let outcome = try execute(
+                    script: operand, isReadOnly: isReadOnly, forKey: key, in: slot, Authority(), at: wall,
+                    waking: &woken)
+                guard let outcome else { return nil }
+                if !outcome.writes.isEmpty {
+                    noteOwnWrite(in: slot, mayRemove: true, isOrdered: true, at: wall)
+                }
+                return .decided(outcome.answers)
+            } catch {
+                return .failed(error)
+            }
         }
     }
 
@@ -270,6 +285,24 @@ package struct Executor: Sendable {
         return true
     }
 
+    /// The same for a script on one key; it returns `nil` in that case.
+    func execute(
+        script: Span<UInt8>, isReadOnly: Bool, forKey key: Span<UInt8>, in slot: KeySlot,
+        _ authority: Authority,
+        at wall: WallTime, waking woken: inout [Outbox]
+    ) throws(OperationFailure) -> TransactionExecutor.Outcome? {
+        guard Self.admits(key, in: slot, isOrdered: true, isWrite: !isReadOnly, replica, at: wall),
+            case .success(let outcome) = try ScriptExecutor(
+                replica: replica, authority: authority, wall: wall
+            )
+            .execute(script, isReadOnly: isReadOnly, on: [[UInt8](copying: key)], in: slot)
+        else { return nil }
+        if let write = outcome.writes.first, !replica.slots.isAlone {
+            try replica.replicate(write.version, write.delta, ofKey: key, in: slot, waking: &woken)
+        }
+        return outcome
+    }
+
     /// Whether a request is worth trying: a data plane says what is wrong with a key, and holds back answers under back-pressure.
     @inline(__always)
     private static func admits(
@@ -288,30 +321,42 @@ package struct Executor: Sendable {
         _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, _ authority: Authority
     ) throws(OperationFailure) -> Authority.Obstacle? {
+        let obstacle = try decide(
+            &decision, operand: operand, forKey: key, fingerprint, authority, within: nil)
+        if let version = decision.written {
+            replica.commit(version, ofKey: key, in: fingerprint.slot, as: decision.effect)
+        }
+        return obstacle
+    }
+
+    /// The same without telling anybody, which must not happen within the lock of a shard.
+    @inline(__always)
+    func decide(
+        _ decision: inout UpdateDecision, operand: Span<UInt8>, forKey key: Span<UInt8>,
+        _ fingerprint: KeyFingerprint, _ authority: Authority, within holding: HeldShard?
+    ) throws(OperationFailure) -> Authority.Obstacle? {
         let (store, rule, wall, slot) = (replica.store, decision.rule, decision.wall, fingerprint.slot)
         var obstacle: Authority.Obstacle? = .again
         do throws(StoreError) {
             if case .operate(let isRead) = rule.action {
                 obstacle = try operate(
-                    &decision, isRead: isRead, operand, forKey: key, fingerprint, authority)
+                    &decision, isRead: isRead, operand, forKey: key, fingerprint, authority, within: holding)
             } else if case .none = rule.labelling {
                 // An operand that is too long for an edit is an outcome, not a failure.
                 _ = try store.update(
                     forKey: key, fingerprint, at: wall,
                     newValue: rule.stores
                         ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
-                    readsValue: rule.readsValue, compresses: rule.stores
+                    readsValue: rule.readsValue, compresses: rule.stores, within: holding
                 ) { change(&decision, ofKey: key, in: slot, $0, $1, authority, &obstacle) }
             } else {
                 try LabelledEntries(of: store).update(
-                    forKey: key, fingerprint, at: wall, operand: operand, seesKept: rule.labelling == .leasing
+                    forKey: key, fingerprint, at: wall, operand: operand,
+                    seesKept: rule.labelling == .leasing, within: holding
                 ) { change(&decision, ofKey: key, in: slot, $0, $1, authority, &obstacle) }
             }
         } catch {
             throw OperationFailure(error)
-        }
-        if let version = decision.written {
-            replica.commit(version, ofKey: key, in: slot, as: decision.effect)
         }
         return obstacle
     }
@@ -337,13 +382,13 @@ package struct Executor: Sendable {
     @inline(never)
     private func operate(
         _ decision: inout UpdateDecision, isRead: Bool, _ operand: Span<UInt8>, forKey key: Span<UInt8>,
-        _ fingerprint: KeyFingerprint, _ authority: Authority
+        _ fingerprint: KeyFingerprint, _ authority: Authority, within holding: HeldShard?
     ) throws(StoreError) -> Authority.Obstacle? {
         let (store, wall, slot) = (replica.store, decision.wall, fingerprint.slot)
         replica.collections.noteUse()
         var obstacle: Authority.Obstacle? = .again
         let report = try CollectionEntries(of: store).operate(
-            forKey: key, fingerprint, at: wall, operand: operand, countsAsRead: isRead
+            forKey: key, fingerprint, at: wall, operand: operand, countsAsRead: isRead, within: holding
         ) { head, held, isLive in
             // Like any plain read, one of a collection may miss what was evicted here, but not what was refused.
             obstacle = authority.obstacle(

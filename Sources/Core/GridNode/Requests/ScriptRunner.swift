@@ -5,7 +5,6 @@ package import GridStore
 /// Runs the script of a ``GridReplication/SlotTransaction`` for the primary of its keys; only a sidecar has an interpreter.
 package struct ScriptRunner: Sendable {
     package struct Input {
-        package let script: [UInt8]
         package let keys: [[UInt8]]
         /// What the keys hold; of a large collection only its outline.
         package let entries: [CacheAnswer]
@@ -15,7 +14,7 @@ package struct ScriptRunner: Sendable {
     }
 
     package struct Output {
-        /// What the changes depend on.
+        /// What the changes depend on, beside their own conditions.
         let requirements: [SlotTransaction.Requirement]
         /// Each with the index of its key in the input.
         let changes: [(index: Int, update: EntryUpdate)]
@@ -37,8 +36,10 @@ package struct ScriptRunner: Sendable {
 
     /// Returns `nil` when the script has to run at the node of its client.
     ///
-    /// It is called within the locks of their shards, so it must reach the store only through the reader.
-    let run: @Sendable (Input, CollectionReader) -> Output?
+    /// It is called within the lock of their shard, so it must reach the store only through the reader.
+    let run: @Sendable (_ script: Span<UInt8>, Input, CollectionReader) -> Output?
 
-    package init(_ run: @escaping @Sendable (Input, CollectionReader) -> Output?) { self.run = run }
+    package init(_ run: @escaping @Sendable (Span<UInt8>, Input, CollectionReader) -> Output?) {
+        self.run = run
+    }
 }

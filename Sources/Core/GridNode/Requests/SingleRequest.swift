@@ -52,6 +52,9 @@ struct SingleRequest {
         case .update(let rule, let asked):
             decision = .update(EntryUpdate(key: key, rule, operand: operand))
             if !rule.isRead { concern = asked }
+        case .script(let isReadOnly, let asked):
+            decision = .transaction(SlotTransaction(running: operand, on: [key], isReadOnly: isReadOnly))
+            concern = asked
         }
         var order = Order(
             decision, concern, for: .user(id), tracedBy: options.trace,

@@ -52,6 +52,10 @@ struct AnswerAdoption {
     /// Tells those at this node who follow the key of a write that another member has decided; a merge tells the watchers itself.
     func announce(_ answer: CacheAnswer, ofKey key: Span<UInt8>, isMerged: Bool, wakesWaiters: Bool = true) {
         guard _slowPath(replica.audience.exists) else { return }
+        // The first step of a script with one key is what it has made of that.
+        if case .decided(let steps?) = answer {
+            return announce(steps[0], ofKey: key, isMerged: isMerged, wakesWaiters: wakesWaiters)
+        }
         // A blocked client must not be woken by its own attempt that has found nothing.
         if wakesWaiters, !answer.leavesCollectionUnchanged { replica.waits.noteChange(ofKey: key) }
         guard case .updated(let result) = answer else { return }

@@ -8,6 +8,8 @@ package struct KeyRequest: Sendable {
     package enum Action: Sendable {
         case read(ReadSource, ValuePart)
         case update(UpdateRule, WriteConcern)
+        /// The operand is a script; it is answered like ``SlotTransaction/init(running:on:isReadOnly:)`` for this one key.
+        case script(isReadOnly: Bool, WriteConcern)
     }
 
     package var action: Action
@@ -18,8 +20,14 @@ package struct KeyRequest: Sendable {
         self.fingerprint = fingerprint
     }
 
-    /// Whether it may change the entry.
-    package var isUpdate: Bool { if case .update(let rule, _) = action { !rule.isRead } else { false } }
+    /// Whether it may change the entry; a script is taken to, so that it keeps its place among the requests for its key.
+    package var isUpdate: Bool {
+        switch action {
+        case .read: false
+        case .update(let rule, _): !rule.isRead
+        case .script: true
+        }
+    }
 }
 
 /// Begins a request, whose answer is to come with `ticket`; the bytes are valid during the call only.
@@ -44,6 +52,9 @@ extension CacheRequest {
         case .read: self = .orderedRead(key: key)
         case .update(let rule, let concern):
             self = .update(EntryUpdate(key: key, rule, operand: operand), concern: concern)
+        case .script(let isReadOnly, let concern):
+            self = .transaction(
+                SlotTransaction(running: operand, on: [key], isReadOnly: isReadOnly), concern: concern)
         }
     }
 

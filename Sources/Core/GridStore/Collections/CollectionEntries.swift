@@ -36,12 +36,12 @@ package struct CollectionEntries {
     /// - Returns: `nil`, having done nothing, when there are no terms.
     package func operate(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, operand: Span<UInt8>,
-        countsAsRead: Bool,
+        countsAsRead: Bool, within holding: HeldShard? = nil,
         decide: (OperationHead?, _ held: EntryMetadata?, _ isLive: Bool) -> CollectionChange?
     ) throws(StoreError) -> CollectionReport? {
         try store.check(key: key, valueByteCount: 0)
-        defer { store.trim(afterWriting: key, at: now) }
-        return try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
+        defer { if holding == nil { store.trim(afterWriting: key, at: now) } }
+        return try store.shard(of: fingerprint.slot).withLock(unless: holding) { (shard) throws(StoreError) in
             let found = shard.location(of: key, fingerprint)
             if countsAsRead {
                 _ = shard.count(ReadOutcome(reading: found?.entry, shard.table.shared.tags) { $0 <= now })

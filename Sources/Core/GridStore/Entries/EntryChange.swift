@@ -1,7 +1,7 @@
 package import GridDeterminism
 package import GridVersioning
 
-/// What a caller of ``ShardedStore/update(forKey:_:at:newValue:readsValue:compresses:decide:)`` decided.
+/// What a caller of ``ShardedStore/update(forKey:_:at:newValue:readsValue:compresses:within:decide:)`` decided.
 package enum EntryChange: Hashable, Sendable {
     /// Leave the entry as it is.
     case none

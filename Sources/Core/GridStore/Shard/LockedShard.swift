@@ -20,6 +20,24 @@ import GridCollections
     ) throws(Failure) -> sending Result {
         try unsafe UnsafePointer<Locked<Shard>>(bitPattern: address).unsafelyUnwrapped.pointee.withLock(body)
     }
+
+    /// The same, unless this thread has `held` it already.
+    @inline(__always)
+    func withLock<Result, Failure: Error>(
+        unless held: HeldShard?, _ body: (inout Shard) throws(Failure) -> sending Result
+    ) throws(Failure) -> sending Result {
+        guard let held else { return try withLock { (shard) throws(Failure) in try body(&shard) } }
+        precondition(held.number == number, "shard \(number) is used within the lock of shard \(held.number)")
+        return try unsafe body(
+            &UnsafeMutablePointer<Shard>(bitPattern: held.address).unsafelyUnwrapped.pointee)
+    }
+}
+
+/// A shard whose lock this thread keeps across several calls of the store; see ``ShardedStore/hold(_:in:at:_:)``.
+package struct HeldShard {
+    let number: Int
+    // Memory safety: where the mutex keeps the shard; it is lent only while that is locked.
+    let address: UInt
 }
 
 extension [LockedShard] {
@@ -37,11 +55,14 @@ extension [LockedShard] {
 
     init(count: Int) { addresses = Array(repeating: 0, count: count) }
 
+    mutating func include(_ held: HeldShard) { addresses[held.number] = held.address }
+
     /// Locks `shards` one within the other, and calls `body` meanwhile.
     ///
     /// Everybody who needs several locks takes them in ascending order, so nobody waits in a circle.
     mutating func lock(_ shards: ArraySlice<LockedShard>, then body: (borrowing LockedShards) -> Void) {
         guard let first = shards.first else { return body(self) }
+        guard addresses[first.number] == 0 else { return lock(shards.dropFirst(), then: body) }
         first.withLock { shard in
             addresses[first.number] = unsafe withUnsafeMutablePointer(to: &shard) { UInt(bitPattern: $0) }
             lock(shards.dropFirst(), then: body)

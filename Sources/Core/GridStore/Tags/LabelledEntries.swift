@@ -34,13 +34,13 @@ package struct LabelledEntries {
         return isFound ? .found : store.visitValue(forKey: key, fingerprint, hasPassed: hasPassed, body)
     }
 
-    /// Changes an entry as ``ShardedStore/update(forKey:_:at:newValue:readsValue:compresses:decide:)`` does.
+    /// Changes an entry as ``ShardedStore/update(forKey:_:at:newValue:readsValue:compresses:within:decide:)`` does.
     ///
     /// `operand` is a label and the new value, or empty. With `seesKept`, an entry that its label keeps counts as live, and the
     /// decision is given the label in front of the value.
     package func update(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at now: WallTime, operand: Span<UInt8>,
-        seesKept: Bool, decide: ShardedStore.EntryDecision
+        seesKept: Bool, within holding: HeldShard? = nil, decide: ShardedStore.EntryDecision
     ) throws(StoreError) {
         try store.check(key: key, valueByteCount: operand.count)
         guard let labelByteCount = operand.isEmpty ? 0 : EntryLabel.byteCount(beginning: operand) else {
@@ -49,10 +49,10 @@ package struct LabelledEntries {
         let (label, value) = (
             operand.extracting(first: labelByteCount), operand.extracting(droppingFirst: labelByteCount)
         )
-        defer { store.trim(afterWriting: key, at: now) }
+        defer { if holding == nil { store.trim(afterWriting: key, at: now) } }
         try store.compressor.withStoredForm(of: value, behind: label) {
             (stored, encoding) throws(StoreError) in
-            try store.shard(of: fingerprint.slot).withLock { (shard) throws(StoreError) in
+            try store.shard(of: fingerprint.slot).withLock(unless: holding) { (shard) throws(StoreError) in
                 shard.endExpired(key, fingerprint, at: now)
                 let held = store.heldEntry(key, fingerprint)
                 let change = change(of: held, showsLabel: seesKept, readsValue: true, at: now, decide)

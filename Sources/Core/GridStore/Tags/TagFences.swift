@@ -114,7 +114,7 @@ private import Synchronization
     // MARK: Raising
 
     /// Keeps every fence where it is until `body` returns, which may only ask what is covered and note bases.
-    func freeze(during body: () -> Void) { sums.withLock { _ in body() } }
+    package func freeze(during body: () -> Void) { sums.withLock { _ in body() } }
 
     /// Joins a fence with those that are known; returns whether that has changed anything.
     @discardableResult

@@ -25,15 +25,15 @@ int cgrid_lua_append(cgrid_lua_buffer *buffer, const void *bytes, size_t count);
 void cgrid_lua_free(cgrid_lua_buffer *buffer);
 
 // Carries a command out and appends its reply, in version 2 of the protocol unless `speaks_three`. Returns 0 to end the
-// script at once. Sets `used_key_count` to the number of different keys that the commands of this run have used.
+// script at once. Sets `weight` to how many keys the commands of this run count as.
 typedef int (*cgrid_lua_command)(
-    void *context, const cgrid_lua_text *arguments, size_t count, int speaks_three, size_t *used_key_count,
+    void *context, const cgrid_lua_text *arguments, size_t count, int speaks_three, size_t *weight,
     cgrid_lua_buffer *reply);
 
 typedef struct {
     cgrid_lua_text script;
-    // The digest of the script in hexadecimal digits, for messages.
-    const char *digest;
+    // The digest of the script in hexadecimal digits, by which it is kept compiled.
+    cgrid_lua_text digest;
     const cgrid_lua_text *keys;
     size_t key_count;
     const cgrid_lua_text *arguments;

@@ -25,7 +25,7 @@ enum CommandOutcome: Sendable {
     /// The same, and the continuation hears of failures, too.
     case attempt([CacheRequest], then: CommandContinuation)
     /// To be carried out on copies of its keys: those of the script or transaction that it is a part of, or its own.
-    case rehearse(Rehearsal)
+    indirect case rehearse(Rehearsal)
     /// To wait for a change of keys.
     case block(Blocking)
     /// What the cluster knows of all its keys; then whatever follows from it.

@@ -217,12 +217,9 @@ extension CommandTable {
 
     private static let scriptCommands: [CommandSpecification] = [
         .init("eval", arity: -3, ofScripts, .scripting, keys: .ofScript, evaluate),
-        .init(
-            "eval_ro", arity: -3, [.readsOnly, ofScripts], .scripting, keys: .ofScript, evaluateReadOnly),
-        .init("evalsha", arity: -3, ofScripts, .scripting, keys: .ofScript, evaluateKnown),
-        .init(
-            "evalsha_ro", arity: -3, [.readsOnly, ofScripts], .scripting, keys: .ofScript,
-            evaluateKnownReadOnly),
+        .init("eval_ro", arity: -3, [.readsOnly, ofScripts], .scripting, keys: .ofScript, evaluate),
+        .init("evalsha", arity: -3, ofScripts, .scripting, keys: .ofScript, evaluate),
+        .init("evalsha_ro", arity: -3, [.readsOnly, ofScripts], .scripting, keys: .ofScript, evaluate),
         .init("script", arity: -2, subcommands: scriptSubcommands),
     ]
 

@@ -15,8 +15,9 @@ package struct CommandTable: Sendable {
     private let places: [UInt8]
     /// Where the commands of a ``PlainRequest`` are.
     private let plainPlaces: (get: CommandPlace, set: CommandPlace, setWithSeconds: CommandPlace)
-    /// How many arguments each command takes if it has a ``KeyedHandler``; otherwise none.
+    /// How many arguments each command takes if it has a ``KeyedHandler``, and a script with a key; otherwise none.
     private let keyedCounts: [Range<Int>]
+    private let firstKeyIndices: [Int]
 
     init(_ commands: [CommandSpecification]) {
         let pairs = commands.map { (name: PackedName(known: $0.name), command: $0) }
@@ -38,7 +39,10 @@ package struct CommandTable: Sendable {
             places[place] = UInt8(index + 1)
         }
         self.places = places
-        keyedCounts = commands.map { $0.keyedHandler == nil ? 0..<0 : $0.argumentCounts }
+        keyedCounts = commands.map {
+            $0.keys.isOfScript ? 4..<Int.max : $0.keyedHandler == nil ? 0..<0 : $0.argumentCounts
+        }
+        firstKeyIndices = commands.map { $0.keys.isOfScript ? 3 : 1 }
         func place(of name: String) -> CommandPlace {
             commands.firstIndex { $0.name == name }.map { CommandPlace(row: $0) } ?? CommandPlace()
         }
@@ -53,7 +57,7 @@ package struct CommandTable: Sendable {
         }
     }
 
-    /// The row of the command that `request` asks for, if that has a ``KeyedHandler`` and takes so many arguments.
+    /// The row of the command that `request` asks for, if that has a ``KeyedHandler`` or is a script, and takes so many arguments.
     @inline(__always)
     func keyedRow(of request: borrowing RESPRequest) -> Int? {
         guard let row = index(of: request.span(at: 0)), keyedCounts[row].contains(request.count) else {
@@ -62,11 +66,9 @@ package struct CommandTable: Sendable {
         return row
     }
 
-    /// The same for `EVAL` and its variants.
-    func script(of request: borrowing RESPRequest) -> (CommandSpecification, CommandPlace)? {
-        guard let index = index(of: request.span(at: 0)), commands[index].keys.isOfScript else { return nil }
-        return (commands[index], CommandPlace(row: index))
-    }
+    /// Which argument of such a command is its first key.
+    @inline(__always)
+    func firstKeyIndex(inRow row: Int) -> Int { firstKeyIndices[row] }
 
     /// Where the command is that `request` asks for.
     func place(of request: RESPRequest) -> CommandPlace { place(of: specification(of: request)) }

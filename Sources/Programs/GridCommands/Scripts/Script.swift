@@ -12,6 +12,7 @@ final class Script: Equatable, Sendable {
     let digest: String
     /// In milliseconds of the wall clock.
     private let avoidsPrimaryUntil = Atomic<UInt64>(0)
+    private let hasRunAtPrimary = Atomic(false)
 
     init(_ text: [UInt8]) {
         self.text = text
@@ -26,7 +27,7 @@ final class Script: Equatable, Sendable {
         }
     }
 
-    /// Has it run at the nodes of its clients for ten seconds: it has needed more than its keys, or has held up a primary until a limit.
+    /// Has it run at the nodes of its clients for ten seconds: it has needed more than its keys.
     func avoidPrimary(from now: WallTime) {
         avoidsPrimaryUntil.store((now + .seconds(10)).milliseconds, ordering: .relaxed)
     }
@@ -34,6 +35,13 @@ final class Script: Equatable, Sendable {
     func avoidsPrimary(at now: WallTime) -> Bool {
         now.milliseconds < avoidsPrimaryUntil.load(ordering: .relaxed)
     }
+
+    /// Whether it has run at a primary, and has never needed more than its keys; only then do later scripts run beside it.
+    var keepsToItsKeys: Bool {
+        hasRunAtPrimary.load(ordering: .relaxed) && avoidsPrimaryUntil.load(ordering: .relaxed) == 0
+    }
+
+    func noteRunAtPrimary() { hasRunAtPrimary.store(true, ordering: .relaxed) }
 
     static func == (left: Script, right: Script) -> Bool { left.text == right.text }
 

@@ -1,149 +1,93 @@
-private import CGridLua
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridWire
 
-/// A script with what a client gives it.
-final class ScriptCall: Sendable {
-    let script: Script
-    let keys: [[UInt8]]
-    let arguments: [[UInt8]]
+/// Where the parts lie in the bytes of one call of a script: all that the primary of its keys has to know of it and of its client.
+///
+///     ┌──────────┬───────────┬──────────┬─────┬──────┬────────┬──────┬───────────┬────────────────────┐
+///     │ protocol │ read-only │ database │ TTL │ user │ digest │ code │ key count │ keys and arguments │
+///     └──────────┴───────────┴──────────┴─────┴──────┴────────┴──────┴───────────┴────────────────────┘
+struct ScriptCall: Hashable {
+    static var digestByteCount: Int { 40 }
+
+    let protocolVersion: RESPVersion
     /// Whether commands that write are refused.
     let isReadOnly: Bool
+    let keySpace: KeySpace
+    let defaultTimeToLive: Duration?
+    /// The rules of the user; empty for one who may do everything.
+    let rules: Range<Int>
+    let digest: Range<Int>
+    let code: Range<Int>
+    let keyCount: Int
+    /// How many keys and arguments there are together, and where the first begins.
+    let textCount: Int
+    private let firstText: Int
 
-    init(script: Script, keys: [[UInt8]], arguments: [[UInt8]], isReadOnly: Bool) {
-        self.script = script
-        self.keys = keys
-        self.arguments = arguments
-        self.isReadOnly = isReadOnly
-    }
-
-    /// How a script came to its end.
-    enum Outcome: Hashable {
-        /// What it did counts, and its reply or error is written.
-        case replied
-        /// A command could not be carried out yet.
-        case interrupted
-        /// It was ended by a limit, which these words name, and nothing that it did counts.
-        case refused([UInt8])
-    }
-
-    /// Carries out one command and hands its reply over, in the version that the script has chosen; `false` interrupts the script.
-    ///
-    /// It also tells the ``Workspace/weight`` of the run so far, which earns it more time.
-    typealias Command = (
-        RESPRequest, _ speaksThree: Bool, _ usedKeyCount: inout Int, _ reply: (Span<UInt8>) -> Bool
-    ) -> Bool
-
-    /// Runs the script for `client`.
-    func run(for client: inout ClientState, command: Command) -> Outcome {
-        withoutActuallyEscaping(command) { command in
-            let caller = Caller(command)
-            var reply = unsafe cgrid_lua_buffer()
-            defer { unsafe cgrid_lua_free(&reply) }
-            let outcome = unsafe withTexts { texts in
-                unsafe run(texts, &client, caller, &reply)
-            }
-            if outcome == CGRID_LUA_ENDED { return .interrupted }
-            guard outcome == CGRID_LUA_REPLIED else { return .refused(unsafe reply.copy) }
-            client.reply.append(unsafe UnsafeBufferPointer(start: reply.bytes, count: reply.count).span)
-            return .replied
+    /// The bytes of a call whose keys and arguments are those of `request` from the fourth on.
+    static func bytes(
+        of script: Script, _ request: borrowing RESPRequest, keyCount: Int, isReadOnly: Bool,
+        for client: borrowing ClientState
+    ) -> [UInt8] {
+        var writer = WireWriter(reservingByteCount: script.code.count + request.byteCount + 64)
+        writer.write(client.reply.version.rawValue)
+        writer.write(UInt8(isReadOnly ? 1 : 0))
+        writer.write(client.keySpace.number)
+        writer.writeCount(client.defaultTimeToLive.map { max(1, Int($0.wholeMilliseconds)) } ?? 0)
+        if client.isRestricted {
+            writer.writeText((client.user ?? .nobody).rules)
+        } else {
+            writer.writeCount(0)
         }
+        let (digest, code) = (script.digest, script.code)
+        writer.writeBytes(digest.utf8.span)
+        writer.writeCountedBytes(code.span)
+        writer.writeCount(keyCount)
+        writer.writeCount(request.count - 3)
+        for index in 3..<request.count { writer.writeCountedBytes(request.span(at: index)) }
+        return writer.takeBytes()
     }
 
-    /// `texts` are those of the script, its keys and its arguments, which stay where they are during the call.
-    private func run(
-        _ texts: UnsafeBufferPointer<cgrid_lua_text>, _ client: inout ClientState, _ caller: Caller,
-        _ reply: inout cgrid_lua_buffer
-    ) -> Int32 {
-        let redisVersion = client.configuration.advertisedRedisVersion
-        return unsafe script.digest.withCString { digest in
-            unsafe redisVersion.withCString { redisVersion in
-                // The caller lives until the call returns, and is used by this thread alone.
-                var task = unsafe cgrid_lua_task(
-                    script: texts[0], digest: digest, keys: texts.baseAddress?.advanced(by: 1),
-                    key_count: keys.count, arguments: texts.baseAddress?.advanced(by: 1 + keys.count),
-                    argument_count: arguments.count, protocol_version: Int32(client.reply.version.rawValue),
-                    redis_version: redisVersion,
-                    command: { context, arguments, count, speaksThree, keyCount, reply in
-                        guard let context = unsafe context, let keyCount = unsafe keyCount,
-                            let reply = unsafe reply
-                        else { return 0 }
-                        let caller = unsafe Unmanaged<Caller>.fromOpaque(context).takeUnretainedValue()
-                        let texts = unsafe UnsafeBufferPointer(start: arguments, count: count)
-                        let isAnswered = unsafe caller.command(
-                            RESPRequest(texts), speaksThree != 0, &keyCount.pointee
-                        ) {
-                            bytes in
-                            unsafe bytes.withUnsafeBytes {
-                                unsafe cgrid_lua_append(reply, $0.baseAddress, $0.count) != 0
-                            }
-                        }
-                        return isAnswered ? 1 : 0
-                    }, context: Unmanaged.passUnretained(caller).toOpaque())
-                return withExtendedLifetime(caller) {
-                    unsafe cgrid_lua_run(&task, &client.scriptNanoseconds, &reply)
-                }
-            }
+    /// `nil` unless the bytes are a whole call.
+    init?(_ bytes: Span<UInt8>) {
+        var reader = WireReader(bytes)
+        do throws(WireError) {
+            let (version, isReadOnly, space) = (
+                try reader.readUInt8(), try reader.readUInt8(), try reader.readUInt8()
+            )
+            guard let version = RESPVersion(rawValue: version), let space = KeySpace(number: Int64(space))
+            else { return nil }
+            let milliseconds = try reader.readCount(of: "default TTL", maximum: 1 << 48)
+            (protocolVersion, self.isReadOnly, keySpace) = (version, isReadOnly != 0, space)
+            defaultTimeToLive = milliseconds == 0 ? nil : .milliseconds(milliseconds)
+            rules = try reader.skipText(in: bytes.count)
+            digest = rules.upperBound..<rules.upperBound + (try reader.readBytes(Self.digestByteCount).count)
+            code = try reader.skipText(in: bytes.count)
+            keyCount = try reader.readCount(of: "keys", maximum: bytes.count)
+            textCount = try reader.readCount(of: "arguments", maximum: bytes.count)
+            firstText = bytes.count - reader.remainingByteCount
+            for _ in 0..<textCount { _ = try reader.skipText(in: bytes.count) }
+        } catch {
+            return nil
         }
+        guard keyCount <= textCount else { return nil }
     }
 
-    /// Calls `body` with the places of the script, its keys and its arguments.
-    private func withTexts(_ body: (UnsafeBufferPointer<cgrid_lua_text>) -> Int32) -> Int32 {
-        // One block for keys and arguments, so that no array needs to be held in place on its own.
-        var block = keys.first ?? []
-        for key in keys.dropFirst() { block += key }
-        for argument in arguments { block += argument }
-        let count = 1 + keys.count + arguments.count
-        return unsafe script.code.withUnsafeBufferPointer { code in
-            unsafe block.withUnsafeBufferPointer { bytes in
-                unsafe Self.withRoom(forTextCount: count) { texts in
-                    unsafe texts[0] = cgrid_lua_text(bytes: code.baseAddress, count: code.count)
-                    var offset = 0
-                    for index in 0..<count - 1 {
-                        let byteCount =
-                            index < keys.count ? keys[index].count : arguments[index - keys.count].count
-                        unsafe texts[1 + index] = cgrid_lua_text(
-                            bytes: bytes.baseAddress?.advanced(by: offset), count: byteCount)
-                        offset += byteCount
-                    }
-                    return unsafe body(UnsafeBufferPointer(rebasing: texts[..<count]))
-                }
-            }
-        }
-    }
-
-    /// Room of a fixed size is on the stack.
-    private static func withRoom(
-        forTextCount count: Int, _ body: (UnsafeMutableBufferPointer<cgrid_lua_text>) -> Int32
-    ) -> Int32 {
-        guard count > 32 else {
-            return unsafe withUnsafeTemporaryAllocation(of: cgrid_lua_text.self, capacity: 32, body)
-        }
-        return unsafe withUnsafeTemporaryAllocation(of: cgrid_lua_text.self, capacity: count, body)
+    /// Tells where each key lies in the bytes that this was read from, and then each argument.
+    @inline(__always)
+    func forEachText(in bytes: Span<UInt8>, _ body: (_ index: Int, Range<Int>) -> Void) {
+        var reader = WireReader(bytes.extracting(droppingFirst: firstText))
+        // They were read before.
+        for index in 0..<textCount { body(index, (try? reader.skipText(in: bytes.count)) ?? 0..<0) }
     }
 }
 
-/// What C hands back when a script wants a command.
-private final class Caller {
-    let command: ScriptCall.Command
-
-    init(_ command: @escaping ScriptCall.Command) { self.command = command }
-}
-
-extension RESPRequest {
-    /// Memory safety: the bytes are Lua's, which keeps them during the command.
-    fileprivate init(_ texts: UnsafeBufferPointer<cgrid_lua_text>) {
-        self.init()
-        buffer.reserveCapacity(unsafe texts.reduce(0) { unsafe $0 + $1.count })
-        ranges.reserveCapacity(texts.count)
-        for index in texts.indices {
-            let start = buffer.count
-            unsafe buffer.append(
-                contentsOf: UnsafeBufferPointer(start: texts[index].bytes, count: texts[index].count))
-            append(argument: start..<buffer.count)
-        }
+extension WireReader {
+    /// Reads counted bytes; returns where they lie among `byteCount` bytes that end with those of the reader.
+    @_lifetime(self: copy self)
+    fileprivate mutating func skipText(in byteCount: Int) throws(WireError) -> Range<Int> {
+        let count = try readCountedBytes("script text", maximum: remainingByteCount).count
+        return byteCount - remainingByteCount - count..<byteCount - remainingByteCount
     }
-}
-
-extension cgrid_lua_buffer {
-    /// Memory safety: the bytes are those that C has appended.
-    var copy: [UInt8] { unsafe Array(UnsafeBufferPointer(start: bytes, count: count)) }
 }

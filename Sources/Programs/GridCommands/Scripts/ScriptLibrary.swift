@@ -14,7 +14,7 @@ package final class ScriptLibrary: Sendable {
         /// The digests in the order in which the scripts came.
         var order: [String] = []
         var byteCount = 0
-        /// The one that was found by its text last: most clients send few.
+        /// The one that was found last: most clients send few.
         var latest: Script?
     }
 
@@ -37,8 +37,15 @@ package final class ScriptLibrary: Sendable {
     }
 
     /// The script with this digest, in any case of letters.
-    func script(withDigest digest: String) -> Script? {
-        state.withLock { $0.scripts[digest] ?? $0.scripts[digest.lowercased()] }
+    func script(withDigest digest: Span<UInt8>) -> Script? {
+        state.withLock { state in
+            if let latest = state.latest?.digest, hasEqualBytes(latest.utf8.span, digest) {
+                return state.latest
+            }
+            let name = String(decoding: [UInt8](copying: digest), as: UTF8.self)
+            state.latest = state.scripts[name] ?? state.scripts[name.lowercased()]
+            return state.latest
+        }
     }
 
     func script(withText text: Span<UInt8>) -> Script? {

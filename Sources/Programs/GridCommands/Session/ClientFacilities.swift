@@ -41,7 +41,7 @@ package final class ClientFacilities: Sendable {
     /// From now on this node runs scripts on the keys whose primary it is, and sends those of its clients to their primaries.
     package func hostScripts(_ configuration: SessionConfiguration) {
         let host = ScriptHost(sharing: self, configuration)
-        replica?.clients.scriptRunner = ScriptRunner { host.run($0, reading: $1) }
+        replica?.clients.scriptRunner = ScriptRunner { host.run($0, $1, reading: $2) }
         hasScriptHost.store(replica != nil, ordering: .relaxed)
     }
 

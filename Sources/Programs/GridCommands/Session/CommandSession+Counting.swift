@@ -15,7 +15,8 @@ extension CommandSession {
     /// Remembers the command that has ended, if it took long.
     mutating func noteDuration(at now: WallTime) {
         hasWaited = false
-        guard now > client.now || client.facilities.slowLog.takesEverything else { return }
+        // The pipeline does that for its own commands.
+        guard pipeline.isEmpty, now > client.now || client.facilities.slowLog.takesEverything else { return }
         client.noteDuration(of: client.transaction.current ?? parser.request, at: now)
     }
 

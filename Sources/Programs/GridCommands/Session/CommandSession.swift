@@ -28,8 +28,8 @@ package import GridStore
 ///         }
 ///     }
 ///
-/// Replies have the order of the requests. Commands on keys are under way together in a ``Pipeline``, and scripts in a
-/// ``ScriptGroup``; any other waits for those before it, and is then in progress alone. While a command waits for its
+/// Replies have the order of the requests. Commands on keys, and scripts with one key, are under way together in a
+/// ``Pipeline``; any other waits for those before it, and is then in progress alone. While a command waits for its
 /// answers, bytes may still be received; ``bufferedByteCount`` tells when to stop that.
 package struct CommandSession: ~Copyable {
     let table: CommandTable
@@ -37,7 +37,6 @@ package struct CommandSession: ~Copyable {
     var client: ClientState
     private var phase: SessionPhase = .ready
     var pipeline = Pipeline()
-    private var scripts = ScriptGroup()
     /// How long a plain request may be that is answered as it arrives; zero while anything else has to come first.
     private(set) var directByteCount = 0
     /// Whether the first of the bytes that were kept has just failed to begin a plain request that this node can answer.
@@ -103,7 +102,7 @@ package struct CommandSession: ~Copyable {
 
     /// Whether a command has begun whose last reply is not written.
     package var isWithinCommand: Bool {
-        isAwaitingAnswer || followUp != nil || client.transaction.isExecuting || !scripts.isEmpty
+        isAwaitingAnswer || followUp != nil || client.transaction.isExecuting
     }
 
     /// Whether the command in progress has been blocked, and has yet to end.
@@ -119,7 +118,7 @@ package struct CommandSession: ~Copyable {
     package mutating func receive(_ bytes: Span<UInt8>) {
         switch phase {
         case .closing, .aborted: break
-        case .ready, .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingScripts, .awaitingSurvey,
+        case .ready, .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingSurvey,
             .awaitingAdministration, .blocked:
             directByteCount = 0
             parser.receive(bytes)
@@ -145,23 +144,17 @@ package struct CommandSession: ~Copyable {
             guard outputByteCount < client.configuration.outputHighWaterByteCount else {
                 return .deliverOutput
             }
-            if !pipeline.isEmpty {
+            if !pipeline.isEmpty, followUp == nil {
                 if pipeline.findRequest() { return .dispatch }
                 if pipeline.hasReply {
                     // A client that loses its connection finds another node; an error it may pass on to its user.
                     if replica?.acceptsRequests == false, pipeline.isRefused {
                         phase = .closing
-                    } else {
-                        pipeline.writeReply(to: &client, countingIn: tally, at: now)
+                    } else if let rest = pipeline.writeReply(to: &client, countingIn: tally, at: now) {
+                        followUp = rest
                     }
                     continue
                 }
-            }
-            if !scripts.isEmpty, followUp == nil {
-                let requests = scripts.advance(&client, countingIn: tally, at: now, leaving: &followUp)
-                guard !requests.isEmpty else { continue }
-                phase = .awaitingScripts
-                return .performAll(requests)
             }
             if followUp != nil, let outcome = followUp.take() {
                 if let step = carryOut(outcome, by: replica, at: now) { return step }
@@ -202,11 +195,6 @@ package struct CommandSession: ~Copyable {
             {
                 parser.holdRequest()
                 return .postpone(until: end)
-            }
-            if let replica {
-                let count = scripts.gather(from: &parser, of: &client, by: replica, countingIn: tally)
-                commandCount += UInt64(count)
-                if count > 0 { continue }
             }
             if let step = beginCommand(by: replica, at: now) { return step }
         }
@@ -294,11 +282,10 @@ package struct CommandSession: ~Copyable {
     private mutating func carryOut(_ outcome: CommandOutcome, by replica: Replica?, at now: WallTime)
         -> SessionStep?
     {
-        let executor = client.decidesAtOnce ? replica.map(Executor.init) : nil
         if case .rehearse(let rehearsal) = outcome {
-            return carryOut(
-                rehearsal.begun(&client, by: executor, waking: &wokenOutboxes), by: replica, at: now)
+            return carryOut(rehearsal.begun(&client), by: replica, at: now)
         }
+        let executor = client.decidesAtOnce ? replica.map(Executor.init) : nil
         guard case .proceed(let requests, let continuation) = outcome, requests.count == 1,
             let answer = executor?.answer(requests[0], at: now, waking: &wokenOutboxes)
         else { return carryOut(outcome) }
@@ -421,9 +408,6 @@ package struct CommandSession: ~Copyable {
             phase = .ready
             guard !givesUpTransaction(after: answers[0]) else { return }
             goOn(continuation, after: answers, isUpdate: isUpdate)
-        case .awaitingScripts:
-            phase = .ready
-            scripts.receive(answers, &client)
         case .ready, .awaitingAnswer, .awaitingSurvey, .awaitingAdministration, .blocked, .closing, .aborted:
             preconditionFailure("no command waits for answers")
         }

@@ -40,7 +40,8 @@ struct KeyedRun: ~Copyable {
         of parser: inout RESPParser, for client: inout ClientState, into pipeline: inout Pipeline,
         waking woken: inout [Outbox]
     ) -> Int {
-        guard pipeline.hasRoom(forStepCount: 1), parser.beginReadingAhead() else { return 0 }
+        guard pipeline.hasRoom(forStepCount: 1) || pipeline.hasRoomForScript, parser.beginReadingAhead()
+        else { return 0 }
         var found = InlineArray<16, Found>(repeating: Found())
         let foundCount = readAhead(&parser, into: &found)
         var (count, position) = (0, parser.position)
@@ -71,7 +72,8 @@ struct KeyedRun: ~Copyable {
         }
         let (buffer, range) = parser.spelling
         return take(
-            parser.request, inRow: row, replica.fingerprint(of: parser.request.span(at: 1)),
+            parser.request, inRow: row,
+            replica.fingerprint(of: parser.request.span(at: tally.table.firstKeyIndex(inRow: row))),
             spelling: buffer.span.extracting(range), isLast: parser.isDrained, for: &client, into: &pipeline,
             waking: &woken)
     }
@@ -82,7 +84,8 @@ struct KeyedRun: ~Copyable {
         while count < found.count, let ranges = parser.readAhead(at: &end, after: rangeCount) {
             parser.request.select(ranges, from: start)
             guard let row = tally.table.keyedRow(of: parser.request) else { break }
-            let fingerprint = replica.fingerprint(of: parser.request.span(at: 1))
+            let fingerprint = replica.fingerprint(
+                of: parser.request.span(at: tally.table.firstKeyIndex(inRow: row)))
             found[count] = Found(row: row, ranges: ranges, end: end, fingerprint: fingerprint)
             if replica.owns(fingerprint.slot),
                 ownedCount == 0 || owned[ownedCount - 1].hash != fingerprint.hash
@@ -108,6 +111,11 @@ struct KeyedRun: ~Copyable {
         if client.followsRedirections, isLast, tally.table.redirectedSlot(of: request, client) != nil {
             return false
         }
+        client.now = now
+        guard !specification.keys.isOfScript else {
+            return runScript(
+                request, CommandPlace(row: row), fingerprint, spelling, &client, &pipeline, &woken)
+        }
         guard client.keySpace != .zero else {
             return run(
                 request, of: specification, CommandPlace(row: row), fingerprint, spelling, &client, &pipeline,
@@ -126,7 +134,6 @@ struct KeyedRun: ~Copyable {
         _ pipeline: inout Pipeline,
         _ woken: inout [Outbox]
     ) -> Bool {
-        client.now = now
         if let plain = specification.plainOperation, plain.spell(request, into: &operation) {
             let command = KeyedCommand.operate(isRead: plain.isRead, client, then: plain.reply)
             return run(command, request, place, fingerprint, spelling, &client, &pipeline, &woken)
@@ -166,6 +173,44 @@ struct KeyedRun: ~Copyable {
         }
         pipeline.endCommand(replying: command.reply, of: place, since: start, spelling: spelling, at: now)
         client.latestCommand = place
+        return true
+    }
+
+    /// Takes a script with one key, which goes to its primary like any other request for one key.
+    @inline(never)
+    private func runScript(
+        _ request: borrowing RESPRequest, _ place: CommandPlace, _ named: KeyFingerprint,
+        _ spelling: Span<UInt8>,
+        _ client: inout ClientState, _ pipeline: inout Pipeline, _ woken: inout [Outbox]
+    ) -> Bool {
+        // An error comes up again, and is written then.
+        guard pipeline.hasRoomForScript, request.integer(at: 2) == 1,
+            let asked = try? ScriptRequest(request, of: client),
+            Replica.isValid(keyByteCount: asked.keys[0].count),
+            let concern = asked.concern(on: asked.keys, for: client)
+        else { return false }
+        let (key, call, start) = (asked.keys[0], asked.call, tally.startOfPlainCall(of: place, at: now))
+        let keyRequest = KeyRequest(
+            .script(isReadOnly: asked.isReadOnly, concern),
+            client.keySpace == .zero ? named : replica.fingerprint(of: key.span))
+        let answer =
+            pipeline.isEmpty
+            ? executor.answer(keyRequest, key: key.span, operand: call.span, at: now, waking: &woken) : nil
+        client.latestCommand = place
+        if let answer, let result = try? ScriptResult(answer), !result.hasMessages,
+            (try? result.write(to: &client.reply)) != nil
+        {
+            tally.countPlainCalls(1, of: place, since: start)
+            if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
+            return true
+        }
+        pipeline.beginCommand(spelling: spelling)
+        pipeline.add(
+            keyRequest, key: key.span, operand: call.span, spelling: spelling, answered: answer, by: executor,
+            at: now,
+            waking: &woken)
+        pipeline.endCommand(replying: nil, of: place, since: start, spelling: spelling, at: now)
+        if !asked.script.keepsToItsKeys { pipeline.close(behind: asked.script) }
         return true
     }
 
@@ -262,25 +307,5 @@ struct KeyedRun: ~Copyable {
             start += groupCount
         }
         return true
-    }
-}
-
-extension ClientState {
-    /// Whether the request that the parser holds may be under way together with others.
-    @inline(__always)
-    func mayRunAhead(_ parser: borrowing RESPParser, at replica: Replica) -> Bool {
-        actsDirectly && facilities.supervision.isIdle && parser.request.refusal == nil
-            && replica.servesUsers
-    }
-
-    /// Whether that request is neither refused nor redirected.
-    @inline(__always)
-    func mayBeServedHere(
-        _ parser: borrowing RESPParser, as specification: CommandSpecification,
-        in table: borrowing CommandTable
-    ) -> Bool {
-        if isRestricted, (try? authorize(parser.request, as: specification)) == nil { return false }
-        return !followsRedirections || !parser.isDrained
-            || table.redirectedSlot(of: parser.request, self) == nil
     }
 }

@@ -9,6 +9,8 @@ import GridStore
 /// Replies keep the order of the commands. A request waits for the earlier ones of its key, unless all of them are reads; so each key
 /// sees its commands in order, whatever is retried or sent to a stand-in.
 ///
+/// Only scripts follow a script, which may turn out to need other keys. The primary then declines it, and the session runs it alone.
+///
 /// Memory is bounded: reads are begun by what the latest values weighed, and a value that comes too early is read again.
 struct Pipeline: Sendable {
     /// A command whose reply is not written yet.
@@ -16,7 +18,8 @@ struct Pipeline: Sendable {
         /// How long its request is, and how many bytes of the transcript it takes with keys and operands that are not part of that.
         let byteCount: Int
         let keptByteCount: Int
-        let reply: KeyedCommand.Reply
+        /// `nil` for a script.
+        let reply: KeyedCommand.Reply?
         let place: CommandPlace
         let beganAt: WallTime
         /// When it began, if its duration is measured.
@@ -26,8 +29,11 @@ struct Pipeline: Sendable {
         var endsBurst = false
     }
 
-    private enum State: UInt8, Sendable {
-        case blocked, ready, sent, answered
+    private enum State: Comparable, Sendable {
+        case blocked, ready, sent
+        /// A script that the session has yet to run, and one that it has taken over.
+        case declined, takenOver
+        case answered
     }
 
     private struct Step: Sendable {
@@ -44,6 +50,7 @@ struct Pipeline: Sendable {
     }
 
     static var maximumStepCount: Int { 256 }
+    private static var maximumScriptCount: Int { 16 }
     /// How many bytes may be held, and how many of values may be on their way.
     private static var maximumByteCount: Int { 4 << 20 }
     /// What a value is taken to weigh until some have come.
@@ -69,6 +76,11 @@ struct Pipeline: Sendable {
     private var blockedCount = 0
     private var openUpdateCount = 0
     private var sentReadCount = 0
+    private var scriptCount = 0
+    /// Whether nothing may be added until the pipeline is empty.
+    private var isClosed = false
+    /// The last command, if it is a script that is not known to keep to its key.
+    private var unprovenScript: Script?
     private var heldByteCount = 0
     /// What is still in the arrays of commands that have been replied to.
     private var removedByteCount = 0
@@ -84,8 +96,12 @@ struct Pipeline: Sendable {
 
     mutating func noteOutputSent() { hasAnsweredBurst = false }
 
-    func hasRoom(forStepCount count: Int) -> Bool {
-        steps.count - firstStep + count <= Self.maximumStepCount && heldByteCount < Self.maximumByteCount
+    func hasRoom(forStepCount count: Int) -> Bool { scriptCount == 0 && fits(count) }
+
+    var hasRoomForScript: Bool { !isClosed && scriptCount < Self.maximumScriptCount && fits(1) }
+
+    private func fits(_ stepCount: Int) -> Bool {
+        steps.count - firstStep + stepCount <= Self.maximumStepCount && heldByteCount < Self.maximumByteCount
     }
 
     /// Whether a request for the key with this hash has to wait for an earlier one.
@@ -106,25 +122,24 @@ struct Pipeline: Sendable {
         transcript.append(copying: spelling)
     }
 
-    /// Adds a step, which gets its answer at once if this node has one and nothing earlier is in the way.
+    /// Adds a step, which gets its answer at once if it was `answered`, or this node has one and nothing earlier is in the way.
+    @inline(__always)
     mutating func add(
         _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, spelling: Span<UInt8>,
-        by executor: Executor, at now: WallTime, waking woken: inout [Outbox]
+        answered: CacheAnswer? = nil, by executor: Executor, at now: WallTime, waking woken: inout [Outbox]
     ) {
         let isUpdate = request.isUpdate
         if answers.count == steps.count { answers.append(.missing) }
         let isBlocked = blocks(request.fingerprint.hash, isUpdate: isUpdate)
-        if !isBlocked, executor.replica.owns(request.fingerprint.slot),
-            let answer = executor.answer(request, key: key, operand: operand, at: now, waking: &woken)
+        if isUpdate { openUpdateCount += 1 }
+        if answered != nil || !isBlocked && executor.replica.owns(request.fingerprint.slot),
+            let answer = answered
+                ?? executor.answer(request, key: key, operand: operand, at: now, waking: &woken)
         {
-            let byteCount = answer.valueByteCount
-            heldByteCount += byteCount
-            answers[steps.count] = answer
-            return steps.append(
-                Step(request: request, isUpdate: isUpdate, state: .answered, byteCount: byteCount))
+            steps.append(Step(request: request, isUpdate: isUpdate, state: .sent))
+            return settle(steps.count - 1, answer, byteCount: answer.valueByteCount)
         }
         if isBlocked { blockedCount += 1 }
-        if isUpdate { openUpdateCount += 1 }
         let step = Step(
             request: request, isUpdate: isUpdate, state: isBlocked ? .blocked : .ready,
             key: keep(key, spelling: spelling), operand: keep(operand, spelling: spelling))
@@ -144,19 +159,23 @@ struct Pipeline: Sendable {
 
     /// `start` is when the command began, if its duration is measured.
     mutating func endCommand(
-        replying reply: KeyedCommand.Reply, of place: CommandPlace, since start: Instant?,
+        replying reply: KeyedCommand.Reply?, of place: CommandPlace, since start: Instant?,
         spelling: Span<UInt8>,
         at now: WallTime
     ) {
         let keptByteCount = transcript.count - adding.byte
         // The other half is on its way to the primary.
         heldByteCount += 2 * keptByteCount
+        if case nil = reply { scriptCount += 1 }
         commands.append(
             Command(
                 byteCount: spelling.count, keptByteCount: keptByteCount, reply: reply, place: place,
                 beganAt: now,
                 start: start, stepCount: steps.count - adding.step))
     }
+
+    /// The latest command is this script, and nothing may run beside it until it has kept to its key once.
+    mutating func close(behind script: Script) { (isClosed, unprovenScript) = (true, script) }
 
     /// Nothing follows the latest command for now.
     mutating func endBurst() { if !isEmpty { commands[commands.count - 1].endsBurst = true } }
@@ -190,9 +209,7 @@ struct Pipeline: Sendable {
     /// Takes the answer to a request; returns whether there is now a request to begin or a reply to write.
     mutating func receive(_ answer: consuming CacheAnswer, for ticket: Int) -> Bool {
         let (index, byteCount) = (ticket - firstTicket, answer.valueByteCount)
-        if steps[index].isUpdate {
-            openUpdateCount -= 1
-        } else {
+        if !steps[index].isUpdate {
             sentReadCount -= 1
             if isToBeRepeated(index, answer, byteCount) {
                 steps[index].state = .ready
@@ -200,11 +217,27 @@ struct Pipeline: Sendable {
                 return true
             }
         }
-        heldByteCount += byteCount
-        (steps[index].state, steps[index].byteCount) = (.answered, byteCount)
-        answers[index] = consume answer
-        if blockedCount > 0 { unblock(after: index) }
+        settle(index, answer, byteCount: byteCount)
         return cursor < steps.count || isOfFirstCommand(index)
+    }
+
+    @inline(__always)
+    private mutating func settle(_ index: Int, _ answer: consuming CacheAnswer, byteCount: Int) {
+        guard case .decided(nil) = answer else {
+            heldByteCount += byteCount
+            steps[index].byteCount = byteCount
+            answers[index] = answer
+            return finish(index)
+        }
+        (steps[index].state, isClosed) = (.declined, true)
+    }
+
+    /// Lets later requests for the key of a step begin.
+    @inline(__always)
+    private mutating func finish(_ index: Int) {
+        steps[index].state = .answered
+        if steps[index].isUpdate { openUpdateCount -= 1 }
+        if blockedCount > 0 { unblock(after: index) }
     }
 
     private mutating func isToBeRepeated(_ index: Int, _ answer: CacheAnswer, _ byteCount: Int) -> Bool {
@@ -242,7 +275,7 @@ struct Pipeline: Sendable {
     var hasReply: Bool {
         guard !isEmpty else { return false }
         for index in (firstStep..<firstStep + commands[firstCommand].stepCount).reversed()
-        where steps[index].state != .answered {
+        where steps[index].state < .declined {
             return false
         }
         return true
@@ -253,16 +286,20 @@ struct Pipeline: Sendable {
         (firstStep..<steps.count).allSatisfy { steps[$0].state == .answered && answers[$0].isOfShutdown }
     }
 
-    /// Writes the reply of the first command, and removes that.
+    /// Writes the reply of the first command, and removes that; or returns what a script needs first, and is then called again.
     ///
     /// - Precondition: it ``hasReply``.
-    mutating func writeReply(to client: inout ClientState, countingIn tally: CommandTally, at now: WallTime) {
+    mutating func writeReply(to client: inout ClientState, countingIn tally: CommandTally, at now: WallTime)
+        -> CommandOutcome?
+    {
         let command = commands[firstCommand]
         let (range, latest) = (firstStep..<firstStep + command.stepCount, (client.latestCommand, client.now))
+        if case nil = command.reply, let rest = concludeScript(&client) { return rest }
         (client.latestCommand, client.now) = (command.place, command.beganAt)
         switch command.reply {
         case .single(let reply): client.write(reply, exchange(&answers[firstStep], with: .missing))
         case .combined(let reply): client.write(reply, range.map { exchange(&answers[$0], with: .missing) })
+        case nil: scriptCount -= 1
         }
         tally.countPlainCalls(1, of: command.place, since: command.start)
         if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
@@ -283,6 +320,47 @@ struct Pipeline: Sendable {
         {
             compact()
         }
+        return nil
+    }
+
+    /// Writes the reply of the script that is first; returns what the session has to do for it.
+    @inline(never)
+    private mutating func concludeScript(_ client: inout ClientState) -> CommandOutcome? {
+        let (state, command) = (steps[firstStep].state, commands[firstCommand])
+        guard state != .takenOver else {
+            finish(firstStep)
+            return nil
+        }
+        (client.latestCommand, client.scriptNanoseconds) = (command.place, 0)
+        let rest: CommandOutcome
+        do throws(CommandError) {
+            if state == .declined {
+                var parser = RESPParser(limits: client.configuration.limits)
+                parser.receive(transcript.span.extracting(firstByte..<firstByte + command.byteCount))
+                // It was parsed before.
+                _ = try? parser.nextRequest()
+                let overtaken = steps[(firstStep + 1)...].filter {
+                    $0.state == .sent || $0.state == .answered
+                }
+                rest = .rehearse(
+                    try ScriptRequest(parser.request, of: client).rehearsal.declined(
+                        overtakenOn: overtaken.map(\.hash)))
+            } else {
+                let messages =
+                    try ScriptResult(exchange(&answers[firstStep], with: .missing))?.write(to: &client.reply)
+                    ?? []
+                if firstCommand == commands.count - 1 { unprovenScript?.noteRunAtPrimary() }
+                guard !messages.isEmpty else { return nil }
+                rest = Rehearsal.publish(messages)
+                openUpdateCount += 1
+            }
+        } catch {
+            client.write(error)
+            if state == .declined { finish(firstStep) }
+            return nil
+        }
+        steps[firstStep].state = .takenOver
+        return rest
     }
 
     /// Frees what has been replied to; an idle client keeps little memory.
@@ -294,6 +372,7 @@ struct Pipeline: Sendable {
         transcript.removeFirst(firstByte)
         removedTranscriptCount += firstByte
         (firstCommand, firstStep, firstByte, removedByteCount) = (0, 0, 0, 0)
+        if isEmpty, isClosed { (isClosed, unprovenScript) = (false, nil) }
         if isEmpty, steps.capacity > 100 { (commands, steps, answers) = ([], [], []) }
     }
 }

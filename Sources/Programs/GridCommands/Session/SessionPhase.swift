@@ -8,7 +8,6 @@ enum SessionPhase {
     /// Without `isUpdate` the continuation hears of failures.
     case awaitingFollowUp(CommandContinuation, isUpdate: Bool?)
     case blocked(Blocking)
-    case awaitingScripts
     case awaitingSurvey(SurveyContinuation)
     case awaitingAdministration
     case closing
@@ -16,8 +15,8 @@ enum SessionPhase {
 
     var awaitsAnswer: Bool {
         switch self {
-        case .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingScripts, .awaitingSurvey,
-            .awaitingAdministration, .blocked:
+        case .awaitingAnswer, .awaitingAnswers, .awaitingFollowUp, .awaitingSurvey, .awaitingAdministration,
+            .blocked:
             true
         case .ready, .closing, .aborted: false
         }
@@ -28,8 +27,8 @@ enum SessionPhase {
         switch self {
         case .awaitingAnswer(let reply): reply.part
         case .awaitingAnswers(let reply, _): reply.part
-        case .ready, .awaitingFollowUp, .awaitingScripts, .awaitingSurvey, .awaitingAdministration, .closing,
-            .aborted, .blocked:
+        case .ready, .awaitingFollowUp, .awaitingSurvey, .awaitingAdministration, .closing, .aborted,
+            .blocked:
             .whole
         }
     }

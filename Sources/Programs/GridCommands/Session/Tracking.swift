@@ -81,7 +81,8 @@ extension ClientState {
         guard tracking.mode != nil, reply.version == .three || tracking.redirection != nil else { return [] }
         let isExecution = transaction.isQueueing && request.isKeyword("EXEC", at: 0)
         let keys = (isExecution ? transaction.queue : [request]).flatMap { request in
-            let isScript = !isExecution && CommandTable.standard.script(of: request) != nil
+            let isScript =
+                !isExecution && CommandTable.standard.specification(of: request)?.keys.isOfScript == true
             return CommandTable.standard.keysRead(by: request).map {
                 TrackedKey(name: keySpace.name(of: $0), isProvisional: isScript)
             }

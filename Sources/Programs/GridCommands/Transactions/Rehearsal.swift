@@ -35,8 +35,10 @@ struct Rehearsal: Sendable {
     /// What the command waits for if it writes no reply.
     var withoutReply: Blocking?
     /// The script that all of it is, if it is one, and whether its primary has declined to run it.
-    private let script: ScriptCall?
+    private let script: ScriptRequest?
     private var isDeclined = false
+    /// The hashes of the keys on which later commands of the client have been carried out already.
+    private var overtakenHashes: [UInt64] = []
     /// What `WATCH` has found; when any of it has changed, the reply is a null array.
     private let watched: [SlotTransaction.Requirement]
     /// What was read of the keys, in their order.
@@ -51,7 +53,8 @@ struct Rehearsal: Sendable {
     private var holder: UInt64?
 
     init(
-        of keys: [[UInt8]], watching watched: [SlotTransaction.Requirement] = [], script: ScriptCall? = nil,
+        of keys: [[UInt8]], watching watched: [SlotTransaction.Requirement] = [],
+        script: ScriptRequest? = nil,
         _ perform: @escaping Performance
     ) {
         var named = Set<[UInt8]>()
@@ -86,22 +89,6 @@ struct Rehearsal: Sendable {
         return .replied
     }
 
-    /// The same, and what `executor` can decide of a single key takes no step of the session.
-    func begun(_ client: inout ClientState, by executor: Executor?, waking woken: inout [Outbox])
-        -> CommandOutcome
-    {
-        guard isOfOneKey, case .redis = client.configuration.dialect,
-            let entry = executor?.answer(.orderedRead(key: keys[0]), at: client.now, waking: &woken)
-        else { return begun(&client) }
-        do throws(CommandError) {
-            if case .failed(let failure) = entry { throw CommandError(failure, isUpdate: false) }
-            return try run(on: [entry], &client) { executor?.answer($0, at: $1, waking: &woken) }
-        } catch {
-            client.write(error)
-            return .replied
-        }
-    }
-
     func begin(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         if let outcome = forward(&client) { return outcome }
         return try readCopies(&client)
@@ -109,26 +96,25 @@ struct Rehearsal: Sendable {
 
     /// Has the primary run the script; `nil` when it cannot be asked.
     private func forward(_ client: inout ClientState) -> CommandOutcome? {
-        guard holder == nil, !isDeclined, let request = script?.request(on: keys, for: &client) else {
-            return nil
-        }
-        return .proceed([request]) { answers, client throws(CommandError) in
-            guard let steps = answers[0].steps else {
-                var next = self.restarted
-                next.isDeclined = true
-                return try next.readCopies(&client)
-            }
-            try Self.check(steps)
-            guard let result = (steps.last?.entry?.value).flatMap(ForwardedScript.Result.init) else {
-                throw CommandError("ERR the script has run, but the reply of its primary cannot be read")
-            }
-            client.reply.append(result.reply)
-            return Self.publish(result.messages)
+        guard holder == nil, !isDeclined, let script, let concern = script.concern(on: keys, for: client)
+        else { return nil }
+        let transaction = SlotTransaction(running: script.call, on: keys, isReadOnly: script.isReadOnly)
+        return .attempt([.transaction(transaction, concern: concern)]) {
+            answers, client throws(CommandError) in
+            guard let result = try ScriptResult(answers[0]) else { return try declined().readCopies(&client) }
+            return Self.publish(try result.write(to: &client.reply))
         }
     }
 
+    /// The same from its beginning, after the primary has declined the script; later commands have used the keys with these hashes.
+    func declined(overtakenOn hashes: [UInt64] = []) -> Rehearsal {
+        var next = restarted
+        (next.isDeclined, next.overtakenHashes) = (true, overtakenHashes + hashes)
+        return next
+    }
+
     /// Gets the copies that are missing and carries out the commands.
-    func readCopies(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
+    private func readCopies(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         guard !keys.isEmpty else { return try carryOut(&client) }
         guard keys.count <= Self.maximumKeyCount else {
             throw CommandError("ERR at most \(Self.maximumKeyCount) keys are changed together")
@@ -178,20 +164,18 @@ struct Rehearsal: Sendable {
         if let error = CommandError(failuresOf: entries, isUpdate: false) {
             return try unlock(&client) { _ throws(CommandError) in throw error }
         }
-        return try run(on: entries, &client) { _, _ in nil }
+        return try run(on: entries, &client)
     }
 
     // MARK: Running
 
     private func carryOut(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
-        try run(on: entries, &client) { _, _ in nil }
+        try run(on: entries, &client)
     }
 
-    /// `decide` makes the change of a single key at once, if it can.
-    private func run(
-        on entries: [CacheAnswer], _ client: inout ClientState,
-        decide: (CacheRequest, WallTime) -> CacheAnswer?
-    ) throws(CommandError) -> CommandOutcome {
+    private func run(on entries: [CacheAnswer], _ client: inout ClientState) throws(CommandError)
+        -> CommandOutcome
+    {
         let mayDiverge = client.facilities.replica.map { CollectionEntries(of: $0.store).mayDiverge } ?? false
         var workspace = Workspace(keys, entries, knowing: findings, mayDiverge: mayDiverge, client)
         var (replies, failure, random) = (
@@ -212,7 +196,7 @@ struct Rehearsal: Sendable {
         }
         let result = Result(replies: replies, messages: workspace.messages)
         if isOfOneKey, failure == nil, let update = workspace.singleChange {
-            return try commit(update, with: result, &client, decide: decide)
+            return try commit(update, with: result, &client)
         }
         let ending: Ending = { [failure, withoutReply] client throws(CommandError) in
             if let failure { throw failure }
@@ -232,9 +216,22 @@ struct Rehearsal: Sendable {
     private func learn(
         _ missingKeys: [[UInt8]], _ question: RehearsalFindings.Question?, _ client: inout ClientState
     ) throws(CommandError) -> CommandOutcome {
+        let listsKeys = if case .survey = question { true } else { false }
+        if listsKeys || !missingKeys.isEmpty { script?.script.avoidPrimary(from: client.now) }
+        if !overtakenHashes.isEmpty, let replica = client.facilities.replica,
+            listsKeys
+                || missingKeys.contains(where: {
+                    overtakenHashes.contains(replica.fingerprint(of: $0.span).hash)
+                })
+        {
+            return try unlock(&client) { _ throws(CommandError) in
+                throw CommandError(
+                    "BUSY the script needs a key that it has not declared and a later script has used; nothing was done, try again"
+                )
+            }
+        }
         switch question {
         case .survey(let survey):
-            script?.script.avoidPrimary(from: client.now)
             return list(survey, readingAhead: 7 * findings.surveyCount)
         case .operation(let operation) where missingKeys.isEmpty:
             if let outcome = forward(&client) { return outcome }
@@ -245,7 +242,6 @@ struct Rehearsal: Sendable {
                 return try next.carryOut(&client)
             }
         case .operation, nil:
-            script?.script.avoidPrimary(from: client.now)
             // Locks are taken all at once, or holders could wait for each other.
             return try unlock(&client) { client throws(CommandError) in
                 var next = self
@@ -268,27 +264,18 @@ struct Rehearsal: Sendable {
 
     // MARK: Committing
 
-    private func commit(
-        _ update: EntryUpdate, with result: Result, _ client: inout ClientState,
-        decide: (CacheRequest, WallTime) -> CacheAnswer?
-    ) throws(CommandError) -> CommandOutcome {
+    private func commit(_ update: EntryUpdate, with result: Result, _ client: inout ClientState)
+        throws(CommandError)
+        -> CommandOutcome
+    {
         try checkLength(of: update, client)
         let concern = client.configuration.writeConcern
-        let request = CacheRequest.update(update, concern: concern == .local ? .one : concern)
-        if let answer = decide(request, client.now) {
-            return try conclude([answer], with: result, &client)
+        return .proceed([.update(update, concern: concern == .local ? .one : concern)]) {
+            answers, client throws(CommandError) in
+            try Self.check(answers)
+            guard answers[0].update.isApplied else { return try beginAgain(&client) }
+            return Self.end(with: result, or: withoutReply, &client)
         }
-        return .proceed([request]) { answers, client throws(CommandError) in
-            try conclude(answers, with: result, &client)
-        }
-    }
-
-    private func conclude(_ answers: [CacheAnswer], with result: Result, _ client: inout ClientState)
-        throws(CommandError) -> CommandOutcome
-    {
-        try Self.check(answers)
-        guard answers[0].update.isApplied else { return try beginAgain(&client) }
-        return Self.end(with: result, or: withoutReply, &client)
     }
 
     private static func end(with result: Result, or blocking: Blocking?, _ client: inout ClientState)
@@ -299,7 +286,7 @@ struct Rehearsal: Sendable {
         return publish(result.messages)
     }
 
-    private static func publish(_ messages: [ChannelMessage]) -> CommandOutcome {
+    static func publish(_ messages: [ChannelMessage]) -> CommandOutcome {
         messages.isEmpty ? .replied : .administer(.publishCommitted(messages))
     }
 
@@ -336,7 +323,7 @@ struct Rehearsal: Sendable {
     }
 
     /// Requires that no change has failed.
-    private static func check(_ results: [CacheAnswer]) throws(CommandError) {
+    static func check(_ results: [CacheAnswer]) throws(CommandError) {
         if let error = CommandError(failuresOf: results, isUpdate: true) { throw error }
         for case .updated(let update) in results {
             if let result = update.collection, result.status != .done { throw CommandError(result) }

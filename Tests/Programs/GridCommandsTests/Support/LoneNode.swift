@@ -4,6 +4,7 @@ import GridLink
 import GridPlacement
 import GridReplication
 import GridStore
+import GridVersioning
 import Testing
 
 @testable import GridCommands
@@ -44,6 +45,18 @@ final class LoneNode {
                 table: ownership.table, localIndex: nil, addresses: ownership.addresses, outboxes: [nil]))
         let harness = SessionHarness(facilities: ClientFacilities(replica: other))
         harness.node = self
+        return harness
+    }
+
+    /// A new client of a sidecar that owns nothing, and sends its pipeline and its scripts here.
+    func connectThroughSidecar() -> SessionHarness {
+        let other = Replica(
+            node: NodeID(name: "entry", epoch: 1), store: ShardedStore(replica.store.configuration),
+            clock: HybridLogicalClock(maximumOffset: .milliseconds(500)))
+        let facilities = ClientFacilities(replica: other)
+        facilities.hostScripts(SessionConfiguration())
+        let harness = SessionHarness(facilities: facilities)
+        (harness.node, harness.replica) = (self, other)
         return harness
     }
 

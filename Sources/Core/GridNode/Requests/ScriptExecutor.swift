@@ -1,0 +1,166 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// Runs a script at the primary of its keys: it reads them, and applies the changes at its end, all within the lock of their shard.
+struct ScriptExecutor {
+    typealias Outcome = TransactionExecutor.Outcome
+
+    /// Why nothing was done.
+    private enum Stop: Error {
+        /// The script has to run at the node of its client.
+        case declined
+        case obstructed(Authority.Obstacle)
+        case failed(OperationFailure)
+    }
+
+    let replica: Replica
+    let authority: Authority
+    let wall: WallTime
+
+    /// The outcome has an answer for each key, and then one that finds the result of the script.
+    ///
+    /// - Precondition: there are keys, all different and in `slot`.
+    func execute(_ script: Span<UInt8>, isReadOnly: Bool, on keys: [[UInt8]], in slot: KeySlot)
+        throws(OperationFailure) -> Result<Outcome, Authority.Obstacle>
+    {
+        var (outcome, stop) = (Outcome(), Stop?.some(.declined))
+        // Before the shard is locked, because its own lock is held while others call the store.
+        if let runner = replica.clients.scriptRunner, replica.collections.isOpen {
+            replica.store.hold(keys, in: slot, at: wall) { shard in
+                do throws(Stop) {
+                    outcome = try run(script, isReadOnly: isReadOnly, on: keys, by: runner, within: shard)
+                    stop = nil
+                } catch {
+                    stop = error
+                }
+            }
+        }
+        switch stop {
+        case nil: break
+        case .failed(let failure): throw failure
+        case .obstructed(let obstacle): return .failure(obstacle)
+        // Whoever runs it in another way would not look for an earlier attempt.
+        case .declined: if authority.recovery?.earlierAttempt != nil { return .failure(.inDoubt) }
+        }
+        for write in outcome.writes {
+            let key = keys[write.step]
+            replica.commit(write.version, ofKey: key.span, in: slot, as: write.effect)
+        }
+        return .success(outcome)
+    }
+
+    private func run(
+        _ script: Span<UInt8>, isReadOnly: Bool, on keys: [[UInt8]], by runner: ScriptRunner,
+        within shard: HeldShard
+    ) throws(Stop) -> Outcome {
+        let input = ScriptRunner.Input(
+            keys: keys,
+            entries: try read(keys, as: isReadOnly ? .isolatedRead : .conditionalWrite, within: shard),
+            wall: wall, mayDiverge: CollectionEntries(of: replica.store).mayDiverge)
+        // A question that is not answered interrupts the script.
+        let output = runner.run(script, input) { try? decide($0, within: shard).result.collection }
+        guard let output, output.result.count <= replica.store.configuration.maximumValueByteCount,
+            !isReadOnly || output.changes.isEmpty
+        else { throw .declined }
+        var answers: [CacheAnswer] = []
+        answers.reserveCapacity(keys.count + 1)
+        for _ in keys { answers.append(isReadOnly ? .missing : .updated(UpdateResult())) }
+        let version = Version(timestamp: .zero, origin: replica.origin)
+        answers.append(.found(FoundEntry(value: output.result, version: version, expiry: nil)))
+        let writes = output.changes.isEmpty ? [] : try commit(output, answering: &answers, within: shard)
+        return Outcome(answers: answers, writes: writes)
+    }
+
+    private func read(_ keys: [[UInt8]], as access: Authority.Access, within shard: HeldShard) throws(Stop)
+        -> [CacheAnswer]
+    {
+        let store = replica.store
+        var (entries, room) = ([CacheAnswer](), 2 * store.configuration.maximumValueByteCount)
+        entries.reserveCapacity(keys.count)
+        for key in keys {
+            let fingerprint = store.fingerprint(of: key.span)
+            var form: StoredForm?
+            store.visitStoredEntry(
+                forKey: key.span, fingerprint, readAt: wall, extent: .outline, within: shard
+            ) {
+                form = StoredForm(metadata: $0, copying: $1)
+            }
+            if let obstacle = authority.obstacle(
+                to: access, ofKey: key.span, in: fingerprint.slot, held: form?.metadata.version,
+                lacksEntry: form == nil && store.hasEvicted(near: fingerprint.slot), at: replica)
+            {
+                throw .obstructed(obstacle)
+            }
+            let entry = form.map { replica.answer(from: $0, ofKey: key.span, at: wall) } ?? .missing
+            if case .failed = entry { throw .declined }
+            room -= entry.valueByteCount
+            guard room >= 0 else { throw .declined }
+            entries.append(entry)
+        }
+        if keys.count > 1 { dropInvalidated(among: &entries) }
+        return entries
+    }
+
+    /// An invalidation takes no lock of a shard, and must not seem to have come between two reads.
+    private func dropInvalidated(among entries: inout [CacheAnswer]) {
+        let labels = entries.map {
+            if case .found(let entry) = $0 { entry.parsedLabel } else { EntryLabel?.none }
+        }
+        guard labels.contains(where: { $0 != nil }) else { return }
+        let fences = replica.tags.fences
+        fences.freeze {
+            for index in labels.indices where labels[index].map(fences.covers) == true {
+                entries[index] = .missing
+            }
+        }
+    }
+
+    /// A flush or an invalidation takes no lock, and may have ended an entry meanwhile; then the script has to run again.
+    private func commit(
+        _ output: ScriptRunner.Output, answering answers: inout [CacheAnswer], within shard: HeldShard
+    )
+        throws(Stop) -> [TransactionCourse.Write]
+    {
+        for (_, update) in output.changes {
+            do { try replica.check(valueByteCount: update.operand.count, forKey: update.key) } catch {
+                throw .failed(error)
+            }
+        }
+        if output.changes.count == 1, output.requirements.isEmpty {
+            let (index, update) = output.changes[0]
+            let decision = try decide(update, within: shard)
+            guard decision.written != nil || decision.result.edit != nil else { throw .obstructed(.again) }
+            answers[index] = .updated(decision.result)
+            return decision.written.map { [(index, $0, decision.effect, decision.delta)] } ?? []
+        }
+        let transaction = SlotTransaction(
+            requiring: output.requirements, steps: output.changes.map { .update($0.update) })
+        let executor = TransactionExecutor(
+            replica: replica, authority: authority, wall: wall, maximumAnswerByteCount: .max)
+        let result: Result<Outcome, Authority.Obstacle>
+        do { result = try executor.decide(transaction, within: shard) } catch { throw .failed(error) }
+        let made = try result.mapError(Stop.obstructed).get()
+        guard let results = made.answers else { throw .obstructed(.again) }
+        for (change, result) in zip(output.changes, results) { answers[change.index] = result }
+        return made.writes.map { (output.changes[$0.step].index, $0.version, $0.effect, $0.delta) }
+    }
+
+    private func decide(_ update: EntryUpdate, within shard: HeldShard) throws(Stop) -> UpdateDecision {
+        let (executor, key, operand) = (Executor(replica), update.key, update.operand)
+        var decision = executor.decision(update.rule, operandByteCount: operand.count, at: wall)
+        let obstacle: Authority.Obstacle?
+        do {
+            obstacle = try executor.decide(
+                &decision, operand: operand.span, forKey: key.span, replica.fingerprint(of: key.span),
+                authority, within: shard)
+        } catch {
+            throw .failed(error)
+        }
+        if let obstacle { throw .obstructed(obstacle) }
+        return decision
+    }
+}

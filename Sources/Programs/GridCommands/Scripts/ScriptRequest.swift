@@ -1,0 +1,70 @@
+import GridIdentity
+import GridNode
+import GridReplication
+
+/// What a client asks with `EVAL` or one of its variants: `script count [key …] [argument …]`.
+struct ScriptRequest: Sendable {
+    /// A longer call runs where its client is.
+    private static var maximumForwardedByteCount: Int { 1 << 20 }
+
+    let script: Script
+    let isReadOnly: Bool
+    /// As the cluster names them.
+    let keys: [[UInt8]]
+    /// See ``ScriptCall``.
+    let call: [UInt8]
+
+    init(_ request: borrowing RESPRequest, of client: borrowing ClientState) throws(CommandError) {
+        let (name, library) = (request.span(at: 0), client.facilities.scripts)
+        let isNamed = name.count > 4 && name[4] != UInt8(ascii: "_")
+        let known =
+            isNamed
+            ? library.script(withDigest: request.span(at: 1)) : library.script(withText: request.span(at: 1))
+        guard known != nil || !isNamed else {
+            throw CommandError("NOSCRIPT No matching script. Please use EVAL.")
+        }
+        guard let count = request.integer(at: 2) else { throw .notAnInteger }
+        guard count <= request.count - 3 else {
+            throw CommandError("ERR Number of keys can't be greater than number of args")
+        }
+        guard count >= 0 else { throw CommandError("ERR Number of keys can't be negative") }
+        let script = known ?? Script(request.bytes(at: 1))
+        (self.script, isReadOnly) = (
+            script, try script.isReadOnly || name[name.count - 3] == UInt8(ascii: "_")
+        )
+        if known == nil { library.insert(script) }
+        var keys: [[UInt8]] = []
+        for index in 3..<3 + Int(count) {
+            let key = request.bytes(at: index)
+            keys.append(client.keySpace == .zero ? key : client.keySpace.name(of: key))
+        }
+        self.keys = keys
+        call = ScriptCall.bytes(
+            of: script, request, keyCount: Int(count), isReadOnly: isReadOnly, for: client)
+    }
+
+    /// With which concern the primary of `keys` is to run the script; `nil` when it has to run at this node.
+    func concern(on keys: [[UInt8]], for client: borrowing ClientState) -> WriteConcern? {
+        // Monitors, keyspace notifications and tracking follow the commands at the node of the client.
+        guard client.facilities.hostsScripts, !script.avoidsPrimary(at: client.now), client.decidesAtOnce,
+            client.tracking.mode == nil, client.facilities.replica?.collections.isOpen == true,
+            (1..<SlotTransaction.maximumStepCount).contains(keys.count),
+            keys.count == 1 || Set(keys.map { KeySlot(of: $0.span) }).count == 1,
+            keys.reduce(call.count + keys[0].count, { $0 + $1.count })
+                <= min(Self.maximumForwardedByteCount, client.configuration.limits.maximumBulkByteCount)
+        else { return nil }
+        let concern = client.configuration.writeConcern
+        return concern == .local || isReadOnly ? .one : concern
+    }
+
+    /// The optimistic way, which first asks the primary if it may.
+    var rehearsal: Rehearsal {
+        Rehearsal(of: keys, script: self) { [call] workspace, client throws(CommandError) in
+            guard let parts = ScriptCall(call.span) else {
+                preconditionFailure("a call that was made here cannot be read")
+            }
+            var interpreter = ScriptInterpreter()
+            try interpreter.run(parts, call.span, on: &workspace, for: &client)
+        }
+    }
+}

@@ -1,0 +1,57 @@
+import GridCollections
+import GridReplication
+import GridWire
+
+/// What the primary tells of a script that it has run: a count of messages, the channel and content of each, and then the reply.
+struct ScriptResult {
+    private let bytes: [UInt8]
+
+    static func bytes(reply: Span<UInt8>, messages: [ChannelMessage]) -> [UInt8] {
+        var writer = WireWriter(reservingByteCount: reply.count + 1)
+        writer.writeCount(messages.count)
+        for message in messages {
+            writer.writeCountedBytes(message.channel.span)
+            writer.writeCountedBytes(message.content.span)
+        }
+        writer.writeBytes(reply)
+        return writer.takeBytes()
+    }
+
+    /// `nil` when the primary has declined the script; it throws when the script or one of its changes has failed.
+    init?(_ answer: CacheAnswer) throws(CommandError) {
+        if case .failed(let failure) = answer { throw CommandError(failure, isUpdate: true) }
+        guard let steps = answer.steps else { return nil }
+        try Rehearsal.check(steps)
+        guard case .found(let entry) = steps[steps.count - 1] else { throw .unreadableResult }
+        bytes = entry.value
+    }
+
+    /// Whether the node of the client has to publish something.
+    var hasMessages: Bool { bytes.first != 0 }
+
+    /// Writes the reply, and returns what is left to do.
+    func write(to reply: inout RESPWriter) throws(CommandError) -> [ChannelMessage] {
+        let bytes = bytes
+        var (reader, messages) = (WireReader(bytes.span), [ChannelMessage]())
+        do throws(WireError) {
+            for _ in 0..<(try reader.readCount(of: "messages", maximum: bytes.count)) {
+                messages.append(
+                    ChannelMessage(
+                        channel: [UInt8](
+                            copying: try reader.readCountedBytes("channel", maximum: bytes.count)),
+                        content: [UInt8](
+                            copying: try reader.readCountedBytes("message", maximum: bytes.count))))
+            }
+        } catch {
+            throw .unreadableResult
+        }
+        reply.append(reader.rest)
+        return messages
+    }
+}
+
+extension CommandError {
+    fileprivate static var unreadableResult: CommandError {
+        CommandError("ERR the script has run, but the reply of its primary cannot be read")
+    }
+}
