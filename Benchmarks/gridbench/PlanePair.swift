@@ -12,8 +12,9 @@ import GridVersioning
 final class PlanePair {
     private final class End {
         let identity: LinkIdentity
-        var plane: DataPlane
-        var effects = DataPlaneEffects()
+        // As in the driver of a plane, nothing comes back here during a call.
+        @safe @exclusivity(unchecked) var plane: DataPlane
+        @safe @exclusivity(unchecked) var effects = DataPlaneEffects()
         var link: LinkID?
 
         init(_ identity: LinkIdentity, _ store: StoreConfiguration) {
@@ -72,7 +73,7 @@ final class PlanePair {
     }
 
     /// Lets the members talk until nothing is left to say, and hands the answers to `body`.
-    func exchange(_ body: (CompletedOperation) -> Void) {
+    func exchange(_ body: (OperationID, consuming CacheAnswer) -> Void) {
         let first = ends[0]
         first.plane.sendRequestBatches(at: now, into: &first.effects)
         for step in 0..<Self.maximumExchangeCount where !ends[step % 2].effects.links.isEmpty {
@@ -80,7 +81,11 @@ final class PlanePair {
             for effect in arrived { perform(effect, from: ends[step % 2], to: ends[1 - step % 2]) }
             arrived.removeAll(keepingCapacity: true)
         }
-        first.effects.completed.forEach(body)
+        for index in first.effects.completed.indices {
+            var answer = CacheAnswer.missing
+            swap(&answer, &first.effects.completed[index].answer)
+            body(first.effects.completed[index].operation, answer)
+        }
         for end in ends { end.effects.removeAll() }
     }
 

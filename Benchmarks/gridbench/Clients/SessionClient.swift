@@ -65,9 +65,9 @@ final class SessionClient {
                 }
             case .needsInput:
                 guard pendingCount > 0 else { return }
-                pair?.exchange { completed in
+                pair?.exchange { operation, answer in
                     pendingCount -= 1
-                    _ = session.resume(with: completed.answer, for: Int(completed.operation.rawValue))
+                    _ = session.resume(with: answer, for: Int(operation.rawValue))
                 }
             case .perform, .performAll, .survey, .resubscribe, .track, .monitor, .administer, .postpone,
                 .block, .deliverOutput, .close, .abort:

@@ -9,11 +9,15 @@ package struct DecimalNumber: Hashable, Sendable {
     /// A longer text is no number that anybody writes.
     package static let maximumTextByteCount = 256
 
+    // In halves, because an `Int128` would align every request that can hold a number to 16 bytes.
+    private let low: UInt64
+    private let high: Int64
+
     /// The number in units of the last digit.
-    private let units: Int128
+    private var units: Int128 { Int128(high) << 64 | Int128(low) }
 
     private init(units: Int128) {
-        self.units = units
+        (low, high) = (UInt64(truncatingIfNeeded: units), Int64(units >> 64))
     }
 
     /// Reads a spelling such as `10`, `-0.5`, `.5` or `5.0e3`; digits behind the last one that is kept are rounded.
@@ -41,7 +45,7 @@ package struct DecimalNumber: Hashable, Sendable {
         }
         let shift = Self.fractionDigitCount + exponent - (digits.count - (pointPosition ?? digits.count))
         guard let magnitude = Self.units(of: digits, shift: shift) else { return nil }
-        units = isNegative ? -magnitude : magnitude
+        self.init(units: isNegative ? -magnitude : magnitude)
     }
 
     /// The sum, or `nil` when it is too large.

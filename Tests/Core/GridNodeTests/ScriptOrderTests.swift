@@ -16,7 +16,8 @@ struct ScriptOrderTests {
         let value = (held?.value ?? []) + [UInt8](copying: script)
         return ScriptRunner.Output(
             requiring: [.init(key: input.keys[0], version: held?.version)],
-            changes: [(0, EntryUpdate(key: input.keys[0], value: .store(value)))], result: value)
+            changes: [.init(index: 0, update: EntryUpdate(key: input.keys[0], value: .store(value)))],
+            result: value)
     }
 
     private let cluster = PlaneCluster()

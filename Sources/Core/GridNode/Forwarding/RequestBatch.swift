@@ -97,8 +97,9 @@ struct RequestBatch: Sendable {
             case .ordered: task = .orderedRead
             }
             fields.write(task.rawValue)
-            fields.write(UInt8(part == .whole ? 0 : 1))
-            if part != .whole { fields.write(UInt64(bitPattern: part.start), UInt64(bitPattern: part.end)) }
+            let isWhole = part == .whole
+            fields.write(UInt8(isWhole ? 0 : 1))
+            if !isWhole { fields.write(UInt64(bitPattern: part.start), UInt64(bitPattern: part.end)) }
         case .update(let rule, _):
             task = wantsCopy ? .updateAndCopy : .update
             fields.write(task.rawValue)

@@ -107,10 +107,11 @@ extension Replica {
         guard let value = form.value(maximumByteCount: maximum) else {
             return .failed(.valueTooLarge(byteCount: form.bytes.count, maximum: maximum))
         }
-        var entry = FoundEntry(value: value, version: form.metadata.version, expiry: form.metadata.expiry)
-        if let label = form.label { entry.label = label.bytes }
-        entry.kind = form.metadata.collectionKind
-        return .found(entry)
+        let (metadata, label) = (form.metadata, form.metadata.isLabelled ? form.label?.bytes : nil)
+        return .found(
+            FoundEntry(
+                value: value, version: metadata.version, expiry: metadata.expiry,
+                kind: metadata.collectionKind, label: label))
     }
 
     /// Whether a flush or an invalidation that this node knows of has ended an entry.

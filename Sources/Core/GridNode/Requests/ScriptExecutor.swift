@@ -125,14 +125,10 @@ struct ScriptExecutor {
     )
         throws(Stop) -> [TransactionCourse.Write]
     {
-        for (_, update) in output.changes {
-            do { try replica.check(valueByteCount: update.operand.count, forKey: update.key) } catch {
-                throw .failed(error)
-            }
-        }
         if output.changes.count == 1, output.requirements.isEmpty {
-            let (index, update) = output.changes[0]
-            let decision = try decide(update, within: shard)
+            let (index, decision) = (
+                output.changes[0].index, try decide(output.changes[0].update, within: shard)
+            )
             guard decision.written != nil || decision.result.edit != nil else { throw .obstructed(.again) }
             answers[index] = .updated(decision.result)
             return decision.written.map { [(index, $0, decision.effect, decision.delta)] } ?? []
@@ -142,7 +138,12 @@ struct ScriptExecutor {
         let executor = TransactionExecutor(
             replica: replica, authority: authority, wall: wall, maximumAnswerByteCount: .max)
         let result: Result<Outcome, Authority.Obstacle>
-        do { result = try executor.decide(transaction, within: shard) } catch { throw .failed(error) }
+        do {
+            for change in output.changes {
+                try replica.check(valueByteCount: change.update.operand.count, forKey: change.update.key)
+            }
+            result = try executor.decide(transaction, within: shard)
+        } catch { throw .failed(error) }
         let made = try result.mapError(Stop.obstructed).get()
         guard let results = made.answers else { throw .obstructed(.again) }
         for (change, result) in zip(output.changes, results) { answers[change.index] = result }
@@ -154,6 +155,7 @@ struct ScriptExecutor {
         var decision = executor.decision(update.rule, operandByteCount: operand.count, at: wall)
         let obstacle: Authority.Obstacle?
         do {
+            try replica.check(valueByteCount: operand.count, forKey: key)
             obstacle = try executor.decide(
                 &decision, operand: operand.span, forKey: key.span, replica.fingerprint(of: key.span),
                 authority, within: shard)

@@ -13,17 +13,24 @@ package struct ScriptRunner: Sendable {
         package let mayDiverge: Bool
     }
 
-    package struct Output {
+    package struct Change: Sendable {
+        /// Where its key is in the input.
+        package let index: Int
+        package let update: EntryUpdate
+
+        package init(index: Int, update: EntryUpdate) { (self.index, self.update) = (index, update) }
+    }
+
+    package struct Output: Sendable {
         /// What the changes depend on, beside their own conditions.
         let requirements: [SlotTransaction.Requirement]
-        /// Each with the index of its key in the input.
-        let changes: [(index: Int, update: EntryUpdate)]
+        let changes: [Change]
         /// For the node that has sent the script.
         let result: [UInt8]
 
         package init(
             requiring requirements: [SlotTransaction.Requirement] = [],
-            changes: [(index: Int, update: EntryUpdate)] = [], result: [UInt8]
+            changes: [Change] = [], result: [UInt8]
         ) {
             self.requirements = requirements
             self.changes = changes

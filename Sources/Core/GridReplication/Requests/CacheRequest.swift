@@ -195,7 +195,11 @@ package struct FoundEntry: Hashable, Sendable {
     /// The bytes of its ``EntryLabel``, for a loader, a near copy, and a change that builds on the entry.
     package var label: [UInt8]?
 
-    package init(value: [UInt8], version: Version, expiry: WallTime?, isRemoved: Bool = false) {
+    package init(
+        value: [UInt8], version: Version, expiry: WallTime?, isRemoved: Bool = false,
+        kind: CollectionKind? = nil, label: [UInt8]? = nil
+    ) {
+        (self.kind, self.label) = (kind, label)
         self.value = value
         self.version = version
         self.expiry = expiry

@@ -27,7 +27,7 @@ enum CommandOutcome: Sendable {
     /// To be carried out on copies of its keys: those of the script or transaction that it is a part of, or its own.
     indirect case rehearse(Rehearsal)
     /// To wait for a change of keys.
-    case block(Blocking)
+    indirect case block(Blocking)
     /// What the cluster knows of all its keys; then whatever follows from it.
     case survey(ClusterSurvey, then: SurveyContinuation)
     case administer(AdministrativeRequest)

@@ -15,9 +15,8 @@ package struct CommandTable: Sendable {
     private let places: [UInt8]
     /// Where the commands of a ``PlainRequest`` are.
     private let plainPlaces: (get: CommandPlace, set: CommandPlace, setWithSeconds: CommandPlace)
-    /// How many arguments each command takes if it has a ``KeyedHandler``, and a script with a key; otherwise none.
-    private let keyedCounts: [Range<Int>]
-    private let firstKeyIndices: [Int]
+    /// For each command how many arguments it takes in a ``KeyedRun``, none if that does not take it, and which is its first key.
+    private let keyedForms: [(counts: Range<Int>, firstKey: Int)]
 
     init(_ commands: [CommandSpecification]) {
         let pairs = commands.map { (name: PackedName(known: $0.name), command: $0) }
@@ -39,10 +38,9 @@ package struct CommandTable: Sendable {
             places[place] = UInt8(index + 1)
         }
         self.places = places
-        keyedCounts = commands.map {
-            $0.keys.isOfScript ? 4..<Int.max : $0.keyedHandler == nil ? 0..<0 : $0.argumentCounts
+        keyedForms = commands.map {
+            $0.keys.isOfScript ? (4..<Int.max, 3) : ($0.keyedHandler == nil ? 0..<0 : $0.argumentCounts, 1)
         }
-        firstKeyIndices = commands.map { $0.keys.isOfScript ? 3 : 1 }
         func place(of name: String) -> CommandPlace {
             commands.firstIndex { $0.name == name }.map { CommandPlace(row: $0) } ?? CommandPlace()
         }
@@ -57,18 +55,13 @@ package struct CommandTable: Sendable {
         }
     }
 
-    /// The row of the command that `request` asks for, if that has a ``KeyedHandler`` or is a script, and takes so many arguments.
+    /// The row and the first key of what `request` asks for, if that has a ``KeyedHandler`` or is a script, and takes so many arguments.
     @inline(__always)
-    func keyedRow(of request: borrowing RESPRequest) -> Int? {
-        guard let row = index(of: request.span(at: 0)), keyedCounts[row].contains(request.count) else {
-            return nil
-        }
-        return row
+    func keyedRow(of request: borrowing RESPRequest) -> (row: Int, firstKey: Int)? {
+        guard let row = index(of: request.span(at: 0)) else { return nil }
+        let form = keyedForms[row]
+        return form.counts.contains(request.count) ? (row, form.firstKey) : nil
     }
-
-    /// Which argument of such a command is its first key.
-    @inline(__always)
-    func firstKeyIndex(inRow row: Int) -> Int { firstKeyIndices[row] }
 
     /// Where the command is that `request` asks for.
     func place(of request: RESPRequest) -> CommandPlace { place(of: specification(of: request)) }

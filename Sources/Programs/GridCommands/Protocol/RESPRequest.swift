@@ -12,8 +12,8 @@ package struct RESPRequest: Sendable {
         let byteCount: UInt32
 
         init(offset: Int, byteCount: Int) {
-            self.offset = UInt32(offset)
-            self.byteCount = UInt32(byteCount)
+            self.offset = UInt32(truncatingIfNeeded: offset)
+            self.byteCount = UInt32(truncatingIfNeeded: byteCount)
         }
     }
 
@@ -93,7 +93,8 @@ package struct RESPRequest: Sendable {
         assert(index < count, "argument \(index) of \(count)")
         let range = ranges[firstRange &+ index]
         let lowerBound = start &+ Int(range.offset)
-        return lowerBound..<lowerBound &+ Int(range.byteCount)
+        // A count is not negative.
+        return unsafe Range(uncheckedBounds: (lowerBound, lowerBound &+ Int(range.byteCount)))
     }
 
     /// A copy of the bytes of one argument.

@@ -12,10 +12,54 @@ final class ScriptHost: Sendable {
         var client: ClientState
         let rules: [UInt8]
         var interpreter = ScriptInterpreter()
+
+        // Mutating, or the whole context would be copied to lend it.
+        mutating func serves(_ rules: Span<UInt8>, _ timeToLive: Duration?) -> Bool {
+            client.configuration.defaultTimeToLive == timeToLive && hasEqualBytes(self.rules.span, rules)
+        }
+
+        mutating func run(
+            _ call: ScriptCall, _ bytes: Span<UInt8>, _ input: ScriptRunner.Input,
+            knowing findings: RehearsalFindings,
+            _ hasReachedLimit: inout Bool
+        ) -> ScriptRunner.Output? {
+            (client.keySpace, client.reply.version) = (call.keySpace, call.protocolVersion)
+            (client.now, client.scriptNanoseconds, client.rehearsedMicroseconds) = (input.wall, 0, nil)
+            defer {
+                client.reply.forgetOutput()
+                if client.reply.hasErrors { _ = client.reply.takeErrors() }
+            }
+            var workspace = Workspace(
+                input.keys, input.entries, knowing: findings, mayDiverge: input.mayDiverge, at: input.wall,
+                maximumValueByteCount: client.configuration.limits.maximumBulkByteCount)
+            do throws(CommandError) {
+                try interpreter.run(call, bytes, on: &workspace, for: &client)
+            } catch {
+                guard !workspace.isInterrupted else { return nil }
+                hasReachedLimit = true
+                client.write(error)
+                return ScriptRunner.Output(
+                    result: ScriptResult.bytes(reply: client.reply.output, messages: []))
+            }
+            guard !workspace.isInterrupted else { return nil }
+            let result = ScriptResult.bytes(reply: client.reply.output, messages: workspace.messages)
+            guard input.keys.count > 1 else {
+                return ScriptRunner.Output(
+                    changes: workspace.singleChange.map { [.init(index: 0, update: $0)] } ?? [],
+                    result: result)
+            }
+            return ScriptRunner.Output(
+                requiring: workspace.requirements(watching: []), changes: workspace.changes, result: result)
+        }
+    }
+
+    /// Keeps a context in one place; only who has taken it locks it.
+    private final class Seat: Sendable {
+        let context = Locked<Context?>(nil)
     }
 
     private struct State {
-        var idle: [Context] = []
+        var idle: [Seat] = []
         var users: [[UInt8]: User] = [:]
         /// Until when scripts are declined, by their digests: they have kept a shard locked until a limit.
         var declined: [[UInt8]: WallTime] = [:]
@@ -38,66 +82,38 @@ final class ScriptHost: Sendable {
     func run(_ bytes: Span<UInt8>, _ input: ScriptRunner.Input, reading reader: ScriptRunner.CollectionReader)
         -> ScriptRunner.Output?
     {
-        guard let call = ScriptCall(bytes), var context = takeContext(for: call, bytes, at: input.wall) else {
-            return nil
-        }
-        let output: ScriptRunner.Output? = RehearsalFindings.lend(reader) { findings in
-            var workspace = Workspace(
-                input.keys, input.entries, knowing: findings, mayDiverge: input.mayDiverge, context.client)
-            do throws(CommandError) {
-                try context.interpreter.run(call, bytes, on: &workspace, for: &context.client)
-            } catch {
-                guard !workspace.isInterrupted else { return nil }
-                let digest = [UInt8](copying: bytes.extracting(call.digest))
-                state.withLock { $0.declined[digest] = input.wall + .seconds(10) }
-                context.client.write(error)
-                return ScriptRunner.Output(
-                    result: ScriptResult.bytes(reply: context.client.reply.output, messages: []))
+        guard let call = ScriptCall(bytes),
+            let seat = takeSeat(for: bytes.extracting(call.digest), at: input.wall)
+        else { return nil }
+        defer { state.withLock { $0.idle.append(seat) } }
+        var output: ScriptRunner.Output?
+        seat.context.withLock { context in
+            let rules = bytes.extracting(call.rules)
+            if context?.serves(rules, call.defaultTimeToLive) != true {
+                let random = context?.client.random
+                context = makeContext(rules: [UInt8](copying: rules), call.defaultTimeToLive, at: input.wall)
+                if let random { context?.client.random = random }
             }
-            guard !workspace.isInterrupted else { return nil }
-            let result = ScriptResult.bytes(reply: context.client.reply.output, messages: workspace.messages)
-            guard input.keys.count > 1 else {
-                return ScriptRunner.Output(
-                    changes: workspace.singleChange.map { [(0, $0)] } ?? [], result: result)
+            var hasReachedLimit = false
+            output = RehearsalFindings.lend(reader) {
+                context?.run(call, bytes, input, knowing: $0, &hasReachedLimit)
             }
-            return ScriptRunner.Output(
-                requiring: workspace.requirements(watching: []), changes: workspace.changes, result: result)
+            guard hasReachedLimit else { return }
+            let digest = [UInt8](copying: bytes.extracting(call.digest))
+            state.withLock { $0.declined[digest] = input.wall + .seconds(10) }
         }
-        context.client.reply.forgetOutput()
-        if context.client.reply.hasErrors { _ = context.client.reply.takeErrors() }
-        var used: Context? = consume context
-        state.withLock { state in if let context = used.take() { state.idle.append(context) } }
         return output
     }
 
-    private func takeContext(for call: ScriptCall, _ bytes: Span<UInt8>, at wall: WallTime) -> Context? {
-        var (context, isDeclined) = (Context?.none, false)
+    /// `nil` when the script is declined.
+    private func takeSeat(for digest: Span<UInt8>, at wall: WallTime) -> Seat? {
         state.withLock { state in
-            if !state.declined.isEmpty {
-                if state.declined.values.contains(where: { $0 <= wall }) {
-                    state.declined = state.declined.filter { wall < $1 }
-                }
-                isDeclined = state.declined[[UInt8](copying: bytes.extracting(call.digest))] != nil
+            guard !state.declined.isEmpty else { return state.idle.popLast() ?? Seat() }
+            if state.declined.values.contains(where: { $0 <= wall }) {
+                state.declined = state.declined.filter { wall < $1 }
             }
-            if !isDeclined { context = state.idle.popLast() }
+            return state.declined[[UInt8](copying: digest)] == nil ? state.idle.popLast() ?? Seat() : nil
         }
-        guard !isDeclined else { return nil }
-        let rules = bytes.extracting(call.rules)
-        let isFit = context.map {
-            $0.client.configuration.defaultTimeToLive == call.defaultTimeToLive
-                && hasEqualBytes($0.rules.span, rules)
-        }
-        if isFit != true {
-            let random = context?.client.random
-            context = makeContext(rules: [UInt8](copying: rules), call.defaultTimeToLive, at: wall)
-            if let random { context?.client.random = random }
-        }
-        guard var context = consume context else { return nil }
-        (context.client.keySpace, context.client.reply.version) = (call.keySpace, call.protocolVersion)
-        (context.client.now, context.client.scriptNanoseconds, context.client.rehearsedMicroseconds) = (
-            wall, 0, nil
-        )
-        return context
     }
 
     private func makeContext(rules: [UInt8], _ timeToLive: Duration?, at wall: WallTime) -> Context? {

@@ -25,11 +25,11 @@ struct ScriptInterpreter: Sendable {
         ) { command in
             command.spell(into: &request)
             client.reply.version = command.version
-            byteCount += request.byteCount
-            if facilities.isOverheard, byteCount <= CommandMonitor.maximumScriptedByteCount {
-                monitored.append(request)
+            if facilities.isOverheard {
+                byteCount += request.byteCount
+                if byteCount <= CommandMonitor.maximumScriptedByteCount { monitored.append(request) }
             }
-            client.tracking.noteScripted(request)
+            if client.tracking.isOn { client.tracking.noteScripted(request) }
             defer { client.reply.forgetOutput() }
             return workspace.admitsCommand()
                 && Self.carryOut(request, isReadOnly: call.isReadOnly, on: &workspace, &client)

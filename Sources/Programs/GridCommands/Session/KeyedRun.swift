@@ -67,13 +67,14 @@ struct KeyedRun: ~Copyable {
         of parser: borrowing RESPParser, for client: inout ClientState, into pipeline: inout Pipeline,
         waking woken: inout [Outbox]
     ) -> Bool {
-        guard parser.request.refusal == nil, let row = tally.table.keyedRow(of: parser.request) else {
+        guard parser.request.refusal == nil, let (row, firstKey) = tally.table.keyedRow(of: parser.request)
+        else {
             return false
         }
         let (buffer, range) = parser.spelling
         return take(
             parser.request, inRow: row,
-            replica.fingerprint(of: parser.request.span(at: tally.table.firstKeyIndex(inRow: row))),
+            replica.fingerprint(of: parser.request.span(at: firstKey)),
             spelling: buffer.span.extracting(range), isLast: parser.isDrained, for: &client, into: &pipeline,
             waking: &woken)
     }
@@ -83,9 +84,8 @@ struct KeyedRun: ~Copyable {
         var (count, ownedCount, rangeCount, start, end) = (0, 0, 0, parser.position, parser.position)
         while count < found.count, let ranges = parser.readAhead(at: &end, after: rangeCount) {
             parser.request.select(ranges, from: start)
-            guard let row = tally.table.keyedRow(of: parser.request) else { break }
-            let fingerprint = replica.fingerprint(
-                of: parser.request.span(at: tally.table.firstKeyIndex(inRow: row)))
+            guard let (row, firstKey) = tally.table.keyedRow(of: parser.request) else { break }
+            let fingerprint = replica.fingerprint(of: parser.request.span(at: firstKey))
             found[count] = Found(row: row, ranges: ranges, end: end, fingerprint: fingerprint)
             if replica.owns(fingerprint.slot),
                 ownedCount == 0 || owned[ownedCount - 1].hash != fingerprint.hash
@@ -193,22 +193,26 @@ struct KeyedRun: ~Copyable {
         let keyRequest = KeyRequest(
             .script(isReadOnly: asked.isReadOnly, concern),
             client.keySpace == .zero ? named : replica.fingerprint(of: key.span))
-        let answer =
-            pipeline.isEmpty
-            ? executor.answer(keyRequest, key: key.span, operand: call.span, at: now, waking: &woken) : nil
         client.latestCommand = place
-        if let answer, let result = try? ScriptResult(answer), !result.hasMessages,
-            (try? result.write(to: &client.reply)) != nil
+        if pipeline.isEmpty,
+            let answer = executor.answer(
+                keyRequest, key: key.span, operand: call.span, at: now, waking: &woken)
         {
-            tally.countPlainCalls(1, of: place, since: start)
-            if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
-            return true
+            if let result = try? ScriptResult(answer), !result.hasMessages,
+                (try? result.write(to: &client.reply)) != nil
+            {
+                tally.countPlainCalls(1, of: place, since: start)
+                if client.reply.hasErrors { tally.countErrors(of: &client, isRejected: false) }
+                return true
+            }
+            pipeline.beginCommand(spelling: spelling)
+            pipeline.add(keyRequest, answered: answer)
+        } else {
+            pipeline.beginCommand(spelling: spelling)
+            pipeline.add(
+                keyRequest, key: key.span, operand: call.span, spelling: spelling, by: executor, at: now,
+                waking: &woken)
         }
-        pipeline.beginCommand(spelling: spelling)
-        pipeline.add(
-            keyRequest, key: key.span, operand: call.span, spelling: spelling, answered: answer, by: executor,
-            at: now,
-            waking: &woken)
         pipeline.endCommand(replying: nil, of: place, since: start, spelling: spelling, at: now)
         if !asked.script.keepsToItsKeys { pipeline.close(behind: asked.script) }
         return true

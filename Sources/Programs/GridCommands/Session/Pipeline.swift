@@ -122,28 +122,35 @@ struct Pipeline: Sendable {
         transcript.append(copying: spelling)
     }
 
-    /// Adds a step, which gets its answer at once if it was `answered`, or this node has one and nothing earlier is in the way.
+    /// Adds a step, which gets its answer at once if this node has one and nothing earlier is in the way.
     @inline(__always)
     mutating func add(
         _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, spelling: Span<UInt8>,
-        answered: CacheAnswer? = nil, by executor: Executor, at now: WallTime, waking woken: inout [Outbox]
+        by executor: Executor, at now: WallTime, waking woken: inout [Outbox]
     ) {
         let isUpdate = request.isUpdate
-        if answers.count == steps.count { answers.append(.missing) }
         let isBlocked = blocks(request.fingerprint.hash, isUpdate: isUpdate)
-        if isUpdate { openUpdateCount += 1 }
-        if answered != nil || !isBlocked && executor.replica.owns(request.fingerprint.slot),
-            let answer = answered
-                ?? executor.answer(request, key: key, operand: operand, at: now, waking: &woken)
+        if !isBlocked, executor.replica.owns(request.fingerprint.slot),
+            let answer = executor.answer(request, key: key, operand: operand, at: now, waking: &woken)
         {
-            steps.append(Step(request: request, isUpdate: isUpdate, state: .sent))
-            return settle(steps.count - 1, answer, byteCount: answer.valueByteCount)
+            return add(request, answered: answer)
         }
+        if answers.count == steps.count { answers.append(.missing) }
+        if isUpdate { openUpdateCount += 1 }
         if isBlocked { blockedCount += 1 }
         let step = Step(
             request: request, isUpdate: isUpdate, state: isBlocked ? .blocked : .ready,
             key: keep(key, spelling: spelling), operand: keep(operand, spelling: spelling))
         steps.append(step)
+    }
+
+    /// Adds a step that has been carried out.
+    mutating func add(_ request: KeyRequest, answered answer: consuming CacheAnswer) {
+        if answers.count == steps.count { answers.append(.missing) }
+        steps.append(Step(request: request, isUpdate: request.isUpdate, state: .sent))
+        if request.isUpdate { openUpdateCount += 1 }
+        let byteCount = answer.valueByteCount
+        settle(steps.count - 1, answer, byteCount: byteCount)
     }
 
     /// Finds `bytes` in the transcript, and copies them there unless they are a part of the command's `spelling`.
@@ -223,13 +230,13 @@ struct Pipeline: Sendable {
 
     @inline(__always)
     private mutating func settle(_ index: Int, _ answer: consuming CacheAnswer, byteCount: Int) {
-        guard case .decided(nil) = answer else {
-            heldByteCount += byteCount
-            steps[index].byteCount = byteCount
-            answers[index] = answer
+        heldByteCount += byteCount
+        steps[index].byteCount = byteCount
+        answers[index] = consume answer
+        guard case .script = steps[index].request.action, case .decided(nil) = answers[index] else {
             return finish(index)
         }
-        (steps[index].state, isClosed) = (.declined, true)
+        (steps[index].state, answers[index], isClosed) = (.declined, .missing, true)
     }
 
     /// Lets later requests for the key of a step begin.

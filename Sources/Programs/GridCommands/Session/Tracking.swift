@@ -31,7 +31,7 @@ package struct Tracking: Hashable, Sendable {
 
     /// A script calls a command.
     mutating func noteScripted(_ request: RESPRequest) {
-        guard isOn, CommandTable.standard.specification(of: request)?.flags.contains(.readsOnly) == true
+        guard CommandTable.standard.specification(of: request)?.flags.contains(.readsOnly) == true
         else { return }
         scriptedReadCount += 1
     }

@@ -12,7 +12,16 @@ struct EntryCopy: Sendable {
     private let wasLabelled: Bool
     /// What the commands made of it; of a collection that they have worked on, the elements are in the ``draft``.
     var current: FoundEntry?
-    var draft: CollectionDraft?
+    var draft: CollectionDraft? {
+        get { drafts.first }
+        _modify {
+            var draft = drafts.popLast()
+            defer { if let draft = draft.take() { drafts.append(draft) } }
+            yield &draft
+        }
+    }
+    /// One at most; a draft is large, and most copies have none.
+    private var drafts: [CollectionDraft] = []
     var isUsed = false
     /// Whether a command depended on the original.
     var isRead = false
@@ -48,7 +57,7 @@ struct EntryCopy: Sendable {
         case .delete: current = nil
         }
         if label != nil { current?.label = label }
-        if current?.kind == nil { draft = nil }
+        if !drafts.isEmpty, current?.kind == nil { drafts = [] }
         isChanged = true
     }
 
@@ -75,7 +84,7 @@ struct EntryCopy: Sendable {
     func change(ofKey key: [UInt8]) -> EntryUpdate? {
         guard isChanged else { return nil }
         let expiry: EntryUpdate.ExpiryChange = current?.expiry.map { .at($0) } ?? .never
-        if let draft, current != nil || !draft.isReplacement {
+        if !drafts.isEmpty, let draft, current != nil || !draft.isReplacement {
             return EntryUpdate(key: key, draft.operation, expiry: expiry)
         }
         // Also without an original, because a load of the key may be under way.

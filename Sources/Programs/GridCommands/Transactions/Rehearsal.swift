@@ -177,7 +177,9 @@ struct Rehearsal: Sendable {
         -> CommandOutcome
     {
         let mayDiverge = client.facilities.replica.map { CollectionEntries(of: $0.store).mayDiverge } ?? false
-        var workspace = Workspace(keys, entries, knowing: findings, mayDiverge: mayDiverge, client)
+        var workspace = Workspace(
+            keys, entries, knowing: findings, mayDiverge: mayDiverge, at: client.now,
+            maximumValueByteCount: client.configuration.limits.maximumBulkByteCount)
         var (replies, failure, random) = (
             RESPWriter(version: client.reply.version), CommandError?.none, client.random
         )
@@ -324,9 +326,15 @@ struct Rehearsal: Sendable {
 
     /// Requires that no change has failed.
     static func check(_ results: [CacheAnswer]) throws(CommandError) {
-        if let error = CommandError(failuresOf: results, isUpdate: true) { throw error }
-        for case .updated(let update) in results {
-            if let result = update.collection, result.status != .done { throw CommandError(result) }
+        for result in results {
+            switch result {
+            case .failed: if let error = CommandError(failuresOf: results, isUpdate: true) { throw error }
+            case .updated(let update):
+                if case .collection(let result) = update.edit, result.status != .done {
+                    throw CommandError(result)
+                }
+            case .found, .missing, .decided: break
+            }
         }
     }
 

@@ -38,20 +38,23 @@ struct Workspace: Sendable {
     var isInterrupted: Bool { !missingKeys.isEmpty || findings.question != nil || isTooLarge }
 
     /// How many different keys the commands have used; four elements of their longest reply count as one more.
-    var weight: Int { usedKeyCount + min(longestItemCount, CrossSlotTransaction.maximumKeyCount) / 4 }
+    var weight: Int {
+        // Mutating, or the whole workspace would be copied to lend it.
+        mutating get { usedKeyCount + min(longestItemCount, CrossSlotTransaction.maximumKeyCount) / 4 }
+    }
 
     /// Whether a run at the primary would keep its shard locked for too long.
     private var isTooLarge: Bool {
-        findings.answersAtOnce && longestItemCount > SlotTransaction.maximumStepCount
+        longestItemCount > SlotTransaction.maximumStepCount && findings.answersAtOnce
     }
 
     /// - Precondition: `answers` are those to reads of `keys`, and none is a failure.
     init(
         _ keys: [[UInt8]], _ answers: [CacheAnswer], knowing findings: RehearsalFindings, mayDiverge: Bool,
-        _ client: borrowing ClientState
+        at now: WallTime, maximumValueByteCount: Int
     ) {
-        now = client.now
-        maximumValueByteCount = client.configuration.limits.maximumBulkByteCount
+        self.now = now
+        self.maximumValueByteCount = maximumValueByteCount
         self.mayDiverge = mayDiverge
         self.keys = keys
         self.findings = findings
@@ -236,8 +239,10 @@ struct Workspace: Sendable {
     }
 
     /// What the owners have to do so that everything is as it is here.
-    var changes: [(index: Int, update: EntryUpdate)] {
-        keys.indices.compactMap { index in copies[index].change(ofKey: keys[index]).map { (index, $0) } }
+    var changes: [ScriptRunner.Change] {
+        keys.indices.compactMap { index in
+            copies[index].change(ofKey: keys[index]).map { .init(index: index, update: $0) }
+        }
     }
 
     /// What must still be so for that.

@@ -121,7 +121,7 @@ package struct CollectionOperation: Sendable {
         as code: Code, of kind: CollectionKind, _ options: Options, first: Int64 = 0, second: Int64 = 0
     ) {
         byteCount = 0
-        if room.isEmpty { room = [UInt8](repeating: 0, count: 208) }
+        if _slowPath(room.isEmpty) { grow(by: 160) }
         write { memory, count in
             guard first != 0 || second != 0 || options.rawValue >= 0x80 else {
                 let head = UInt64(code.rawValue) | UInt64(kind.rawValue) << 8 | UInt64(options.rawValue) << 16
@@ -137,15 +137,19 @@ package struct CollectionOperation: Sendable {
     }
 
     package mutating func append(_ item: Span<UInt8>) {
-        if room.count &- byteCount < item.count &+ 10 {
-            room += [UInt8](repeating: 0, count: item.count + room.count / 2 + 10)
-        }
+        if room.count &- byteCount < item.count &+ 10 { grow(by: item.count) }
         ByteView.lend(item) { bytes in
             write { memory, count in
                 memory.write(number: UInt64(bytes.count), at: &count)
                 memory.write(bytes, at: &count)
             }
         }
+    }
+
+    @inline(never)
+    private mutating func grow(by byteCount: Int) {
+        let added = [UInt8](repeating: 0, count: byteCount + room.count / 2 + 48)
+        if room.isEmpty { room = added } else { room += added }
     }
 
     @inline(__always)
