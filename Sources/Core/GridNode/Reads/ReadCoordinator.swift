@@ -10,8 +10,7 @@ import GridWire
 
 /// Reads of users that other owners answer: hedged, counted by their level, and followed by read repair.
 ///
-/// As a rule the primary is asked, answers with a copy, and that is all. So nothing more is noted until something else happens: an
-/// owner that holds nothing or takes long, a lost connection. Then a ``ReadOperation`` goes on from there.
+/// Most reads travel in a ``RequestBatch``, and come here only when the primary holds nothing yet, takes long or is out of reach.
 struct ReadCoordinator: ~Copyable {
     typealias Key = GenerationalTable<Read>.Key
 
@@ -35,7 +34,7 @@ struct ReadCoordinator: ~Copyable {
         /// Node indexes refer to it.
         var ownership: Ownership
         let kinshipRevision: UInt32
-        /// `nil` as long as the answer of the primary is all that is waited for.
+        /// `nil` only while it takes an event.
         var operation: ReadOperation?
         var requests: [PeerRequest.Key] = []
     }
@@ -89,16 +88,9 @@ struct ReadCoordinator: ~Copyable {
         let slot = KeySlot(of: query.key.span)
         var read = Read(
             query: query, slot: slot, ownership: ownership, kinshipRevision: replica.kinship.revision)
-        let first: ReadOperation.Step
-        if query.level == .one, query.floor == nil, !avoidsPrimary, !ownership.owns(slot),
-            let primary = ownership.table.primary(of: slot)
-        {
-            first = .ask([primary])
-        } else {
-            var operation = operation(for: read, avoidsPrimary: avoidsPrimary, at: now)
-            first = operation.start()
-            read.operation = operation
-        }
+        var operation = operation(for: read, avoidsPrimary: avoidsPrimary, at: now)
+        let first = operation.start()
+        read.operation = operation
         let key = reads.insert(read)
         timetable.add((key, .expire), at: end)
         timetable.add((key, .hedge), at: now.instant + hedging.delay(after: first, ownership))
@@ -144,9 +136,7 @@ struct ReadCoordinator: ~Copyable {
         let isOwner = try reader.readOwnerMark() || replica.isLeaving
         // Only an old entry comes with marks.
         let marks = try reader.readMarks()
-        guard
-            let (ownership, slot, isFetch) = reads.read(key, { ($0.ownership, $0.slot, $0.operation == nil) })
-        else { return }
+        guard let (ownership, slot) = reads.read(key, { ($0.ownership, $0.slot) }) else { return }
         guard marks.isEmpty || replica.kinship.trusts(marks) else {
             return fail(node, for: key, over: &rpc, at: now)
         }
@@ -158,17 +148,7 @@ struct ReadCoordinator: ~Copyable {
             timetable.add(
                 (key, .askStrangers), at: now.instant + (isCurrent ? configuration.hedgeDelay : .zero))
         }
-        switch answer {
-        case .held(let form) where isFetch:
-            finish(key, with: .newest(form, stale: []), over: &rpc, at: now)
-        case .nothing(isSettled: false) where isFetch:
-            // Only now this node looks at what it has itself from before, and that may just have gone to the owner.
-            advance(key, over: &rpc, at: now) { _ in .ask([node]) }
-        case .held, .nothing:
-            advance(key, over: &rpc, at: now) {
-                $0.receive(answer, from: node, isOwner: isOwner)
-            }
-        }
+        advance(key, over: &rpc, at: now) { $0.receive(answer, from: node, isOwner: isOwner) }
     }
 
     /// A node that was asked cannot answer.
@@ -182,10 +162,8 @@ struct ReadCoordinator: ~Copyable {
             case .hedge: advance(key, over: &rpc, at: now) { $0.hedge() }
             case .askStrangers: askStrangers(of: key, over: &rpc, at: now)
             case .expire:
-                guard let read = reads[key] else { continue }
+                guard let read = reads[key], let progress = read.operation?.progress else { continue }
                 let owners = Array(read.ownership.table.owners(of: read.slot))
-                let progress =
-                    read.operation?.progress ?? (answered: 0, required: 1, silent: Array(owners.prefix(1)))
                 // In the order of the owners, whoever was asked first.
                 let silent =
                     owners.filter(progress.silent.contains) + progress.silent.filter { !owners.contains($0) }
@@ -219,28 +197,16 @@ struct ReadCoordinator: ~Copyable {
             local: localIndex.map { ($0, own) }, leftover: localIndex == nil ? own.form : nil)
     }
 
-    /// Feeds one event to the operation of a read, which is made now if there is none yet, and does what follows.
+    /// Feeds one event to the operation of a read and does what follows.
     private mutating func advance(
         _ key: Key, over rpc: inout PeerRPC, at now: Moment,
         _ event: (inout ReadOperation) -> ReadOperation.Step
     ) {
         // It is taken out meanwhile: with a second reference to them its lists would be copied.
-        guard let taken = reads.update(key, { $0.operation.take() }),
-            var operation = taken ?? widened(key, at: now)
-        else { return }
+        guard var operation = reads.update(key, { $0.operation.take() }) ?? nil else { return }
         let step = event(&operation)
         _ = reads.update(key) { $0.operation = operation }
         perform(step, of: key, over: &rpc, at: now)
-    }
-
-    private func widened(_ key: Key, at now: Moment) -> ReadOperation? {
-        guard let read = reads[key] else { return nil }
-        var operation = operation(for: read, at: now)
-        let first = operation.start()
-        precondition(
-            first == .ask(Array(read.ownership.table.owners(of: read.slot).prefix(1))),
-            "a read began with the primary, not \(first)")
-        return operation
     }
 
     private mutating func perform(
