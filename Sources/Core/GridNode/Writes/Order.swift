@@ -10,9 +10,7 @@ struct Order: Sendable {
     /// Who waits for the answer.
     enum Client: Hashable, Sendable {
         case user(OperationID)
-        case peer(LinkID, request: UInt64)
-        /// A member of wire 1.0.
-        case legacyPeer(LinkID, request: UInt64)
+        case peer(LinkID, request: UInt64, OrderDialect = .current)
     }
 
     let decision: Decision

@@ -40,7 +40,7 @@ struct OrderForwarder: ~Copyable {
         let node: UInt16
         let request: PeerRequest.Key
         let dispatch: Dispatch
-        let isLegacy: Bool
+        let dialect: OrderDialect
     }
 
     /// When an attempt was sent, and until when it may be carried out.
@@ -130,14 +130,14 @@ struct OrderForwarder: ~Copyable {
         attempts[key] = .sent(
             Sent(
                 order: order, ownership: ownership, node: node, request: request, dispatch: dispatch,
-                isLegacy: false))
+                dialect: .current))
         timetable.add(key, at: now.instant)
         return request
     }
 
     /// Tries again soon after an answer that is no decision, or passes it on to the peer that is to do so.
     mutating func retry(_ order: consuming Order, after answer: OrderAnswer, at now: Moment) -> OrderStep? {
-        let isPassedUp = if case .peer = order.client { true } else { false }
+        let isPassedUp = if case .peer(_, _, .current) = order.client { true } else { false }
         let age = now.instant.elapsed(since: order.beganAt)
         let mayGoOn: Bool
         switch answer {
@@ -174,7 +174,7 @@ struct OrderForwarder: ~Copyable {
             // A node that became an owner meanwhile did not ask for copies.
             let lacksCopies =
                 order.terms.wantsCopies
-                ? sent.isLegacy
+                ? !sent.dialect.hasTerms
                     || order.isForUser
                         && !AnswerAdoption(replica: replica).mergeDifferences(
                             among: copies, of: order, at: now.wall)
@@ -209,7 +209,7 @@ struct OrderForwarder: ~Copyable {
         guard let sent = takeSent(key, abandonedWith: .inDoubt) else { return nil }
         guard wasSent else { return .route(sent.order) }
         guard var order = doubting(sent) else { return timeOut(sent.order) }
-        guard order.decision.isUpdate, !sent.isLegacy else { return pause(order, at: now) }
+        guard order.decision.isUpdate, sent.dialect.hasTerms else { return pause(order, at: now) }
         // Until its deadline the attempt may yet be carried out, and would undo what comes after the next one.
         order.history.expiredDeadline = sent.dispatch.deadline
         if order.isForUser, !order.terms.insists { order.history.cutOff = order.history.target }
@@ -249,19 +249,13 @@ struct OrderForwarder: ~Copyable {
     ) -> OrderStep? {
         let (ownership, address) = (route.ownership, route.ownership.addresses[Int(choice.node)])
         order.history.target = ownership.table.members[Int(choice.node)].id
-        let isLegacy = !rpc.member(choice.node, of: ownership, supports: .ordering)
-        if order.decision.labelling != .none && !rpc.member(choice.node, of: ownership, supports: .labels)
-            || order.decision.needsCollections
-                && !rpc.member(choice.node, of: ownership, supports: .collections)
+        let dialect = OrderDialect(of: choice.node, in: ownership, over: rpc)
+        let isInDoubt = order.history.doubt(inheriting: order.terms) != nil
+        if let refusal = dialect.refusal(
+            of: order.decision, isInDoubt: isInDoubt, by: choice.node, in: ownership, over: rpc)
         {
-            return .answer(order, .decided(.failed(.needsUpgrade(members: ownership.nodes([choice.node])))))
+            return refusal == .inDoubt ? timeOut(order) : .answer(order, refusal)
         }
-        if order.decision.runsScript, !rpc.member(choice.node, of: ownership, supports: .scripts) {
-            let isInDoubt = order.history.doubt(inheriting: order.terms) != nil
-            return isInDoubt ? timeOut(order) : .answer(order, .decided(.decided(nil)))
-        }
-        if isLegacy, case .read = order.decision { return .answer(order, .notPrimary) }
-        if isLegacy, order.history.doubt(inheriting: order.terms) != nil { return timeOut(order) }
         if wouldOvertake(order, at: ownership.outboxes[Int(choice.node)], at: now) {
             rpc.probe(address, at: now)
             return pause(order, at: now)
@@ -286,13 +280,11 @@ struct OrderForwarder: ~Copyable {
         }
         let message = OrderMessage(
             decision: order.decision, concern: order.concern, terms: terms, timeout: timeout)
-        let legacyKind =
-            if case .transaction = order.decision { DataKind.transaction } else { DataKind.update }
         let key = attempts.insert(.abandoned(PeerRequest.Key(rawValue: 0), answer: nil))
         let request = rpc.ask(
-            address, kind: isLegacy ? legacyKind : DataKind.order, purpose: .write(.order(key)),
+            address, kind: dialect.kind(of: order.decision), purpose: .write(.order(key)),
             tracedBy: order.trace, at: now
-        ) { if isLegacy { $0.write(legacy: message) } else { $0.write(message) } }
+        ) { dialect.write(message, into: &$0) }
         guard let request else {
             // The connection is full: the order waits for room.
             attempts.remove(key)
@@ -305,7 +297,7 @@ struct OrderForwarder: ~Copyable {
                 order: order, ownership: ownership, node: choice.node, request: request,
                 dispatch: Dispatch(
                     stamp: stamp, deadline: terms.deadline, deadlineAt: now.instant + allowance),
-                isLegacy: isLegacy))
+                dialect: dialect))
         return nil
     }
 
@@ -377,7 +369,7 @@ struct OrderForwarder: ~Copyable {
         var order = sent.order
         guard !order.decision.isRepeatable else { return order }
         let suspect = OriginTag(of: sent.ownership.table.members[Int(sent.node)].id)
-        guard !sent.isLegacy, sent.node == sent.ownership.ordering.primary(of: order.slot),
+        guard sent.dialect.hasTerms, sent.node == sent.ownership.ordering.primary(of: order.slot),
             order.history.doubt(inheriting: order.terms)?.suspect ?? suspect == suspect
         else { return nil }
         order.history.doubt =

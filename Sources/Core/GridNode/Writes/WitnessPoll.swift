@@ -259,13 +259,13 @@ struct WitnessPoll: ~Copyable {
         _ inquiries: [Inquiry], of node: UInt16, in ownership: Ownership, for key: Key,
         tracedBy trace: TraceContext?, over rpc: inout PeerRPC, at now: Moment
     ) -> [PeerRequest.Key]? {
-        let isLegacy = !rpc.member(node, of: ownership, supports: .ordering)
+        let dialect = OrderDialect(of: node, in: ownership, over: rpc)
         var requests: [PeerRequest.Key] = []
         for (index, inquiry) in inquiries.enumerated() {
             let request = rpc.ask(
-                ownership.addresses[Int(node)], kind: isLegacy ? DataKind.read : DataKind.inquiry,
+                ownership.addresses[Int(node)], kind: dialect.inquiryKind,
                 purpose: .write(.inquiry(key, node: node, index: index)), tracedBy: trace, at: now
-            ) { if isLegacy { $0.writeCountedBytes(inquiry.key.span) } else { $0.write(inquiry) } }
+            ) { dialect.write(inquiry, into: &$0) }
             guard let request else {
                 for request in requests { rpc.take(request) }
                 return nil

@@ -131,8 +131,7 @@ struct WriteCoordinator: ~Copyable {
         // A little less than the sender waits, so that it hears which owners were silent.
         let order = Order(
             sent.decision, sent.concern,
-            for: kind == DataKind.order
-                ? .peer(link, request: header.request) : .legacyPeer(link, request: header.request),
+            for: .peer(link, request: header.request, OrderDialect(kind: kind)),
             terms: sent.terms, tracedBy: trace,
             timeout: min(sent.timeout, configuration.writeTimeout) * 9 / 10, at: now.instant)
         let refusal =
@@ -357,11 +356,9 @@ struct WriteCoordinator: ~Copyable {
                 preconditionFailure("the change of a user ended with \(answer)")
             }
             rpc.complete(id, with: told)
-        case .peer(let link, let request):
-            rpc.reply(kind: DataKind.orderAnswer, to: request, on: link, at: now) { $0.write(answer) }
-        case .legacyPeer(let link, let request):
-            rpc.reply(kind: DataKind.updateAnswer, to: request, on: link, at: now) {
-                $0.write(legacy: answer)
+        case .peer(let link, let request, let dialect):
+            rpc.reply(kind: dialect.answerKind, to: request, on: link, at: now) {
+                dialect.write(answer, into: &$0)
             }
         }
     }
