@@ -29,20 +29,11 @@ package struct Executor: Sendable {
     package func answer(
         _ request: CacheRequest, part: ValuePart = .whole, at wall: WallTime, waking woken: inout [Outbox]
     ) -> CacheAnswer? {
-        switch request {
-        case .update(let update, let concern):
-            let (key, operand) = (update.key, update.operand)
-            return answer(
-                update.rule, operand: operand.span, forKey: key.span, replica.fingerprint(of: key.span),
-                concern,
-                at: wall, waking: &woken)
-        case .read(let key, .one, nil):
-            return replica.localAnswer(forKey: key.span, part: part, at: wall)
-        case .orderedRead(let key, watches: false):
-            return answer(forKey: key.span, replica.fingerprint(of: key.span), from: .ordered, at: wall)
-        case .read, .boundedRead, .orderedRead, .transaction:
-            return nil
-        }
+        guard !request.hasOptions, let (action, operand) = request.action(reading: part) else { return nil }
+        let key = request.key
+        return answer(
+            KeyRequest(action, replica.fingerprint(of: key.span)), key: key.span, operand: operand.span,
+            at: wall, waking: &woken)
     }
 
     package func answer(

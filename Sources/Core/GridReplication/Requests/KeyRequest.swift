@@ -72,6 +72,15 @@ extension CacheRequest {
         return requests
     }
 
+    /// Whether it asks for more than ``action(reading:)`` tells.
+    package var hasOptions: Bool {
+        switch self {
+        case .read(_, _, let floor): floor != nil
+        case .orderedRead(_, let watches): watches
+        case .update, .boundedRead, .transaction: false
+        }
+    }
+
     /// What the request asks of its one key, and its operand; `nil` for a bounded read and a transaction.
     package func action(reading part: ValuePart) -> (action: KeyRequest.Action, operand: [UInt8])? {
         switch self {
