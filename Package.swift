@@ -159,7 +159,8 @@ let programs: [Target] = [
     module(
         "Sources/Programs", "GridConfiguration",
         [
-            "GridCommandLine", "GridDocument", "GridIdentity", "GridMembership", "GridNode", "GridPlacement",
+            "GridCommandLine", "GridDocument", "GridIdentity", "GridLink", "GridMembership", "GridNode",
+            "GridPlacement",
             "GridReplication", "GridSnapshot", "GridStore",
         ]),
     .systemLibrary(
@@ -360,7 +361,7 @@ let testing: [Target] = [
         ["GridDeterminism", "GridIdentity", "GridRuntime", "GridTLS", "GridTransport", quic]),
     tests(
         "Programs", "GridConfiguration",
-        ["GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity", "GridYAML"]),
+        ["GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity", "GridNode", "GridYAML"]),
     tests("Programs", "GridCommandLine", ["GridCommandLine"]),
     tests("Programs", "GridDocument", ["GridDeterminism", "GridDocument", "GridIdentity", "GridYAML"]),
     tests(

@@ -18,14 +18,12 @@ final class PlanePair {
         var link: LinkID?
 
         init(_ identity: LinkIdentity, _ store: StoreConfiguration) {
-            var configuration = DataPlaneConfiguration()
-            configuration.batchesRequests = true
             let clock = HybridLogicalClock(maximumOffset: .milliseconds(500))
             self.identity = identity
             plane = DataPlane(
                 local: identity,
                 replica: Replica(node: identity.node, store: ShardedStore(store), clock: clock),
-                configuration: configuration)
+                configuration: DataPlaneConfiguration())
         }
     }
 

@@ -45,7 +45,7 @@ struct ScenarioConfigurationTests {
         try scenario.configure(with: Array(file.utf8), fileName: "production.yaml")
 
         #expect(scenario.replicaCount == 5)
-        #expect(scenario.configuration.replication.batchWindow == .milliseconds(5))
+        #expect(scenario.configuration.member.dataPlane.batchWindow == .milliseconds(5))
         #expect(scenario.workload.writeConcern == .quorum)
         scenario.duration = .seconds(5)
         scenario.settleTime = .seconds(20)

@@ -39,7 +39,7 @@ extension Inspector {
         }
         report(
             .provenance,
-            ProvenanceChecker(writeTimeout: world.scenario.configuration.replication.writeTimeout).check(
+            ProvenanceChecker(writeTimeout: world.scenario.configuration.member.dataPlane.writeTimeout).check(
                 version, of: operation, writtenBy: writer.origin),
             in: world)
     }

@@ -63,7 +63,7 @@ struct HealthWatch {
             connection.fate == .isForgotten && !(connection[.client].isEnded && connection[.server].isEnded)
         }
         if world.network.hasBrokenWays || hasDeadConnection || !Self.isHealthy(world.network.conditions)
-            || spread >= world.scenario.configuration.replication.maximumClockOffset
+            || spread >= world.scenario.configuration.member.maximumClockOffset
         {
             windows.noteFault(until: world.now)
         }

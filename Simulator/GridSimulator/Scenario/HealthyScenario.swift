@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDeterminism
+import GridNode
 import GridReplication
 import GridStore
 
@@ -39,8 +40,8 @@ struct HealthyScenario {
         if chance.next(below: 3) == 0, scenario.network.meanDelay < .milliseconds(2) {
             scenario.network.reorderingPartsPerMillion = chance.next(below: 50_000)
         }
-        if chance.next(below: 5) == 0 { scenario.configuration.replication.hotCacheCapacity = 64 }
-        scenario.configuration.replication.readsFromPrimary = chance.next(below: 4) == 0
+        if chance.next(below: 5) == 0 { scenario.configuration.member.hotCacheCapacity = 64 }
+        scenario.configuration.member.readsFromPrimary = chance.next(below: 4) == 0
         scenario.duration = .seconds(22)
         scenario.settleTime = .seconds(35)
     }

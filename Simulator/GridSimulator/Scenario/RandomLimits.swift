@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDeterminism
+import GridNode
 import GridReplication
 import GridStore
 
@@ -17,13 +18,13 @@ extension Scenario {
         if chance.next(below: 8) == 0 {
             // Clocks that were right are refused as soon as they step.
             clockSpread = min(clockSpread, .milliseconds(50))
-            configuration.replication.maximumClockOffset = .milliseconds(100)
+            configuration.member.maximumClockOffset = .milliseconds(100)
         }
         // With one owner the client is told of a full outbox; which of several was not told, only a comparison finds out.
         if replicaCount == 1 || comparesCopies, chance.next(below: 2) == 0 {
             outboxByteCount = 1 << (10 + chance.next(below: 6))
         }
-        if chance.next(below: 4) == 0 { configuration.replication.hotCacheCapacity = 64 }
+        if chance.next(below: 4) == 0 { configuration.member.hotCacheCapacity = 64 }
     }
 
     /// Lets faults last longer than deletions are remembered, with keys that stay deleted so long.

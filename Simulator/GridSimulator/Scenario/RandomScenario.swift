@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDeterminism
+import GridNode
 import GridReplication
 
 /// A scenario that a seed chooses: the shape of the cluster, its network, its clients, and which kinds of faults there
@@ -54,7 +55,7 @@ extension Scenario {
         if scenario.comparesCopies, tokens.next(below: 2) == 0 {
             scenario.workload.tokenPercentage = 1 + tokens.next(below: 60)
         }
-        scenario.configuration.replication.readsFromPrimary = kind.next(below: 6) == 0
+        scenario.configuration.member.readsFromPrimary = kind.next(below: 6) == 0
         if kind.next(below: 7) == 0 {
             if hasLimits { scenario.outlastTombstones(random.stream(.scenario, 7)) }
         } else if kind.next(below: 3) == 0 {

@@ -80,19 +80,19 @@ package struct Scenario: Hashable, Sendable {
     }
 
     package var replicaCount: Int {
-        get { configuration.replication.replicaCount }
-        set { configuration.replication.replicaCount = newValue }
+        get { configuration.member.replicaCount }
+        set { configuration.member.replicaCount = newValue }
     }
 
     /// How long members remember deletions.
     package var tombstoneGracePeriod: Duration {
-        get { configuration.storage.tombstoneGracePeriod }
-        set { configuration.storage.tombstoneGracePeriod = newValue }
+        get { configuration.member.tombstoneGracePeriod }
+        set { configuration.member.tombstoneGracePeriod = newValue }
     }
 
     package var virtualNodeCount: Int {
-        get { configuration.replication.virtualNodeCount }
-        set { configuration.replication.virtualNodeCount = newValue }
+        get { configuration.member.virtualNodeCount }
+        set { configuration.member.virtualNodeCount = newValue }
     }
 }
 
@@ -100,7 +100,7 @@ extension Scenario {
     /// What an outbox of a member may hold.
     var outboxLimits: Outbox.Limits {
         var limits = Outbox.Limits()
-        limits.batchThreshold = configuration.replication.batchThreshold
+        limits.batchThreshold = configuration.member.outbox.batchThreshold
         if let outboxKeyCount { limits.keyCount = outboxKeyCount }
         if let outboxByteCount { limits.carriedByteCount = outboxByteCount }
         return limits
@@ -109,8 +109,8 @@ extension Scenario {
     /// The bounds of a data plane that follow from the settings.
     var dataPlane: DataPlaneConfiguration {
         var plane = DataPlaneConfiguration()
-        plane.readTimeout = configuration.replication.readTimeout
-        plane.writeTimeout = configuration.replication.writeTimeout
+        plane.readTimeout = configuration.member.dataPlane.readTimeout
+        plane.writeTimeout = configuration.member.dataPlane.writeTimeout
         // What is hot is found in a sample of each thread's reads, and a run must not depend on threads.
         plane.handsOverHottestFirst = false
         return plane

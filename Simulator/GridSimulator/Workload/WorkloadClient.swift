@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDeterminism
+import GridNode
 import GridReplication
 
 /// One client: decides when it asks for what.
@@ -31,7 +32,7 @@ final class WorkloadClient {
         self.number = number
         workload = scenario.workload
         self.chooser = chooser
-        defaultTimeToLive = scenario.configuration.replication.timeToLive
+        defaultTimeToLive = scenario.configuration.member.defaultTimeToLive
         arrivals = random.stream(.arrival, UInt64(number))
         requests = random.stream(.request, UInt64(number))
         sizes = random.stream(.size, UInt64(number))

@@ -39,7 +39,7 @@ package struct DataPlaneConfiguration: Hashable, Sendable {
     /// How many members that are no owners a read asks at most, while a slot is being handed over.
     package var maximumBystanderCount = 16
     /// Whether requests for one primary are gathered into request batches; the driver then has to send them.
-    package var batchesRequests = false
+    package var batchesRequests = true
     package var link = LinkConfiguration()
 
     /// After how long without an answer a peer is asked for a sign of life.

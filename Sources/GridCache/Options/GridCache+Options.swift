@@ -1,5 +1,7 @@
-package import GridMembership
-internal import GridStore
+internal import GridLink
+internal import GridMembership
+package import GridNode
+internal import GridReplication
 
 extension GridCache {
     /// How a member of the cluster is set up.
@@ -7,6 +9,22 @@ extension GridCache {
     /// The defaults make a usable single member that only this machine can reach. A member that others are to find
     /// needs a fixed ``listenAddress`` and, unless it is the first, ``seeds``.
     public struct Options: Hashable, Sendable {
+        /// Where the settings are kept that the sidecar and the simulator have too, except the memory limit.
+        var member = MemberSettings()
+
+        /// What the member has in common with the other members of its cluster.
+        package var memberSettings: MemberSettings {
+            get {
+                var settings = member
+                settings.memoryLimitInBytes = memoryLimitInBytes
+                return settings
+            }
+            set {
+                (member, memoryLimitInBytes) = (newValue, newValue.memoryLimitInBytes)
+                member.memoryLimitInBytes = MemberSettings().memoryLimitInBytes
+            }
+        }
+
         // MARK: Identity
 
         /// The member's name, unique within the cluster: at most 255 bytes without control characters.
@@ -34,7 +52,10 @@ extension GridCache {
         /// How large a share of the keys this member takes, relative to the others: 0 to 100.
         ///
         /// A member of weight 0 owns nothing, so it comes and goes without moving a slot; see <doc:UsingTheLibrary>.
-        public var weight = 1
+        public var weight: Int {
+            get { member.weight }
+            set { member.weight = newValue }
+        }
         /// How members are connected; the same for all members of a cluster.
         public var transport = Transport.tcp
         /// How members authenticate one another; the same for all members of a cluster.
@@ -47,11 +68,17 @@ extension GridCache {
         /// How many members hold each key: 1 to 8.
         ///
         /// All members must agree on it; one that differs is rejected. Changing it requires a new cluster.
-        public var replicaCount = 3
+        public var replicaCount: Int {
+            get { member.replicaCount }
+            set { member.replicaCount = newValue }
+        }
         /// The number of virtual nodes that each member has on the ring: 1 to 1,024.
         ///
         /// All members must agree on it; one that differs is rejected. Changing it requires a new cluster.
-        public var virtualNodeCount = 256
+        public var virtualNodeCount: Int {
+            get { member.virtualNodeCount }
+            set { member.virtualNodeCount = newValue }
+        }
         /// The default write concern.
         public var writeConcern = WriteConcern.one
         /// The default read level.
@@ -61,29 +88,56 @@ extension GridCache {
         ///
         /// It costs a round trip for every key of which this member is not the primary, and switches the near cache off. While the
         /// primary does not answer, any owner does.
-        public var readsFromPrimary = false
+        public var readsFromPrimary: Bool {
+            get { member.readsFromPrimary }
+            set { member.readsFromPrimary = newValue }
+        }
         /// How long a read that needs other members may take.
-        public var readTimeout = Duration.milliseconds(500)
+        public var readTimeout: Duration {
+            get { member.dataPlane.readTimeout }
+            set { member.dataPlane.readTimeout = newValue }
+        }
         /// How long a write may wait for other members.
-        public var writeTimeout = Duration.seconds(1)
+        public var writeTimeout: Duration {
+            get { member.dataPlane.writeTimeout }
+            set { member.dataPlane.writeTimeout = newValue }
+        }
         /// The number of queued changes at which a replication batch is sent.
-        public var batchThreshold = 64
+        public var batchThreshold: Int {
+            get { member.outbox.batchThreshold }
+            set { member.outbox.batchThreshold = newValue }
+        }
         /// The longest time that a change waits for its replication batch to fill.
-        public var batchWindow = Duration.milliseconds(1)
+        public var batchWindow: Duration {
+            get { member.dataPlane.batchWindow }
+            set { member.dataPlane.batchWindow = newValue }
+        }
         /// The limit on read repairs per second and I/O thread; 0 leaves all repair to anti-entropy.
-        public var readRepairsPerSecond = 1_000
+        public var readRepairsPerSecond: Int {
+            get { member.dataPlane.readRepairsPerSecond }
+            set { member.dataPlane.readRepairsPerSecond = newValue }
+        }
         /// The handoff rate limit per I/O thread, for slots and hints sent and for slots pulled: 1 MiB/s to
         /// 64 GiB/s.
-        public var handOverBytesPerSecond = 64 << 20
+        public var handOverBytesPerSecond: Int {
+            get { member.dataPlane.handOverBytesPerSecond }
+            set { member.dataPlane.handOverBytesPerSecond = newValue }
+        }
         /// The capacity of the near cache, in hot keys that other members own; 0 disables it.
         ///
         /// Copies serve reads of level ``ReadLevel/one`` on the caller's thread. Values above 64 KiB are not copied, and
         /// copies do not count against ``memoryLimitInBytes``.
-        public var hotCacheCapacity = 0
+        public var hotCacheCapacity: Int {
+            get { member.hotCacheCapacity }
+            set { member.hotCacheCapacity = newValue }
+        }
         /// The maximum lifetime of a near-cache copy: up to ten seconds.
         ///
         /// Usually the owner invalidates a copy as soon as its key changes.
-        public var hotCacheLifetime = Duration.seconds(1)
+        public var hotCacheLifetime: Duration {
+            get { member.hotCacheLifetime }
+            set { member.hotCacheLifetime = newValue }
+        }
 
         // MARK: Storage
 
@@ -96,66 +150,86 @@ extension GridCache {
         }
         /// `nil` stands for the default, which depends on where the member runs.
         package var chosenMemoryLimitInBytes: Int?
-        /// What ``evictionPolicy`` stands for, under the name that a file has given it.
-        var namedEvictionPolicy = GridStore.EvictionPolicy.standard
         /// The number of shards in the store, each with its own lock: a power of two.
         ///
         /// `nil` means 64, or fewer if needed for the largest value to fit into one shard.
-        public var shardCount: Int?
+        public var shardCount: Int? {
+            get { member.shardCount }
+            set { member.shardCount = newValue }
+        }
         /// The longest value that is accepted: up to 512 MiB.
         ///
         /// As stored, it must also fit with its key into three quarters of a shard. All members must agree
         /// on it; one that differs is rejected.
-        public var maximumValueByteCount = 16 << 20
+        public var maximumValueByteCount: Int {
+            get { member.maximumValueByteCount }
+            set { member.maximumValueByteCount = newValue }
+        }
         /// Values of at least this size are compressed when that saves an eighth; `nil` compresses none.
-        public var compressionThresholdInBytes: Int? = 512
+        public var compressionThresholdInBytes: Int? {
+            get { member.compressionThresholdInBytes }
+            set { member.compressionThresholdInBytes = newValue }
+        }
         /// Whether values of 32 to 1,023 bytes are compressed with a dictionary that the member learns from the first ones.
         ///
         /// Records that resemble each other take about half the memory, and longer to be written and read; see <doc:MemoryAndEviction>.
-        public var trainsCompressionDictionary = false
+        public var trainsCompressionDictionary: Bool {
+            get { member.trainsDictionary }
+            set { member.trainsDictionary = newValue }
+        }
         /// The default time to live of entries; `nil` for no expiry.
-        public var defaultTimeToLive: Duration?
+        public var defaultTimeToLive: Duration? {
+            get { member.defaultTimeToLive }
+            set { member.defaultTimeToLive = newValue }
+        }
         /// How long tombstones are kept while a member that may lack them is missing: 30 seconds to a year.
         ///
         /// While all members are present, tombstones are collected within a minute, or within 15 minutes of
         /// a membership change.
-        public var tombstoneGracePeriod = Duration.seconds(86_400)
+        public var tombstoneGracePeriod: Duration {
+            get { member.tombstoneGracePeriod }
+            set { member.tombstoneGracePeriod = newValue }
+        }
         /// Where the cluster saves its entries for its next start; by default nowhere.
         public var snapshots = SnapshotOptions()
 
         // MARK: Failure detection
 
-        /// Everything about the membership, of which some has a name here.
-        package var membership: MembershipConfiguration
         /// How often this member probes another one.
         public var probeInterval: Duration {
-            get { membership.probeInterval }
-            set { membership.probeInterval = newValue }
+            get { member.membership.probeInterval }
+            set { member.membership.probeInterval = newValue }
         }
         /// How long a probe may take in total before its target is suspected: at least 100 ms, at most ``probeInterval``.
         public var failureTimeout: Duration {
-            get { membership.failureTimeout }
-            set { membership.failureTimeout = newValue }
+            get { member.membership.failureTimeout }
+            set { member.membership.failureTimeout = newValue }
         }
         /// How long a member may be silent without being declared dead; grows with the cluster.
         public var suspectTimeout: Duration {
-            get { membership.suspicionTimeout }
-            set { membership.suspicionTimeout = newValue }
+            get { member.membership.suspicionTimeout }
+            set { member.membership.suspicionTimeout = newValue }
         }
         /// The interval between gossip rounds.
         public var gossipInterval: Duration {
-            get { membership.gossipInterval }
-            set { membership.gossipInterval = newValue }
+            get { member.membership.gossipInterval }
+            set { member.membership.gossipInterval = newValue }
         }
         /// How far ahead another member's clock may be before its writes are refused.
-        public var maximumClockOffset = Duration.milliseconds(500)
+        public var maximumClockOffset: Duration {
+            get { member.maximumClockOffset }
+            set { member.maximumClockOffset = newValue }
+        }
 
         // MARK: Resources
 
         /// The round-trip time assumed until it is measured; for ``Transport/quic`` only.
         public var initialRoundTrip = Duration.milliseconds(20)
         /// How long connecting to a member may take.
-        public var connectTimeout = Duration.seconds(2)
+        public var connectTimeout: Duration {
+            get { member.dataPlane.link.connectTimeout }
+            set { member.dataPlane.link.connectTimeout = newValue }
+        }
         /// How long a member that shuts down may take to hand off its slots and notify the others.
         public var leaveTimeout = Duration.seconds(5)
         /// The maximum number of peer connections from one address.
@@ -171,7 +245,7 @@ extension GridCache {
         ///
         /// - Parameter profile: the kind of network that the failure-detection timings are tuned for.
         public init(profile: NetworkProfile = .lan) {
-            membership = profile.membership
+            member.membership = profile.membership
         }
     }
 

@@ -1,3 +1,4 @@
+internal import GridNode
 internal import GridStore
 
 extension GridCache {
@@ -23,7 +24,7 @@ extension GridCache.Options {
     /// Give all members the same policy.
     public var evictionPolicy: GridCache.EvictionPolicy {
         get {
-            switch namedEvictionPolicy.scope {
+            switch member.evictionPolicy.scope {
             case .allKeys: .anyEntry
             case .expiringKeys: .expiringEntries
             case .noKeys: .noEviction
@@ -31,9 +32,9 @@ extension GridCache.Options {
         }
         set {
             switch newValue {
-            case .anyEntry: namedEvictionPolicy = .standard
-            case .expiringEntries: namedEvictionPolicy = .volatileLRU
-            case .noEviction: namedEvictionPolicy = .noEviction
+            case .anyEntry: member.evictionPolicy = .standard
+            case .expiringEntries: member.evictionPolicy = .volatileLRU
+            case .noEviction: member.evictionPolicy = .noEviction
             }
         }
     }

@@ -108,7 +108,8 @@ extension GridCache.Options {
         problems.require(.milliseconds(1)...day, contains: connectTimeout, "connectTimeout")
         problems.require(.milliseconds(1)...(.seconds(2)), contains: initialRoundTrip, "initialRoundTrip")
         problems.require(.milliseconds(1)...day, contains: probeInterval, "probeInterval")
-        problems.require(membership.minimumProbeTimeout...day, contains: failureTimeout, "failureTimeout")
+        problems.require(
+            member.membership.minimumProbeTimeout...day, contains: failureTimeout, "failureTimeout")
         problems.require(.milliseconds(1)...day, contains: suspectTimeout, "suspectTimeout")
         problems.require(.milliseconds(1)...day, contains: gossipInterval, "gossipInterval")
         problems.require(

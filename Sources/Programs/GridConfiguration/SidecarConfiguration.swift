@@ -1,12 +1,14 @@
 package import GridIdentity
 package import GridMembership
+package import GridNode
 package import GridReplication
-package import GridStore
 
 /// Everything that `gridcached` can be told, checked and complete.
 ///
 /// The initial values are the defaults; names, ranges and sentences of documentation are in ``Setting/sections``.
 package struct SidecarConfiguration: Hashable, Sendable {
+    /// The settings that a member takes as they are written; ``memberSettings`` adds the others.
+    package var member = MemberSettings()
     package var node = Node()
     package var membership = Membership()
     package var replication = Replication()
@@ -42,7 +44,6 @@ extension SidecarConfiguration {
         /// The setting `min_initial_members`.
         package var minimumInitialMemberCount = 1
         package var zone = ""
-        package var weight = 1
         /// The setting `leave_timeout`.
         package var leaveTimeout = Duration.seconds(10)
     }
@@ -54,27 +55,11 @@ extension SidecarConfiguration {
         package var parameters = MembershipConfiguration()
     }
 
-    /// How many copies there are, and how operations deal with them.
+    /// How operations of clients deal with copies.
     package struct Replication: Hashable, Sendable {
-        package var replicaCount = 3
-        package var virtualNodeCount = 256
         package var writeConcern = WriteConcern.one
         package var readLevel = ReadLevel.one
-        /// The setting `ttl`; `nil` keeps entries until they are removed or evicted.
-        package var timeToLive: Duration?
-        package var readTimeout: Duration = .milliseconds(500)
-        package var writeTimeout: Duration = .seconds(1)
-        /// In operations.
-        package var batchThreshold = 64
-        package var batchWindow: Duration = .milliseconds(1)
-        package var maximumClockOffset: Duration = .milliseconds(500)
-        /// In copies, for each thread that serves the network.
-        package var readRepairsPerSecond = 1_000
         package var handOverMebibytesPerSecond = 64
-        /// How many copies of other members' keys the node keeps at most; 0 for none.
-        package var hotCacheCapacity = 0
-        package var hotCacheLifetime: Duration = .seconds(1)
-        package var readsFromPrimary = false
     }
 
     /// How the node speaks with its peers.
@@ -87,7 +72,6 @@ extension SidecarConfiguration {
         package var transport = Transport.tcp
         /// Where the node listens: the node's address unless set.
         package var bindAddress = NodeAddress.loopback(port: 7946)
-        package var connectTimeout: Duration = .seconds(2)
         /// The setting `network.initial_round_trip`.
         package var initialRoundTrip: Duration = .milliseconds(20)
         /// The files of the map `network.tls`, in PEM; empty where none is set.
@@ -117,14 +101,11 @@ extension SidecarConfiguration {
     /// How much the node holds, and how.
     package struct Storage: Hashable, Sendable {
         package var memoryLimitInMebibytes = 1_024
-        package var evictionPolicy = EvictionPolicy.standard
         /// The setting `storage.shard_count`: derived from the two others unless set.
         package var shardCount = 32
         package var maximumValueInMebibytes = 16
         package var compresses = true
         package var compressionThresholdInBytes = 512
-        package var trainsDictionary = false
-        package var tombstoneGracePeriod: Duration = .seconds(86_400)
 
         package var memoryLimitInBytes: Int { memoryLimitInMebibytes << 20 }
         package var maximumValueByteCount: Int { maximumValueInMebibytes << 20 }

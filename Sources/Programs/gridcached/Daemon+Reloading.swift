@@ -45,7 +45,7 @@ extension Daemon {
         log.level = latest.log.level
         adoptClientCount(latest.resp.maximumClientCount)
         // Before the limits, which evict by it.
-        node.replica.store.setEvictionPolicy(latest.storage.evictionPolicy)
+        node.replica.store.setEvictionPolicy(latest.member.evictionPolicy)
         adoptKeySpaceLimits(of: latest)
         let memoryLimit = latest.storage.memoryLimitInBytes
         if memoryLimit != cache.memoryLimitInBytes, (try? cache.setMemoryLimit(memoryLimit)) == nil {

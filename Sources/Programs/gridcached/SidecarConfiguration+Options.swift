@@ -4,6 +4,7 @@ import GridCacheConfiguration
 import GridCacheS3
 import GridCommands
 import GridConfiguration
+import GridNode
 import GridReplication
 import GridSidecar
 
@@ -31,7 +32,7 @@ extension SidecarConfiguration {
         let standard = RESPLimits()
         var session = SessionConfiguration(
             readLevel: replication.readLevel, writeConcern: replication.writeConcern,
-            defaultTimeToLive: replication.timeToLive,
+            defaultTimeToLive: member.defaultTimeToLive,
             limits: RESPLimits(
                 maximumKeptBulkByteCount: longest,
                 maximumRequestByteCount: max(standard.maximumRequestByteCount, longest + 1 << 20)),

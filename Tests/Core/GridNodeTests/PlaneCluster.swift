@@ -78,7 +78,6 @@ final class PlaneCluster {
         _ change: (inout DataPlaneConfiguration) -> Void = { _ in }
     ) {
         var configuration = DataPlaneConfiguration()
-        configuration.batchesRequests = true
         change(&configuration)
         let replicas = (0..<count).map {
             makeReplica($0, hotCacheCapacity: hotCacheCapacity, readsFromPrimary: readsFromPrimary)

@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridIdentity
+import GridNode
 import Testing
 
 @Suite("Defaults")
@@ -14,7 +15,7 @@ struct DefaultTests {
         #expect(configuration.network.bindAddress == NodeAddress("127.0.0.1:7946"))
         #expect(configuration.resp.bindAddress == NodeAddress("127.0.0.1:6379"))
         #expect(configuration.http.bindAddress == NodeAddress("127.0.0.1:7980"))
-        #expect(configuration.replication.timeToLive == nil)
+        #expect(configuration.member.defaultTimeToLive == nil)
         #expect(configuration.warnings.isEmpty)
         #expect(configuration.explicitSettings.isEmpty)
         #expect(configuration.origins.allSatisfy { $0 == .standard })

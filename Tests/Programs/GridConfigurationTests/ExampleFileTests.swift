@@ -73,6 +73,7 @@ struct ExampleFileTests {
         let json = try configuration("single.json")
 
         #expect(yaml.replication == json.replication)
+        #expect(yaml.member == json.member)
         #expect(yaml.storage == json.storage)
         #expect(yaml.node == json.node)
         #expect(json.log.format == .json)

@@ -1,4 +1,5 @@
 import GridConfiguration
+import GridNode
 import Testing
 
 @Suite("Variables in values")
@@ -35,7 +36,7 @@ struct ExpansionTests {
         for sources in files.map(sources) + [byFlag, byVariable] {
             let configuration = try sources.configuration()
             #expect(configuration.node.zone == expected)
-            #expect(configuration.node.weight == 1)
+            #expect(configuration.member.weight == 1)
         }
     }
 

@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDocument
+import GridNode
 import Testing
 
 @Suite("Precedence")
@@ -17,9 +18,9 @@ struct PrecedenceTests {
         let configuration = try sources.configuration()
 
         #expect(configuration.node.zone == "flag")
-        #expect(configuration.node.weight == 3)
-        #expect(configuration.replication.replicaCount == 2)
-        #expect(configuration.replication.virtualNodeCount == 256)
+        #expect(configuration.member.weight == 3)
+        #expect(configuration.member.replicaCount == 2)
+        #expect(configuration.member.virtualNodeCount == 256)
     }
 
     @Test("Every value remembers where it was set")
@@ -46,7 +47,7 @@ struct PrecedenceTests {
 
         let configuration = try sources.configuration()
 
-        #expect(configuration.replication.timeToLive == nil)
+        #expect(configuration.member.defaultTimeToLive == nil)
         #expect(configuration.node.seedAddresses.isEmpty)
     }
 

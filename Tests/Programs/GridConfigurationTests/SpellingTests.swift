@@ -1,4 +1,5 @@
 import GridConfiguration
+import GridNode
 import Testing
 
 @Suite("Spellings of values")
@@ -40,7 +41,7 @@ struct SpellingTests {
             environment: ("GRIDCACHE_WEIGHT", "2\r"), ("GRIDCACHE_ZONE", "north\r")
         ).configuration()
 
-        #expect(configuration.node.weight == 2)
+        #expect(configuration.member.weight == 2)
         #expect(configuration.node.zone == "north")
     }
 

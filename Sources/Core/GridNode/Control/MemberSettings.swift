@@ -1,7 +1,7 @@
 package import GridLink
 package import GridMembership
 package import GridPlacement
-import GridReplication
+package import GridReplication
 package import GridStore
 
 /// What an operator chooses for the members of a cluster, and how the state machines are told.
@@ -15,22 +15,14 @@ package struct MemberSettings: Hashable, Sendable {
     package var virtualNodeCount = 256
     /// `nil` keeps entries until they are removed or evicted.
     package var defaultTimeToLive: Duration?
-    package var readTimeout: Duration = .milliseconds(500)
-    package var writeTimeout: Duration = .seconds(1)
-    /// In changes.
-    package var batchThreshold = 64
-    package var batchWindow: Duration = .milliseconds(1)
+    package var dataPlane = DataPlaneConfiguration()
+    package var outbox = Outbox.Limits()
     package var maximumClockOffset: Duration = .milliseconds(500)
-    /// In copies, for each thread that serves the network.
-    package var readRepairsPerSecond = 1_000
-    /// In each direction, for each thread that serves the network.
-    package var handOverBytesPerSecond = 64 << 20
     /// How many copies of other members' keys the node keeps at most; 0 for none.
     package var hotCacheCapacity = 0
     package var hotCacheLifetime: Duration = .seconds(1)
     /// Whether a read of level `one` is answered by the primary while that can be reached; it switches the near cache off.
     package var readsFromPrimary = false
-    package var connectTimeout: Duration = .seconds(2)
     package var memoryLimitInBytes = 1 << 30
     package var evictionPolicy = EvictionPolicy.standard
     /// `nil` for as many as suit the memory limit and the largest value.
@@ -51,20 +43,14 @@ extension MemberSettings {
         node.weight = UInt16(weight)
         node.membership = membership
         node.placement = placement
-        node.outbox.batchThreshold = batchThreshold
-        node.dataPlane.readTimeout = readTimeout
-        node.dataPlane.writeTimeout = writeTimeout
-        node.dataPlane.hedgeDelay = readTimeout / 4
-        node.dataPlane.readRepairsPerSecond = readRepairsPerSecond
-        node.dataPlane.handOverBytesPerSecond = handOverBytesPerSecond
+        node.outbox = outbox
+        node.dataPlane = dataPlane
+        node.dataPlane.hedgeDelay = dataPlane.readTimeout / 4
+        node.dataPlane.link.maximumPayloadByteCount = 2 * maximumValueByteCount + (1 << 20)
         node.readsFromPrimary = readsFromPrimary
         node.hotCacheCapacity = readsFromPrimary ? 0 : hotCacheCapacity
         node.hotCacheLifetime = hotCacheLifetime
-        node.dataPlane.batchWindow = batchWindow
-        node.dataPlane.batchesRequests = true
-        node.dataPlane.link.connectTimeout = connectTimeout
-        node.dataPlane.link.maximumPayloadByteCount = 2 * maximumValueByteCount + (1 << 20)
-        node.controlLink.connectTimeout = connectTimeout
+        node.controlLink.connectTimeout = dataPlane.link.connectTimeout
         return node
     }
 

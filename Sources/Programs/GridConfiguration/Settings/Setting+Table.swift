@@ -1,5 +1,7 @@
 private import GridIdentity
+import GridLink
 private import GridMembership
+import GridNode
 private import GridPlacement
 private import GridReplication
 private import GridStore
@@ -55,7 +57,7 @@ extension Setting {
             "zone", \.node.zone, .optionalName,
             "Failure domain of this node; replicas are spread across zones."),
         Setting(
-            "weight", \.node.weight, .count(in: 0...Int(RingMember.maximumWeight)),
+            "weight", \.member.weight, .count(in: 0...Int(RingMember.maximumWeight)),
             "This node's share of the keys, relative to the other members; with 0 it owns nothing."),
         Setting(
             "insecure", \.network.isInsecure, .boolean,
@@ -91,21 +93,21 @@ extension Setting {
 
     private static let replication = [
         Setting(
-            "replica_count", \.replication.replicaCount, .count(in: PlacementConfiguration.replicaCounts),
+            "replica_count", \.member.replicaCount, .count(in: PlacementConfiguration.replicaCounts),
             "Number of replicas of each entry; must match on all members."),
         Setting(
-            "virtual_nodes", \.replication.virtualNodeCount,
+            "virtual_nodes", \.member.virtualNodeCount,
             .count(in: PlacementConfiguration.virtualNodeCounts),
             "Hash ring points per unit of weight; must match on all members."),
         Setting(
-            "batch_threshold", \.replication.batchThreshold, .count(in: 1...65_536),
+            "batch_threshold", \.member.outbox.batchThreshold, .count(in: 1...65_536),
             "Number of queued changes that triggers a replication batch."),
         Setting(
-            "batch_window", \.replication.batchWindow, .duration(in: .milliseconds(1)...(.seconds(1))),
+            "batch_window", \.member.dataPlane.batchWindow, .duration(in: .milliseconds(1)...(.seconds(1))),
             "Maximum time a change waits for its batch; the first change after an idle period is sent "
                 + "immediately."),
         Setting(
-            "maximum_clock_offset", \.replication.maximumClockOffset,
+            "maximum_clock_offset", \.member.maximumClockOffset,
             .duration(in: .milliseconds(1)...(.seconds(3_600))),
             "Maximum time a peer's clock may be ahead before its changes are rejected."),
         Setting(
@@ -114,14 +116,15 @@ extension Setting {
             "Handoff rate limit per I/O thread, for slots and hints sent and for slots pulled from all "
                 + "peers combined."),
         Setting(
-            "read_repair_rate_limit_per_sec", \.replication.readRepairsPerSecond, .count(in: 0...1_000_000),
+            "read_repair_rate_limit_per_sec", \.member.dataPlane.readRepairsPerSecond,
+            .count(in: 0...1_000_000),
             "Maximum read repairs per second per I/O thread; 0 leaves all repair to anti-entropy."),
         Setting(
-            "hot_cache_size", \.replication.hotCacheCapacity, .count(in: 0...1_000_000),
+            "hot_cache_size", \.member.hotCacheCapacity, .count(in: 0...1_000_000),
             "Maximum number of entries in the near cache, which holds hot keys of other members; 0 "
                 + "disables it."),
         Setting(
-            "hot_read_cache_ttl", \.replication.hotCacheLifetime,
+            "hot_read_cache_ttl", \.member.hotCacheLifetime,
             .duration(in: .milliseconds(1)...(.seconds(10))),
             "Maximum age of a near cache entry; the owner normally invalidates it as soon as the key "
                 + "changes."),
@@ -129,7 +132,7 @@ extension Setting {
 
     private static let operations = [
         Setting(
-            "ttl", \.replication.timeToLive,
+            "ttl", \.member.defaultTimeToLive,
             .optionalDuration(in: .milliseconds(1)...(.seconds(10 * 365 * 86_400))),
             "TTL of entries stored without one; 0 means no expiry."),
         Setting(
@@ -141,14 +144,15 @@ extension Setting {
             .choice(["one": .one, "quorum": .quorum, "all": .all]),
             "Replicas that must answer a read."),
         Setting(
-            "read_from_primary", \.replication.readsFromPrimary, .boolean,
+            "read_from_primary", \.member.readsFromPrimary, .boolean,
             "Send reads at level one to the key's primary, so they see writes made through any node; this "
                 + "disables the near cache, and any replica answers while the primary is unreachable."),
         Setting(
-            "read_timeout", \.replication.readTimeout, .duration(in: .milliseconds(1)...(.seconds(60))),
+            "read_timeout", \.member.dataPlane.readTimeout, .duration(in: .milliseconds(1)...(.seconds(60))),
             "Time limit for a read."),
         Setting(
-            "write_timeout", \.replication.writeTimeout, .duration(in: .milliseconds(1)...(.seconds(60))),
+            "write_timeout", \.member.dataPlane.writeTimeout,
+            .duration(in: .milliseconds(1)...(.seconds(60))),
             "Time limit for a write to reach the replicas that its write concern requires."),
     ]
 
@@ -235,7 +239,8 @@ extension Setting {
             "network.bind_addr", \.network.bindAddress, .address, derivedDefault: "<local_address>",
             "Listen address for peers, if it differs from the advertised address."),
         Setting(
-            "network.timeout", \.network.connectTimeout, .duration(in: .milliseconds(10)...(.seconds(60))),
+            "network.timeout", \.member.dataPlane.link.connectTimeout,
+            .duration(in: .milliseconds(10)...(.seconds(60))),
             "Connect timeout for peers."),
         Setting(
             "network.initial_round_trip", \.network.initialRoundTrip,
@@ -284,14 +289,14 @@ extension Setting {
             "Maximum value size; a value and its key must fit in three quarters of a shard, and the "
                 + "setting must match on all members."),
         Setting(
-            "storage.eviction_policy", \.storage.evictionPolicy, .name,
+            "storage.eviction_policy", \.member.evictionPolicy, .name,
             "Keys that a full node may evict: any (default, allkeys-*), those with a TTL (volatile-*) or none "
                 + "(noeviction); writes that find no room fail with OOM."),
         Setting(
             "storage.compression", \.storage.compresses, .boolean,
             "Compress values when that saves at least one eighth."),
         Setting(
-            "storage.compression_dictionary", \.storage.trainsDictionary, .boolean,
+            "storage.compression_dictionary", \.member.trainsDictionary, .boolean,
             "Also compress values of 32 to 1023 bytes, with a dictionary trained on the first ones "
                 + "stored."),
         Setting(
@@ -299,7 +304,7 @@ extension Setting {
             .bytes(in: 1...StoreConfiguration.maximumValueByteCountLimit),
             "Minimum value size for compression."),
         Setting(
-            "storage.tombstone_grace", \.storage.tombstoneGracePeriod,
+            "storage.tombstone_grace", \.member.tombstoneGracePeriod,
             .duration(in: .seconds(30)...(.seconds(30 * 86_400))),
             "Time tombstones are kept while a member that may have missed them is absent."),
     ]

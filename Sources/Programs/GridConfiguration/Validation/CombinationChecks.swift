@@ -1,5 +1,6 @@
 private import GridIdentity
 private import GridMembership
+import GridNode
 private import GridSnapshot
 private import GridStore
 
@@ -234,8 +235,8 @@ struct CombinationChecks {
     }
 
     private mutating func checkOperations() {
-        let replication = configuration.replication
-        if replication.batchWindow >= replication.writeTimeout {
+        let member = configuration.member
+        if member.dataPlane.batchWindow >= member.dataPlane.writeTimeout {
             reject("batch_window", "write_timeout") {
                 "\($0[0]) is not shorter than \($0[1]), so writes would fail before they are sent"
             }
