@@ -1,7 +1,11 @@
+internal import GridIdentity
 internal import GridLink
 internal import GridMembership
 package import GridNode
+internal import GridPlacement
 internal import GridReplication
+internal import GridRuntime
+internal import GridStore
 
 extension GridCache {
     /// How a member of the cluster is set up.
@@ -277,6 +281,78 @@ extension GridCache {
             case .local: MembershipProfile.local.configuration
             case .fast: MembershipProfile.fast.configuration
             }
+        }
+    }
+}
+
+// What each option may be.
+extension GridCache.Options {
+    func checkCounts(_ problems: inout Problems) {
+        problems.require(0...100, contains: weight, "weight")
+        problems.require(1...16_384, contains: minimumInitialMemberCount, "minimumInitialMemberCount")
+        problems.require(PlacementConfiguration.replicaCounts, contains: replicaCount, "replicaCount")
+        problems.require(
+            PlacementConfiguration.virtualNodeCounts, contains: virtualNodeCount, "virtualNodeCount")
+        problems.require(0...EventLoopGroup.maximumCount, contains: ioThreadCount, "ioThreadCount")
+        problems.require(
+            1...1_000_000, contains: maximumConnectionCountPerAddress, "maximumConnectionCountPerAddress")
+        problems.require(1...100_000, contains: batchThreshold, "batchThreshold")
+        problems.require(0...1_000_000, contains: readRepairsPerSecond, "readRepairsPerSecond")
+        problems.require(1 << 20...64 << 30, contains: handOverBytesPerSecond, "handOverBytesPerSecond")
+        problems.require(0...1_000_000, contains: hotCacheCapacity, "hotCacheCapacity")
+        problems.require(
+            1...StoreConfiguration.maximumValueByteCountLimit, contains: maximumValueByteCount,
+            "maximumValueByteCount")
+        problems.require(
+            StoreConfiguration.minimumMemoryLimitInBytes...Int.max, contains: memoryLimitInBytes,
+            "memoryLimitInBytes")
+        if let shardCount {
+            problems.require(
+                (1...KeySlot.count).contains(shardCount) && shardCount.nonzeroBitCount == 1,
+                "shardCount must be a power of two up to \(KeySlot.count), not \(shardCount)")
+        }
+        let shardTotal = memberSettings.effectiveShardCount
+        problems.require(
+            memoryLimitInBytes / max(1, shardTotal) <= StoreConfiguration.maximumShardByteCount,
+            "shardCount must be larger: each of \(shardTotal) shards holds at most "
+                + "\(StoreConfiguration.maximumShardByteCount) bytes of memoryLimitInBytes")
+        if let compressionThresholdInBytes {
+            problems.require(
+                1...Int.max, contains: compressionThresholdInBytes, "compressionThresholdInBytes")
+        }
+    }
+
+    func checkTimes(_ problems: inout Problems) {
+        let day = Duration.seconds(86_400)
+        problems.require(.milliseconds(1)...day, contains: readTimeout, "readTimeout")
+        problems.require(.milliseconds(1)...day, contains: writeTimeout, "writeTimeout")
+        problems.require(.milliseconds(1)...day, contains: connectTimeout, "connectTimeout")
+        problems.require(.milliseconds(1)...(.seconds(2)), contains: initialRoundTrip, "initialRoundTrip")
+        problems.require(.milliseconds(1)...day, contains: probeInterval, "probeInterval")
+        problems.require(
+            member.membership.minimumProbeTimeout...day, contains: failureTimeout, "failureTimeout")
+        problems.require(.milliseconds(1)...day, contains: suspectTimeout, "suspectTimeout")
+        problems.require(.milliseconds(1)...day, contains: gossipInterval, "gossipInterval")
+        problems.require(
+            failureTimeout <= probeInterval,
+            "failureTimeout (\(failureTimeout)) must not exceed probeInterval (\(probeInterval)), of "
+                + "which it is a part"
+        )
+        problems.require(
+            probeInterval <= suspectTimeout,
+            "suspectTimeout leaves a member no time to refute: \(suspectTimeout) is shorter than "
+                + "probeInterval, \(probeInterval)")
+        problems.require(
+            gossipInterval <= suspectTimeout,
+            "gossipInterval must not exceed suspectTimeout, or a member cannot learn that it is suspected: "
+                + "\(gossipInterval) is longer than \(suspectTimeout)")
+        problems.require(.zero...(.seconds(10)), contains: batchWindow, "batchWindow")
+        problems.require(.milliseconds(1)...(.seconds(10)), contains: hotCacheLifetime, "hotCacheLifetime")
+        problems.require(.zero...day, contains: maximumClockOffset, "maximumClockOffset")
+        problems.require(.seconds(30)...day * 365, contains: tombstoneGracePeriod, "tombstoneGracePeriod")
+        if let defaultTimeToLive {
+            problems.require(
+                .milliseconds(1)...day * 36_500, contains: defaultTimeToLive, "defaultTimeToLive")
         }
     }
 }
