@@ -44,14 +44,7 @@ package struct WireWriter: Sendable {
     }
 
     /// Writes `value` in base 128, least significant group first (LEB128): one byte below 128, ten at most.
-    package mutating func writeVariableInteger(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            buffer.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        buffer.append(UInt8(rest))
-    }
+    package mutating func writeVariableInteger(_ value: UInt64) { buffer.append(variableInteger: value) }
 
     package mutating func writeCount(_ count: Int) {
         if UInt(bitPattern: count) < 0x80 { return write(UInt8(truncatingIfNeeded: count)) }
@@ -64,10 +57,7 @@ package struct WireWriter: Sendable {
     }
 
     /// Writes the count of `source` and then its bytes.
-    package mutating func writeCountedBytes(_ source: Span<UInt8>) {
-        writeCount(source.count)
-        writeBytes(source)
-    }
+    package mutating func writeCountedBytes(_ source: Span<UInt8>) { buffer.append(counted: source) }
 
     /// Writes the UTF-8 bytes of `text` after their count.
     package mutating func writeText(_ text: String) {

@@ -67,6 +67,34 @@ package struct ByteBuffer: Sendable {
         }
     }
 
+    /// Appends a number in base 128, least significant group first (LEB128): one byte below 128, ten at most.
+    package mutating func append(variableInteger number: UInt64) {
+        var rest = number
+        while rest >= 0x80 {
+            append(UInt8(truncatingIfNeeded: rest) | 0x80)
+            rest >>= 7
+        }
+        append(UInt8(truncatingIfNeeded: rest))
+    }
+
+    /// Appends the count of `bytes` as such a number, and then them.
+    package mutating func append(counted bytes: Span<UInt8>) {
+        guard bytes.count < 0x80 else {
+            append(variableInteger: UInt64(bytes.count))
+            return append(copying: bytes)
+        }
+        // The bytes stay where they are during the call, and there is room for them behind their count.
+        unsafe append(upTo: bytes.count &+ 1) { room in
+            unsafe room.storeBytes(of: UInt8(truncatingIfNeeded: bytes.count), as: UInt8.self)
+            return unsafe bytes.withUnsafeBytes { source in
+                if let start = source.baseAddress {
+                    unsafe (room + 1).copyMemory(from: start, byteCount: source.count)
+                }
+                return source.count &+ 1
+            }
+        }
+    }
+
     /// Lends `body` the bytes to change them.
     @inlinable
     @unsafe package mutating func withUnsafeMutableBytes(_ body: (UnsafeMutableRawBufferPointer) -> Void) {

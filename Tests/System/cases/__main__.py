@@ -23,6 +23,7 @@ CASES = {
         scripts.script_on_large_set,
         scripts.script_on_many_keys,
         scripts.script_in_rolling_restart,
+        scripts.pipelined_scripts_in_rolling_restart,
         churn.capped_collections,
         churn.churn_without_eviction,
         churn.limiter_memory,

@@ -128,3 +128,33 @@ def script_in_rolling_restart(stage: Stage) -> None:
             cluster.settle()
     total = sum(stage.client(entry).number("INCR", key) - 1 for key in keys)
     stage.report(f"{traffic}; the keys count {total}", holds=not traffic.failures and total == len(counts))
+
+
+def pipelined_scripts_in_rolling_restart(stage: Stage) -> None:
+    """Pipelines of scripts count while two of four nodes are replaced: each key in order, and none twice."""
+    cluster = stage.cluster()
+    entries, others = cluster.nodes[:2], cluster.nodes[2:]
+    keys, sent, disorders = [f"count:{n}" for n in range(200)], list[str](), list[str]()
+
+    def count(client: RESPClient, _: int, dice: random.Random) -> Sequence[Reply]:
+        chosen = dice.choices(keys, k=40)
+        replies = client.pipeline(("EVAL", COUNT, 1, key) for key in chosen)
+        sent.extend(chosen)
+        latest: dict[str, int] = {}
+        for key, reply in zip(chosen, replies, strict=True):
+            if isinstance(reply, int):
+                if reply <= latest.get(key, 0):
+                    disorders.append(f"{key}: {reply} after {latest[key]}")
+                latest[key] = reply
+        return replies
+
+    with Traffic(entries * 4, count, stage.dice, pause=0) as traffic:
+        for node in others:
+            cluster.leave(node)
+            cluster.join(node.name, stage.binaries)
+            cluster.settle()
+    total = sum(stage.client(entries[0]).number("INCR", key) - 1 for key in keys)
+    stage.report(
+        f"{traffic}; the keys count {total} of {len(sent)}; out of order: {disorders[:3]}",
+        holds=not traffic.failures and total == len(sent) and not disorders,
+    )

@@ -90,8 +90,7 @@ struct Authority {
             guard replica.primacy.confirmed.contains(slot) else { return .unconfirmed }
             if lacksEntry, !replica.slots.isAlone, !PlantedDefect.trustedMiss.isPlanted { return .evicted }
         }
-        guard let recovery else { return nil }
-        return checkAttempts(recovery, access, ofKey: key, held: held, at: replica)
+        return recovery?.checkAttempts(access, ofKey: key, held: held, at: replica, now)
     }
 
     /// What stops a request for these keys, whatever their entries are.
@@ -99,23 +98,26 @@ struct Authority {
         keys.lazy.compactMap { obstacle(to: access, ofKey: $0.span, in: KeySlot(of: $0.span), at: replica) }
             .min()
     }
+}
 
+extension Authority.Recovery {
     /// Looks for the trace of an earlier attempt, and keeps the one that a write is about to cover.
     @inline(never)
-    private func checkAttempts(
-        _ recovery: Recovery, _ access: Access, ofKey key: Span<UInt8>, held: Version?, at replica: Replica
-    ) -> Obstacle? {
+    fileprivate func checkAttempts(
+        _ access: Authority.Access, ofKey key: Span<UInt8>, held: Version?, at replica: Replica,
+        _ now: Instant
+    ) -> Authority.Obstacle? {
         let covered = replica.primacy.covered
-        if let attempt = recovery.earlierAttempt,
+        if let attempt = earlierAttempt,
             attempt.mayHaveWritten(held) || attempt.mayHaveWritten(covered.version(ofKey: key))
         {
             return .inDoubt
         }
         // What another member has just written may be the first attempt of a request that is yet to come.
-        if recovery.findings != nil, access.isWrite, let held, held.origin != replica.origin,
-            recovery.wall < held.timestamp.wall + recovery.writeTimeout * 2
+        if findings != nil, access.isWrite, let held, held.origin != replica.origin,
+            wall < held.timestamp.wall + writeTimeout * 2
         {
-            covered.note(held, ofKey: key, until: now + recovery.writeTimeout)
+            covered.note(held, ofKey: key, until: now + writeTimeout)
         }
         return nil
     }

@@ -15,8 +15,8 @@ package struct CommandTable: Sendable {
     private let places: [UInt8]
     /// Where the commands of a ``PlainRequest`` are.
     private let plainPlaces: (get: CommandPlace, set: CommandPlace, setWithSeconds: CommandPlace)
-    /// For each command how many arguments it takes in a ``KeyedRun``, none if that does not take it, and which is its first key.
-    private let keyedForms: [(counts: Range<Int>, firstKey: Int)]
+    /// What a ``KeyedRun`` needs of each command, without references.
+    let keyedForms: [KeyedForm]
 
     init(_ commands: [CommandSpecification]) {
         let pairs = commands.map { (name: PackedName(known: $0.name), command: $0) }
@@ -38,9 +38,7 @@ package struct CommandTable: Sendable {
             places[place] = UInt8(index + 1)
         }
         self.places = places
-        keyedForms = commands.map {
-            $0.keys.isOfScript ? (4..<Int.max, 3) : ($0.keyedHandler == nil ? 0..<0 : $0.argumentCounts, 1)
-        }
+        keyedForms = commands.map(KeyedForm.init)
         func place(of name: String) -> CommandPlace {
             commands.firstIndex { $0.name == name }.map { CommandPlace(row: $0) } ?? CommandPlace()
         }
@@ -59,8 +57,8 @@ package struct CommandTable: Sendable {
     @inline(__always)
     func keyedRow(of request: borrowing RESPRequest) -> (row: Int, firstKey: Int)? {
         guard let row = index(of: request.span(at: 0)) else { return nil }
-        let form = keyedForms[row]
-        return form.counts.contains(request.count) ? (row, form.firstKey) : nil
+        guard keyedForms[row].argumentCounts.contains(request.count) else { return nil }
+        return (row, keyedForms[row].isScript ? 3 : 1)
     }
 
     /// Where the command is that `request` asks for.
@@ -178,6 +176,19 @@ package struct CommandTable: Sendable {
             place = (place + 1) % PackedName.placeCount
         }
         return nil
+    }
+}
+
+/// In which form a ``KeyedRun`` takes a command.
+struct KeyedForm: Sendable {
+    /// Empty if it does not take it.
+    let argumentCounts: Range<Int>
+    let isScript: Bool
+    let plainOperation: PlainOperation?
+
+    fileprivate init(_ command: CommandSpecification) {
+        (isScript, plainOperation) = (command.keys.isOfScript, command.plainOperation)
+        argumentCounts = isScript ? 4..<Int.max : command.keyedHandler == nil ? 0..<0 : command.argumentCounts
     }
 }
 

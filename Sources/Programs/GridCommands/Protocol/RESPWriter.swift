@@ -294,6 +294,12 @@ package struct RESPWriter: Sendable {
     private static func shortLine(_ marker: Unicode.Scalar, _ number: UInt32) -> (
         word: UInt64, byteCount: Int
     ) {
+        if (100..<1_000).contains(number) {
+            // As long as many values; the products divide by 100 and by 10.
+            let (hundreds, tens) = (UInt64((number &* 41) >> 12), UInt64((number &* 205) >> 11))
+            let digits = hundreds | (tens &- 10 &* hundreds) << 8 | (UInt64(number) &- 10 &* tens) << 16
+            return ((0x0A_0D30_3030 | digits) << 8 | UInt64(UInt8(ascii: marker)), 6)
+        }
         var (line, byteCount, rest) = (UInt64(0x0A0D), 3, number)
         while rest >= 10 {
             line = line << 8 | UInt64(UInt32(UInt8(ascii: "0")) + rest % 10)

@@ -20,7 +20,7 @@ extension CommandSession {
     package mutating func receive(_ bytes: Span<UInt8>, at now: WallTime, using replica: Replica) -> Bool {
         assert(directByteCount == 0 || pipeline.isEmpty, "a request would overtake the pipeline")
         let end = answerPlainRequests(in: bytes, from: 0, upTo: directByteCount, by: replica, at: now)
-        guard end < bytes.count || !pipeline.isEmpty else { return true }
+        guard end < bytes.count else { return true }
         hasTriedPlainRequest = directByteCount > 0
         receive(bytes.extracting(droppingFirst: end))
         return false

@@ -100,48 +100,51 @@ struct KeyedRun: ~Copyable {
     }
 
     /// `fingerprint` is that of the first key as the client has named it. A request that gets an error is not taken.
+    @inline(__always)
     private mutating func take(
         _ request: borrowing RESPRequest, inRow row: Int, _ fingerprint: KeyFingerprint,
         spelling: Span<UInt8>,
         isLast: Bool, for client: inout ClientState, into pipeline: inout Pipeline,
         waking woken: inout [Outbox]
     ) -> Bool {
-        let specification = tally.table.commands[row]
-        if client.isRestricted, (try? client.authorize(request, as: specification)) == nil { return false }
+        if client.isRestricted, (try? client.authorize(request, as: tally.table.commands[row])) == nil {
+            return false
+        }
         if client.followsRedirections, isLast, tally.table.redirectedSlot(of: request, client) != nil {
             return false
         }
         client.now = now
-        guard !specification.keys.isOfScript else {
+        guard !tally.table.keyedForms[row].isScript else {
             return runScript(
                 request, CommandPlace(row: row), fingerprint, spelling, &client, &pipeline, &woken)
         }
         guard client.keySpace != .zero else {
-            return run(
-                request, of: specification, CommandPlace(row: row), fingerprint, spelling, &client, &pipeline,
-                &woken)
+            return run(request, inRow: row, fingerprint, spelling, &client, &pipeline, &woken)
         }
         let localized = tally.table.localized(request, client.keySpace)
         return run(
-            localized, of: specification, CommandPlace(row: row),
-            replica.fingerprint(of: localized.span(at: 1)), spelling,
-            &client, &pipeline, &woken)
+            localized, inRow: row, replica.fingerprint(of: localized.span(at: 1)), spelling, &client,
+            &pipeline, &woken)
     }
 
     private mutating func run(
-        _ request: borrowing RESPRequest, of specification: CommandSpecification, _ place: CommandPlace,
-        _ fingerprint: KeyFingerprint, _ spelling: Span<UInt8>, _ client: inout ClientState,
-        _ pipeline: inout Pipeline,
-        _ woken: inout [Outbox]
+        _ request: borrowing RESPRequest, inRow row: Int, _ fingerprint: KeyFingerprint,
+        _ spelling: Span<UInt8>,
+        _ client: inout ClientState, _ pipeline: inout Pipeline, _ woken: inout [Outbox]
     ) -> Bool {
-        if let plain = specification.plainOperation, plain.spell(request, into: &operation) {
-            let command = KeyedCommand.operate(isRead: plain.isRead, client, then: plain.reply)
-            return run(command, request, place, fingerprint, spelling, &client, &pipeline, &woken)
+        let command: KeyedCommand
+        if let plain = tally.table.keyedForms[row].plainOperation, plain.spell(request, into: &operation) {
+            command = .operate(isRead: plain.isRead, client, then: plain.reply)
+        } else {
+            // An error comes up again, and is written then.
+            guard let made = try? tally.table.commands[row].keyedHandler?(request, client) else {
+                return false
+            }
+            if let own = made.operation { operation = own }
+            command = made
         }
-        // The error comes up again, and is written then.
-        guard let command = try? specification.keyedHandler?(request, client) else { return false }
-        if let own = command.operation { operation = own }
-        return run(command, request, place, fingerprint, spelling, &client, &pipeline, &woken)
+        return run(
+            command, request, CommandPlace(row: row), fingerprint, spelling, &client, &pipeline, &woken)
     }
 
     @inline(__always)

@@ -1,4 +1,4 @@
-private import GridCollections
+import GridCollections
 
 /// Something that is done with one collection where it is stored; its bytes are the operand of an update.
 ///
@@ -92,14 +92,12 @@ package struct CollectionOperation: Sendable {
         case highest = 3
     }
 
-    /// Room, of which ``byteCount`` bytes are used: an array that is appended to takes several calls into the runtime each time.
-    private var room: [UInt8]
-    private var byteCount = 0
+    private var buffer = ByteBuffer()
 
     package var bytes: [UInt8] { [UInt8](copying: span) }
 
     package var span: Span<UInt8> {
-        @_lifetime(borrow self) borrowing get { room.span.extracting(first: byteCount) }
+        @_lifetime(borrow self) borrowing get { buffer.span }
     }
 
     /// Whether it leaves the collection as it is.
@@ -109,56 +107,34 @@ package struct CollectionOperation: Sendable {
         _ code: Code, of kind: CollectionKind, _ options: Options = [], first: Int64 = 0, second: Int64 = 0,
         reserving byteCount: Int = 0
     ) {
-        room = [UInt8](repeating: 0, count: byteCount + 48)
+        buffer = ByteBuffer(reservingByteCount: byteCount + 48)
         restart(as: code, of: kind, options, first: first, second: second)
     }
 
     /// Takes no memory until ``restart(as:of:_:first:second:)``, which must come first.
-    package init() { room = [] }
+    package init() {}
 
     /// Becomes another operation, without items, in the same memory.
     package mutating func restart(
         as code: Code, of kind: CollectionKind, _ options: Options, first: Int64 = 0, second: Int64 = 0
     ) {
-        byteCount = 0
-        if _slowPath(room.isEmpty) { grow(by: 160) }
-        write { memory, count in
-            guard first != 0 || second != 0 || options.rawValue >= 0x80 else {
-                let head = UInt64(code.rawValue) | UInt64(kind.rawValue) << 8 | UInt64(options.rawValue) << 16
-                memory.store(head.littleEndian, at: 0)
-                return count = 5
-            }
-            memory.write(number: UInt64(code.rawValue), at: &count)
-            memory.write(number: UInt64(kind.rawValue), at: &count)
-            memory.write(number: UInt64(options.rawValue), at: &count)
-            memory.write(number: UInt64(bitPattern: first << 1 ^ first >> 63), at: &count)
-            memory.write(number: UInt64(bitPattern: second << 1 ^ second >> 63), at: &count)
-        }
-    }
-
-    package mutating func append(_ item: Span<UInt8>) {
-        if room.count &- byteCount < item.count &+ 10 { grow(by: item.count) }
-        ByteView.lend(item) { bytes in
-            write { memory, count in
-                memory.write(number: UInt64(bytes.count), at: &count)
-                memory.write(bytes, at: &count)
+        buffer.truncate(to: 0)
+        guard first != 0 || second != 0 || options.rawValue >= 0x80 else {
+            let head = UInt64(code.rawValue) | UInt64(kind.rawValue) << 8 | UInt64(options.rawValue) << 16
+            // There is room for a word.
+            return unsafe buffer.append(upTo: 8) {
+                unsafe $0.storeBytes(of: head.littleEndian, as: UInt64.self)
+                return 5
             }
         }
+        buffer.append(variableInteger: UInt64(code.rawValue))
+        buffer.append(variableInteger: UInt64(kind.rawValue))
+        buffer.append(variableInteger: UInt64(options.rawValue))
+        buffer.append(variableInteger: UInt64(bitPattern: first << 1 ^ first >> 63))
+        buffer.append(variableInteger: UInt64(bitPattern: second << 1 ^ second >> 63))
     }
 
-    @inline(never)
-    private mutating func grow(by byteCount: Int) {
-        let added = [UInt8](repeating: 0, count: byteCount + room.count / 2 + 48)
-        if room.isEmpty { room = added } else { room += added }
-    }
-
-    @inline(__always)
-    private mutating func write(_ body: (borrowing ImageMemory, inout Int) -> Void) {
-        var count = byteCount
-        // The memory checks each write against its capacity.
-        unsafe room.withUnsafeMutableBytes { body(unsafe ImageMemory(borrowing: $0), &count) }
-        byteCount = count
-    }
+    package mutating func append(_ item: Span<UInt8>) { buffer.append(counted: item) }
 
     package mutating func append(_ score: Score) {
         let bytes = score.bytes
