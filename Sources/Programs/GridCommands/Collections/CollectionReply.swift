@@ -50,7 +50,9 @@ enum CollectionReply: UInt8, Hashable, Sendable {
             } else {
                 writer.writeError(CommandError.noSuchKey.message)
             }
-        case .first, .firstScore, .firstIndex:
+        case .first:
+            if let item = result.firstItem { writer.writeBulk(item) } else { writer.writeNull() }
+        case .firstScore, .firstIndex:
             if result.items.isEmpty { writer.writeNull() } else { writeItems(of: result, to: &writer) }
         case .valuesIfPresent where !result.hadElements: writer.writeNullArray()
         case .values, .scores, .flags, .indices, .valuesIfPresent, .scoredPair:

@@ -132,19 +132,17 @@ struct KeyedRun: ~Copyable {
         _ spelling: Span<UInt8>,
         _ client: inout ClientState, _ pipeline: inout Pipeline, _ woken: inout [Outbox]
     ) -> Bool {
-        let command: KeyedCommand
+        let place = CommandPlace(row: row)
         if let plain = tally.table.keyedForms[row].plainOperation, plain.spell(request, into: &operation) {
-            command = .operate(isRead: plain.isRead, client, then: plain.reply)
-        } else {
-            // An error comes up again, and is written then.
-            guard let made = try? tally.table.commands[row].keyedHandler?(request, client) else {
-                return false
-            }
-            if let own = made.operation { operation = own }
-            command = made
+            let command = KeyedCommand.operate(isRead: plain.isRead, client, then: plain.reply)
+            return run(command, request, place, fingerprint, spelling, &client, &pipeline, &woken)
         }
-        return run(
-            command, request, CommandPlace(row: row), fingerprint, spelling, &client, &pipeline, &woken)
+        // An error comes up again, and is written then.
+        guard let command = try? tally.table.commands[row].keyedHandler?(request, client) else {
+            return false
+        }
+        if let own = command.operation { operation = own }
+        return run(command, request, place, fingerprint, spelling, &client, &pipeline, &woken)
     }
 
     @inline(__always)

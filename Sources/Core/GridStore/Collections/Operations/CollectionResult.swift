@@ -46,6 +46,21 @@ package struct CollectionResult: Hashable, Sendable {
         }
     }
 
+    /// `nil` if there are no items, or the first stands for none.
+    package var firstItem: Span<UInt8>? {
+        @_lifetime(borrow self) borrowing get {
+            let bytes = items.span
+            guard let range = ByteView.lend(bytes, to: Self.rangeOfFirstItem) else { return nil }
+            return bytes.extracting(range)
+        }
+    }
+
+    private static func rangeOfFirstItem(in bytes: ByteView) -> Range<Int>? {
+        var cursor = ByteCursor(bytes)
+        guard let count = cursor.readCount(), count > 0, cursor.read(count - 1) != nil else { return nil }
+        return cursor.offset - (count - 1)..<cursor.offset
+    }
+
     /// Copies of the items that are there.
     package var copiedItems: [[UInt8]] {
         var copies: [[UInt8]] = []
