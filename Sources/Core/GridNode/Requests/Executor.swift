@@ -375,17 +375,18 @@ package struct Executor: Sendable {
         _ decision: inout UpdateDecision, isRead: Bool, _ operand: Span<UInt8>, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, _ authority: Authority, within holding: HeldShard?
     ) throws(StoreError) -> Authority.Obstacle? {
-        let (store, wall, slot) = (replica.store, decision.wall, fingerprint.slot)
+        let (wall, slot) = (decision.wall, fingerprint.slot)
         replica.collections.noteUse()
         var obstacle: Authority.Obstacle? = .again
-        let report = try CollectionEntries(of: store).operate(
+        let report = try CollectionEntries(of: replica.store).operate(
             forKey: key, fingerprint, at: wall, operand: operand, countsAsRead: isRead, within: holding
         ) { head, held, isLive in
             // Like any plain read, one of a collection may miss what was evicted here, but not what was refused.
             obstacle = authority.obstacle(
                 to: isRead ? .read : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
                 lacksEntry: held == nil
-                    && (isRead ? replica.slots.isIncomplete(slot) : store.hasEvicted(near: slot)), at: replica
+                    && (isRead ? replica.slots.isIncomplete(slot) : replica.store.hasEvicted(near: slot)),
+                at: replica
             )
             guard obstacle == nil else { return nil }
             if isLive { replica.endAbsence(ofKey: key, in: slot) }

@@ -200,6 +200,8 @@ import Synchronization
         }
     }
 
+    func hasExpiry(_ expiry: WallTime?) -> Bool { expiryMilliseconds == expiry?.milliseconds ?? Self.never }
+
     /// Whether the entry is a value that ends by itself.
     var expires: Bool { @inline(__always) get { expiryMilliseconds != Self.never } }
 

@@ -143,7 +143,7 @@ struct EntryTable: ~Copyable {
     /// Gives a collection that was changed where it lies its new version and expiry.
     mutating func restamp(_ location: HashIndex.Location, version: Version, expiry: WallTime?) {
         let entry = location.entry
-        if !digests.isKept, !entry.isTombstone, entry.metadata.expiry == expiry, !isFlushed(entry) {
+        if !digests.isKept, !entry.isTombstone, entry.hasExpiry(expiry), !isFlushed(entry) {
             // No other counter depends on the version.
             entry.restamp(version, expiry: expiry)
             return entry.noteUse()
