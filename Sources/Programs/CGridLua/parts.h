@@ -25,6 +25,8 @@ struct run {
     size_t step_count;
     size_t instruction_count;
     size_t weight;
+    // The state of `math.random`.
+    uint64_t random;
     int outcome;
     // Whether the script has chosen version 3 of the protocol, where nothing is `nil` and not `false`.
     int speaks_three;
@@ -91,6 +93,9 @@ void open_struct(lua_State *lua);
 
 // Replaces the functions of `string` that look for patterns.
 void open_patterns(lua_State *lua);
+
+// Replaces `math.random` and `math.randomseed`.
+void open_random(lua_State *lua);
 
 // Appends the value at the top of the stack as a reply.
 void append_reply(lua_State *lua, struct run *run, int depth);

@@ -345,7 +345,7 @@ static int run_in_kept_state(struct run *run) {
 static struct run begin_run(const cgrid_lua_task *task, size_t duration, cgrid_lua_buffer *reply) {
     size_t now = nanoseconds(CLOCK_MONOTONIC);
     return (struct run){
-        .task = task, .reply = reply, .duration = duration, .began = now,
+        .task = task, .reply = reply, .duration = duration, .began = now, .random = task->seed,
         .next_look = now + (duration < time_limit ? UNTIMED_DURATION : 0)};
 }
 

@@ -154,6 +154,7 @@ void open_sandbox(lua_State *lua) {
     open(lua, luaopen_string, LUA_STRLIBNAME);
     open(lua, luaopen_math, LUA_MATHLIBNAME);
     open_patterns(lua);
+    open_random(lua);
     open_json(lua);
     open_msgpack(lua);
     open_struct(lua);

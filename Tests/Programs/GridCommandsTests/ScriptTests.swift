@@ -38,6 +38,26 @@ struct ScriptTests {
         #expect(replies == [expected, "$-1\r\n", expected, "$-1\r\n", expected])
     }
 
+    @Test("A seed gives the random numbers that it gives in Redis, until the script ends")
+    func seededRandom() {
+        let draws = "return {math.random(1000000), math.random(-5, 5), tostring(math.random())}"
+        let expected = "*3\r\n:524840\r\n:-2\r\n$15\r\n0.7885994686692\r\n"
+
+        #expect(evaluate("math.randomseed(5) " + draws, "0") == expected)
+        #expect(evaluate("math.randomseed(-7) return math.random(1000000)", "0") == ":75212\r\n")
+        #expect(evaluate("math.randomseed(5)", "0") + evaluate(draws, "0") != "$-1\r\n" + expected)
+        #expect(evaluate("return math.random(2, 1)", "0").contains("#2 to 'random' (interval is empty)"))
+        #expect(evaluate("return math.random(1, 2, 3)", "0").contains("wrong number of arguments"))
+    }
+
+    @Test("Each call has other random numbers, and its reruns have the same")
+    func randomKeys() {
+        let script =
+            "local key = 'k' .. math.random(1e9) redis.call('incr', key) return redis.call('get', key)"
+
+        #expect((0..<20).allSatisfy { _ in evaluate(script, "0") == "$1\r\n1\r\n" })
+    }
+
     /// Lets another client write a key just before the request with this number.
     private func interfere(with key: String, before number: Int) {
         var count = 0

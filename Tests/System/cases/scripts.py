@@ -158,3 +158,31 @@ def pipelined_scripts_in_rolling_restart(stage: Stage) -> None:
         f"{traffic}; the keys count {total} of {len(sent)}; out of order: {disorders[:3]}",
         holds=not traffic.failures and total == len(sent) and not disorders,
     )
+
+
+def script_random_numbers(stage: Stage) -> None:
+    """No two calls draw the same numbers, wherever they run; a seed holds while other scripts draw."""
+    cluster = stage.cluster()
+    draw = "return math.random(1e9) .. ':' .. math.random(1e9)"
+    drawn = [
+        stage.client(node).pipeline([("EVAL", draw, len(keys), *keys)])[0]
+        for node in cluster.nodes
+        for keys in [[], *([f"key:{n}"] for n in range(20)), ["a", "b"]]
+    ]
+    seeded = (
+        "math.randomseed(5) local sum = 0 for _ = 1, 2000 do sum = sum + math.random(1000) end return sum"
+    )
+    sums: set[str] = set()
+
+    def add(client: RESPClient, _: int, dice: random.Random) -> Sequence[Reply]:
+        replies = client.pipeline([("EVAL", seeded, 1, f"key:{dice.randrange(20)}")])
+        sums.add(repr(replies))
+        return replies
+
+    with Traffic(cluster.nodes * 2, add, stage.dice, pause=0) as traffic:
+        time.sleep(2)
+    different = len({repr(reply) for reply in drawn})
+    stage.report(
+        f"{different} different results of {len(drawn)} calls; {traffic}; {len(sums)} sums from one seed",
+        holds=different == len(drawn) and len(sums) == 1 and not traffic.failures,
+    )

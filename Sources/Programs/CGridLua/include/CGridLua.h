@@ -38,6 +38,8 @@ typedef struct {
     size_t key_count;
     const cgrid_lua_text *arguments;
     size_t argument_count;
+    // For `math.random`, unless the script sets one.
+    unsigned long long seed;
     // Of the reply: 2 or 3.
     int protocol_version;
     // Of Redis, as scripts are told: three numbers with points between them.

@@ -50,7 +50,8 @@ extension ScriptCall {
     ///
     /// `carryOut` returns `false` to interrupt it.
     func run(
-        _ bytes: Span<UInt8>, speaking version: RESPVersion, as redisVersion: String, nanoseconds: inout Int,
+        _ bytes: Span<UInt8>, speaking version: RESPVersion, as redisVersion: String, seed: UInt64,
+        nanoseconds: inout Int,
         replyingTo writer: inout RESPWriter, carryOut: (Command) -> Bool
     ) -> Outcome {
         var reply = unsafe cgrid_lua_buffer()
@@ -61,8 +62,8 @@ extension ScriptCall {
             return unsafe withUnsafeMutablePointer(to: &caller) { caller in
                 unsafe redisVersion.withCString { redisVersion in
                     unsafe withTask(in: bytes) { task in
-                        unsafe (task.protocol_version, task.redis_version) = (
-                            Int32(version.rawValue), redisVersion
+                        unsafe (task.protocol_version, task.redis_version, task.seed) = (
+                            Int32(version.rawValue), redisVersion, seed
                         )
                         unsafe task.context = UnsafeMutableRawPointer(caller)
                         return unsafe cgrid_lua_run(&task, &nanoseconds, &reply)
@@ -88,7 +89,7 @@ extension ScriptCall {
                     script: text(code), digest: text(digest), keys: texts.baseAddress, key_count: keyCount,
                     arguments: texts.baseAddress?.advanced(by: keyCount),
                     argument_count: textCount - keyCount,
-                    protocol_version: 0, redis_version: nil,
+                    seed: 0, protocol_version: 0, redis_version: nil,
                     command: { context, arguments, count, speaksThree, weight, reply in
                         guard let context = unsafe context, let weight = unsafe weight,
                             let reply = unsafe reply

@@ -60,6 +60,8 @@ final class ScriptHost: Sendable {
 
     private struct State {
         var idle: [Seat] = []
+        /// How many contexts were made; the number of each seeds its random numbers.
+        var contextCount: Int64 = 0
         var users: [[UInt8]: User] = [:]
         /// Until when scripts are declined, by their digests: they have kept a shard locked until a limit.
         var declined: [[UInt8]: WallTime] = [:]
@@ -74,7 +76,8 @@ final class ScriptHost: Sendable {
     private let state = Locked(State())
 
     init(sharing shared: ClientFacilities, _ configuration: SessionConfiguration) {
-        facilities = ClientFacilities(clock: shared.clock, receiverCount: shared.receiverCount)
+        facilities = ClientFacilities(
+            clock: shared.clock, nodeSeed: ~shared.nodeSeed, receiverCount: shared.receiverCount)
         self.configuration = configuration
     }
 
@@ -90,9 +93,7 @@ final class ScriptHost: Sendable {
         seat.context.withLock { context in
             let rules = bytes.extracting(call.rules)
             if context?.serves(rules, call.defaultTimeToLive) != true {
-                let random = context?.client.random
                 context = makeContext(rules: [UInt8](copying: rules), call.defaultTimeToLive, at: input.wall)
-                if let random { context?.client.random = random }
             }
             var hasReachedLimit = false
             output = RehearsalFindings.lend(reader) {
@@ -120,8 +121,12 @@ final class ScriptHost: Sendable {
         guard let user = user(with: rules) else { return nil }
         var configuration = configuration
         (configuration.defaultTimeToLive, configuration.keySpaceTimesToLive) = (timeToLive, [:])
+        let number = state.withLock { state in
+            state.contextCount += 1
+            return state.contextCount
+        }
         var client = ClientState(
-            connection: ClientConnection(id: 1, remoteAddress: "", localAddress: "", openedAt: wall),
+            connection: ClientConnection(id: number, remoteAddress: "", localAddress: "", openedAt: wall),
             configuration: configuration, facilities: facilities)
         client.become(user)
         return Context(client: client, rules: rules)

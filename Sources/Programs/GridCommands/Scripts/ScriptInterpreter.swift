@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridIdentity
 
 /// Runs scripts on a ``Workspace``, and carries out their commands; it keeps its buffers for the next run.
@@ -20,8 +21,7 @@ struct ScriptInterpreter: Sendable {
         client.isScripted = true
         let outcome = call.run(
             bytes, speaking: replies.version, as: client.configuration.advertisedRedisVersion,
-            nanoseconds: &nanoseconds,
-            replyingTo: &replies
+            seed: client.random.next(), nanoseconds: &nanoseconds, replyingTo: &replies
         ) { command in
             command.spell(into: &request)
             client.reply.version = command.version

@@ -1,4 +1,5 @@
 package import GridNode
+import GridVersioning
 private import Synchronization
 
 /// What the clients of one node have in common.
@@ -21,12 +22,15 @@ package final class ClientFacilities: Sendable {
     let replica: Replica?
     /// How many at this node would get a message to a channel.
     let receiverCount: @Sendable ([UInt8]) -> Int
+    /// Keeps the random numbers of its clients apart from those of other nodes.
+    let nodeSeed: UInt64
     private let hasScriptHost = Atomic(false)
 
     package init(
         users: UserDirectory? = nil, replica: Replica? = nil, clock: MicrosecondClock = MicrosecondClock(),
-        receiverCount: @escaping @Sendable (_ channel: [UInt8]) -> Int = { _ in 0 }
+        nodeSeed: UInt64? = nil, receiverCount: @escaping @Sendable (_ channel: [UInt8]) -> Int = { _ in 0 }
     ) {
+        self.nodeSeed = nodeSeed ?? replica.map { UInt64(OriginTag(of: $0.node).rawValue) << 32 } ?? 0
         self.receiverCount = receiverCount
         self.clock = clock
         self.users = users

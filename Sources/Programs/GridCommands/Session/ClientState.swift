@@ -59,7 +59,8 @@ struct ClientState: Sendable {
         self.configuration = configuration
         self.facilities = facilities
         now = connection.openedAt
-        random = SeededRandom(seed: UInt64(connection.id) ^ connection.openedAt.milliseconds << 20)
+        random = SeededRandom(
+            seed: facilities.nodeSeed ^ UInt64(connection.id) ^ connection.openedAt.milliseconds << 20)
         become(facilities.users == nil ? .everybody : facilities.users?.anonymousUser)
     }
 

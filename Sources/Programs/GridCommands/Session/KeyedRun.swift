@@ -99,7 +99,7 @@ struct KeyedRun: ~Copyable {
         return count
     }
 
-    /// `fingerprint` is that of the first key as the client has named it. A request that gets an error is not taken.
+    /// Takes a request unless it gets an error; `fingerprint` is that of the first key as the client has named it.
     @inline(__always)
     private mutating func take(
         _ request: borrowing RESPRequest, inRow row: Int, _ fingerprint: KeyFingerprint,
