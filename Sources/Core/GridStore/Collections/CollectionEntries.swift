@@ -31,7 +31,7 @@ package struct CollectionEntries {
 
     /// Carries out an operation that begins with `head`, on the terms that `decide` names for what the key holds.
     ///
-    /// `decide` is called within the lock of the shard. With `countsAsRead` the operation is a hit or a miss.
+    /// `decide` is called within the lock of the shard. With `countsAsRead` the operation is a hit or a miss, and stores nothing.
     ///
     /// - Returns: `nil`, having done nothing, when there are no terms.
     package func operate(
@@ -40,7 +40,7 @@ package struct CollectionEntries {
         decide: (OperationHead?, _ held: EntryMetadata?, _ isLive: Bool) -> CollectionChange?
     ) throws(StoreError) -> CollectionReport? {
         try store.check(key: key, valueByteCount: 0)
-        defer { if holding == nil { store.trim(afterWriting: key, at: now) } }
+        defer { if holding == nil, !countsAsRead { store.trim(afterWriting: key, at: now) } }
         return try store.shard(of: fingerprint.slot).withLock(unless: holding) { (shard) throws(StoreError) in
             let found = shard.location(of: key, fingerprint)
             if countsAsRead {

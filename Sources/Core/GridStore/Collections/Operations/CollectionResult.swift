@@ -81,10 +81,7 @@ package struct CollectionResult: Hashable, Sendable {
     package mutating func append(_ item: Span<UInt8>) { ByteView.lend(item) { append(view: $0) } }
 
     mutating func append(view item: ByteView?) {
-        if items.isEmpty {
-            // Unlike `reserveCapacity`, this does not copy and release the empty array.
-            items = [UInt8](capacity: max(96, (item?.count ?? 0) + 8)) { _ in }
-        }
+        if items.isEmpty { items.reserveCapacity(max(96, (item?.count ?? 0) + 8)) }
         items.append(number: item.map { UInt64($0.count + 1) } ?? 0)
         if let item { items.append(item) }
     }
