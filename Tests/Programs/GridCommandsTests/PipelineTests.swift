@@ -27,41 +27,22 @@ struct PipelineTests {
         harness.holdsAnswers = true
     }
 
-    @discardableResult
-    private func send(_ lines: [String]) -> String {
-        String(decoding: harness.send(lines.flatMap(SessionHarness.request)), as: UTF8.self)
-    }
-
-    private var keysUnderWay: [String] {
-        harness.dispatched.map { String(decoding: $0.request.key, as: UTF8.self) }
-    }
-
-    /// Answers everything, in the order that `choose` says; returns the replies.
-    private func drain(choosing choose: (Int) -> Int = { _ in 0 }) -> String {
-        var replies = ""
-        for _ in 0..<10_000 where !harness.dispatched.isEmpty {
-            harness.answerDispatched(at: choose(harness.dispatched.count))
-            replies += harness.wait(.zero)
-        }
-        return replies
-    }
-
     @Test(
         "Commands for different keys are under way together, and a change waits for what came before on its key"
     )
     func together() {
-        send(["GET a", "GET a", "SET b 1", "SET a 2", "GET b", "MGET c d"])
+        harness.pipeline(["GET a", "GET a", "SET b 1", "SET a 2", "GET b", "MGET c d"])
 
-        #expect(keysUnderWay == ["a", "a", "b", "c", "d"])
+        #expect(harness.keysUnderWay == ["a", "a", "b", "c", "d"])
     }
 
     @Test("Any other command waits for all before it, and holds back all behind it")
     func barrier() {
-        let early = send(["SET a 1", "PING", "GET b"])
+        let early = harness.pipeline(["SET a 1", "PING", "GET b"])
 
         #expect(early.isEmpty)
-        #expect(keysUnderWay == ["a"])
-        #expect(drain() == "+OK\r\n+PONG\r\n$-1\r\n")
+        #expect(harness.keysUnderWay == ["a"])
+        #expect(harness.drain() == "+OK\r\n+PONG\r\n$-1\r\n")
     }
 
     @Test(
@@ -84,7 +65,7 @@ struct PipelineTests {
         }
         let sequential = SessionHarness()
 
-        let replies = send(lines) + drain { random.next(below: $0) }
+        let replies = harness.pipeline(lines) + harness.drain { random.next(below: $0) }
 
         #expect(replies == lines.map(sequential.command).joined())
     }
@@ -93,7 +74,8 @@ struct PipelineTests {
     func failure() {
         harness.failures = [("b", .notReady)]
 
-        let replies = (send(["SET a 1", "GET b", "GET a"]) + drain { $0 - 1 }).split(separator: "\r\n")
+        let replies = (harness.pipeline(["SET a 1", "GET b", "GET a"]) + harness.drain { $0 - 1 }).split(
+            separator: "\r\n")
 
         #expect(replies.map { $0.prefix(1) } == ["+", "-", "$", "1"])
     }
@@ -102,23 +84,23 @@ struct PipelineTests {
     func largeValues() {
         let large = EntryUpdate(key: Array("large".utf8), value: .store(Array(repeating: 7, count: 1 << 20)))
         _ = harness.keyspace.answer(.update(large, concern: .one), at: harness.now)
-        send(["GET large"])
-        _ = drain()
+        harness.pipeline(["GET large"])
+        _ = harness.drain()
 
-        send(Array(repeating: "GET large", count: 100))
+        harness.pipeline(Array(repeating: "GET large", count: 100))
 
         #expect(harness.dispatched.count == 4)
-        #expect(drain { $0 - 1 }.utf8.count == 100 * ((1 << 20) + 12))
+        #expect(harness.drain { $0 - 1 }.utf8.count == 100 * ((1 << 20) + 12))
     }
 
     @Test("A node that ceases to serve replies to what was done, and closes without a reply to the rest")
     func shutdown() {
-        send(["INCR a", "INCR a"])
+        harness.pipeline(["INCR a", "INCR a"])
         harness.answerDispatched(at: 0)
         replica.refuseRequests()
         harness.failures = [("a", .shuttingDown)]
 
-        let replies = harness.wait(.zero) + drain()
+        let replies = harness.wait(.zero) + harness.drain()
 
         #expect(replies == ":1\r\n")
         #expect(harness.isClosed)

@@ -20,42 +20,23 @@ struct PipelinedScriptTests {
         client.holdsAnswers = true
     }
 
-    @discardableResult
-    private func send(_ lines: [String]) -> String {
-        String(decoding: client.send(lines.flatMap(SessionHarness.request)), as: UTF8.self)
-    }
-
-    private var keysUnderWay: [String] {
-        client.dispatched.map { String(decoding: $0.request.key, as: UTF8.self) }
-    }
-
-    /// Answers everything, in the order that `choose` says; returns the replies.
-    private func drain(choosing choose: (Int) -> Int = { _ in 0 }) -> String {
-        var replies = ""
-        for _ in 0..<10_000 where !client.dispatched.isEmpty {
-            client.answerDispatched(at: choose(client.dispatched.count))
-            replies += client.wait(.zero)
-        }
-        return replies
-    }
-
     /// Has a script run once on a key of its own.
     private func prove(_ script: String) {
-        #expect(send(["EVAL \(script) 1 first first"]) + drain() == ":1\r\n")
+        #expect(client.pipeline(["EVAL \(script) 1 first first"]) + client.drain() == ":1\r\n")
     }
 
     @Test(
         "Scripts of different keys are under way together once the script has kept to its key, with one request each"
     )
     func together() {
-        send(["a", "b", "c", "b"].map { "EVAL \(Self.increment) 1 \($0)" })
-        #expect(keysUnderWay == ["a"])
+        client.pipeline(["a", "b", "c", "b"].map { "EVAL \(Self.increment) 1 \($0)" })
+        #expect(client.keysUnderWay == ["a"])
 
         client.answerDispatched(at: 0)
         #expect(client.wait(.zero) == ":1\r\n")
-        #expect(keysUnderWay == ["b", "c"])
+        #expect(client.keysUnderWay == ["b", "c"])
 
-        #expect(drain { $0 - 1 } == ":1\r\n:1\r\n:2\r\n")
+        #expect(client.drain { $0 - 1 } == ":1\r\n:1\r\n:2\r\n")
         #expect(client.requests.count == 4)
     }
 
@@ -63,22 +44,22 @@ struct PipelinedScriptTests {
     func barrier() {
         prove(Self.increment)
 
-        send(["SET a 5", "EVAL \(Self.increment) 1 b", "EVAL \(Self.increment) 1 a", "GET c"])
+        client.pipeline(["SET a 5", "EVAL \(Self.increment) 1 b", "EVAL \(Self.increment) 1 a", "GET c"])
 
-        #expect(keysUnderWay == ["a", "b"])
-        #expect(drain { $0 - 1 } == "+OK\r\n:1\r\n:6\r\n$-1\r\n")
+        #expect(client.keysUnderWay == ["a", "b"])
+        #expect(client.drain { $0 - 1 } == "+OK\r\n:1\r\n:6\r\n$-1\r\n")
     }
 
     @Test("A script sees what an earlier one did to a key that it had not declared")
     func undeclaredKey() {
         prove(Self.increment)
 
-        send([
+        client.pipeline([
             "EVAL \(Self.increment) 1 {t}a", "EVAL return·redis.call('incrby','{t}c',10) 1 {t}b",
             "EVAL \(Self.increment) 1 {t}c",
         ])
 
-        #expect(drain { $0 - 1 } == ":1\r\n:10\r\n:11\r\n")
+        #expect(client.drain { $0 - 1 } == ":1\r\n:10\r\n:11\r\n")
     }
 
     @Test(
@@ -87,13 +68,14 @@ struct PipelinedScriptTests {
     func overtaken(needed: String, reply: String) {
         prove(Self.incrementOfArgument)
 
-        send(["a \(needed)", "b b", "a a"].map { "EVAL \(Self.incrementOfArgument) 1 \($0)" })
+        client.pipeline(["a \(needed)", "b b", "a a"].map { "EVAL \(Self.incrementOfArgument) 1 \($0)" })
 
-        let replies = drain { $0 - 1 }.split(separator: "\r\n").map { $0.prefix { $0 != " " } }
+        let replies = client.drain { $0 - 1 }.split(separator: "\r\n").map { $0.prefix { $0 != " " } }
         #expect(replies == [reply[...], ":1", ":1"])
         // From now on it runs alone.
         #expect(
-            send(["a b", "b b"].map { "EVAL \(Self.incrementOfArgument) 1 \($0)" }) + drain()
+            client.pipeline(["a b", "b b"].map { "EVAL \(Self.incrementOfArgument) 1 \($0)" })
+                + client.drain()
                 == ":2\r\n:3\r\n")
     }
 
@@ -102,9 +84,9 @@ struct PipelinedScriptTests {
         let script = "redis.call('publish','c',KEYS[1])·return·redis.call('incr',KEYS[1])"
         prove(script)
 
-        send(["a", "b", "a"].map { "EVAL \(script) 1 \($0)" })
+        client.pipeline(["a", "b", "a"].map { "EVAL \(script) 1 \($0)" })
 
-        #expect(drain { $0 - 1 } == ":1\r\n:1\r\n:2\r\n")
+        #expect(client.drain { $0 - 1 } == ":1\r\n:1\r\n:2\r\n")
         let published = client.administrativeRequests.flatMap { request -> [String] in
             guard case .publishCommitted(let messages) = request else { return [] }
             return messages.map { String(decoding: $0.content, as: UTF8.self) }
@@ -117,9 +99,9 @@ struct PipelinedScriptTests {
         prove(Self.increment)
         client.failures = [("b", .notReady)]
 
-        send(["a", "b", "c"].map { "EVAL \(Self.increment) 1 \($0)" })
+        client.pipeline(["a", "b", "c"].map { "EVAL \(Self.increment) 1 \($0)" })
 
-        #expect(drain().split(separator: "\r\n").map { $0.prefix(1) } == [":", "-", ":"])
+        #expect(client.drain().split(separator: "\r\n").map { $0.prefix(1) } == [":", "-", ":"])
     }
 
     @Test(
@@ -142,7 +124,7 @@ struct PipelinedScriptTests {
         let (direct, sequential) = (try LoneNode(), try LoneNode().connect())
         direct.facilities.hostScripts(SessionConfiguration())
 
-        let replies = send(lines) + drain { random.next(below: $0) }
+        let replies = client.pipeline(lines) + client.drain { random.next(below: $0) }
 
         let expected = lines.map(sequential.command).joined()
         #expect(replies == expected)
