@@ -12,8 +12,8 @@ package struct RESPRequest: Sendable {
         let byteCount: UInt32
 
         init(offset: Int, byteCount: Int) {
-            self.offset = UInt32(truncatingIfNeeded: offset)
-            self.byteCount = UInt32(truncatingIfNeeded: byteCount)
+            self.offset = UInt32(offset)
+            self.byteCount = UInt32(byteCount)
         }
     }
 
@@ -90,7 +90,7 @@ package struct RESPRequest: Sendable {
     /// Where an argument lies in ``buffer``.
     @inline(__always)
     func range(at index: Int) -> Range<Int> {
-        assert(index < count, "argument \(index) of \(count)")
+        precondition(UInt(bitPattern: index) < UInt(bitPattern: count), "the request has no such argument")
         let range = ranges[firstRange &+ index]
         let lowerBound = start &+ Int(range.offset)
         // A count is not negative.
