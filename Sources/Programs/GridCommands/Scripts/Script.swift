@@ -4,6 +4,8 @@ private import Synchronization
 
 /// A script of a client, and the digest by which clients name it.
 final class Script: Equatable, Sendable {
+    private static let maximumScannedByteCount = 16 << 10
+
     let text: [UInt8]
     /// What Lua is given: the first line may begin with `#!lua` and say something about the script.
     let code: [UInt8]
@@ -12,12 +14,14 @@ final class Script: Equatable, Sendable {
     let digest: String
     /// In milliseconds of the wall clock.
     private let avoidsPrimaryUntil = Atomic<UInt64>(0)
-    private let hasRunAtPrimary = Atomic(false)
+    /// Whether it is proven to use no key but its first; only then do later commands run beside it.
+    let usesOnlyFirstKey: Bool
 
     init(_ text: [UInt8]) {
         self.text = text
         hasHeader = text.starts(with: "#!".utf8)
         code = hasHeader ? Array("--".utf8) + text.dropFirst(2) : text
+        usesOnlyFirstKey = code.count <= Self.maximumScannedByteCount && ScriptScanner(code).usesOnlyFirstKey
         digest = unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: 41) { digits in
             unsafe text.withUnsafeBytes { bytes in
                 // It writes 40 digits and a zero.
@@ -35,13 +39,6 @@ final class Script: Equatable, Sendable {
     func avoidsPrimary(at now: WallTime) -> Bool {
         now.milliseconds < avoidsPrimaryUntil.load(ordering: .relaxed)
     }
-
-    /// Whether it has run at a primary, and has never needed more than its keys; only then do later scripts run beside it.
-    var keepsToItsKeys: Bool {
-        hasRunAtPrimary.load(ordering: .relaxed) && avoidsPrimaryUntil.load(ordering: .relaxed) == 0
-    }
-
-    func noteRunAtPrimary() { hasRunAtPrimary.store(true, ordering: .relaxed) }
 
     static func == (left: Script, right: Script) -> Bool { left.text == right.text }
 

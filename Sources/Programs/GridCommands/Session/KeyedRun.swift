@@ -40,7 +40,7 @@ struct KeyedRun: ~Copyable {
         of parser: inout RESPParser, for client: inout ClientState, into pipeline: inout Pipeline,
         waking woken: inout [Outbox]
     ) -> Int {
-        guard pipeline.hasRoom(forStepCount: 1) || pipeline.hasRoomForScript, parser.beginReadingAhead()
+        guard pipeline.hasRoom(forStepCount: 1), parser.beginReadingAhead()
         else { return 0 }
         var found = InlineArray<16, Found>(repeating: Found())
         let foundCount = readAhead(&parser, into: &found)
@@ -215,7 +215,7 @@ struct KeyedRun: ~Copyable {
                 waking: &woken)
         }
         pipeline.endCommand(replying: nil, of: place, since: start, spelling: spelling, at: now)
-        if !asked.script.keepsToItsKeys { pipeline.close(behind: asked.script) }
+        if !asked.script.usesOnlyFirstKey { pipeline.close() }
         return true
     }
 

@@ -9,7 +9,7 @@ import GridStore
 /// Replies keep the order of the commands. A request waits for the earlier ones of its key, unless all of them are reads; so each key
 /// sees its commands in order, whatever is retried or sent to a stand-in.
 ///
-/// Only scripts follow a script, which may turn out to need other keys. The primary then declines it, and the session runs it alone.
+/// Nothing follows a script that may need other keys than its own. If the primary declines a script, the session runs it.
 ///
 /// Memory is bounded: reads are begun by what the latest values weighed, and a value that comes too early is read again.
 struct Pipeline: Sendable {
@@ -79,8 +79,6 @@ struct Pipeline: Sendable {
     private var scriptCount = 0
     /// Whether nothing may be added until the pipeline is empty.
     private var isClosed = false
-    /// The last command, if it is a script that is not known to keep to its key.
-    private var unprovenScript: Script?
     private var heldByteCount = 0
     /// What is still in the arrays of commands that have been replied to.
     private var removedByteCount = 0
@@ -96,13 +94,12 @@ struct Pipeline: Sendable {
 
     mutating func noteOutputSent() { hasAnsweredBurst = false }
 
-    func hasRoom(forStepCount count: Int) -> Bool { scriptCount == 0 && fits(count) }
-
-    var hasRoomForScript: Bool { !isClosed && scriptCount < Self.maximumScriptCount && fits(1) }
-
-    private func fits(_ stepCount: Int) -> Bool {
-        steps.count - firstStep + stepCount <= Self.maximumStepCount && heldByteCount < Self.maximumByteCount
+    func hasRoom(forStepCount count: Int) -> Bool {
+        !isClosed && steps.count - firstStep + count <= Self.maximumStepCount
+            && heldByteCount < Self.maximumByteCount
     }
+
+    var hasRoomForScript: Bool { scriptCount < Self.maximumScriptCount && hasRoom(forStepCount: 1) }
 
     /// Whether a request for the key with this hash has to wait for an earlier one.
     private func blocks(_ hash: UInt64, isUpdate: Bool) -> Bool {
@@ -181,8 +178,8 @@ struct Pipeline: Sendable {
                 start: start, stepCount: steps.count - adding.step))
     }
 
-    /// The latest command is this script, and nothing may run beside it until it has kept to its key once.
-    mutating func close(behind script: Script) { (isClosed, unprovenScript) = (true, script) }
+    /// Takes no more commands until all have their replies.
+    mutating func close() { isClosed = true }
 
     /// Nothing follows the latest command for now.
     mutating func endBurst() { if !isEmpty { commands[commands.count - 1].endsBurst = true } }
@@ -346,17 +343,11 @@ struct Pipeline: Sendable {
                 parser.receive(transcript.span.extracting(firstByte..<firstByte + command.byteCount))
                 // It was parsed before.
                 _ = try? parser.nextRequest()
-                let overtaken = steps[(firstStep + 1)...].filter {
-                    $0.state == .sent || $0.state == .answered
-                }
-                rest = .rehearse(
-                    try ScriptRequest(parser.request, of: client).rehearsal.declined(
-                        overtakenOn: overtaken.map(\.hash)))
+                rest = .rehearse(try ScriptRequest(parser.request, of: client).rehearsal.declined)
             } else {
                 let messages =
                     try ScriptResult(exchange(&answers[firstStep], with: .missing))?.write(to: &client.reply)
                     ?? []
-                if firstCommand == commands.count - 1 { unprovenScript?.noteRunAtPrimary() }
                 guard !messages.isEmpty else { return nil }
                 rest = Rehearsal.publish(messages)
                 openUpdateCount += 1
@@ -379,7 +370,7 @@ struct Pipeline: Sendable {
         transcript.removeFirst(firstByte)
         removedTranscriptCount += firstByte
         (firstCommand, firstStep, firstByte, removedByteCount) = (0, 0, 0, 0)
-        if isEmpty, isClosed { (isClosed, unprovenScript) = (false, nil) }
+        if isEmpty { isClosed = false }
         if isEmpty, steps.capacity > 100 { (commands, steps, answers) = ([], [], []) }
     }
 }

@@ -37,8 +37,6 @@ struct Rehearsal: Sendable {
     /// The script that all of it is, if it is one, and whether its primary has declined to run it.
     private let script: ScriptRequest?
     private var isDeclined = false
-    /// The hashes of the keys on which later commands of the client have been carried out already.
-    private var overtakenHashes: [UInt64] = []
     /// What `WATCH` has found; when any of it has changed, the reply is a null array.
     private let watched: [SlotTransaction.Requirement]
     /// What was read of the keys, in their order.
@@ -101,15 +99,15 @@ struct Rehearsal: Sendable {
         let transaction = SlotTransaction(running: script.call, on: keys, isReadOnly: script.isReadOnly)
         return .attempt([.transaction(transaction, concern: concern)]) {
             answers, client throws(CommandError) in
-            guard let result = try ScriptResult(answers[0]) else { return try declined().readCopies(&client) }
+            guard let result = try ScriptResult(answers[0]) else { return try declined.readCopies(&client) }
             return Self.publish(try result.write(to: &client.reply))
         }
     }
 
-    /// The same from its beginning, after the primary has declined the script; later commands have used the keys with these hashes.
-    func declined(overtakenOn hashes: [UInt64] = []) -> Rehearsal {
+    /// The same from its beginning, after the primary has declined the script.
+    var declined: Rehearsal {
         var next = restarted
-        (next.isDeclined, next.overtakenHashes) = (true, overtakenHashes + hashes)
+        next.isDeclined = true
         return next
     }
 
@@ -220,18 +218,6 @@ struct Rehearsal: Sendable {
     ) throws(CommandError) -> CommandOutcome {
         let listsKeys = if case .survey = question { true } else { false }
         if listsKeys || !missingKeys.isEmpty { script?.script.avoidPrimary(from: client.now) }
-        if !overtakenHashes.isEmpty, let replica = client.facilities.replica,
-            listsKeys
-                || missingKeys.contains(where: {
-                    overtakenHashes.contains(replica.fingerprint(of: $0.span).hash)
-                })
-        {
-            return try unlock(&client) { _ throws(CommandError) in
-                throw CommandError(
-                    "BUSY the script needs a key that it has not declared and a later script has used; nothing was done, try again"
-                )
-            }
-        }
         switch question {
         case .survey(let survey):
             return list(survey, readingAhead: 7 * findings.surveyCount)
