@@ -277,3 +277,6 @@ runs:
   - scenario: Simulator/regressions/collections-7012.json
     seed: 7012
     cause: an EXPIRE whose TTL ran out in transit found no key, and its tombstone removed a member that the other side of a partition had added
+  - scenario: Simulator/regressions/random-640394.json
+    seed: 640394
+    cause: a new owner took its slots for synced although a flapping link had let only probes through, and reported a miss

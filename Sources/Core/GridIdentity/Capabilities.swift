@@ -39,10 +39,13 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     /// Orders that bring a script; a member without an interpreter declines them.
     package static let scripts = Capabilities(rawValue: 16_384)
 
+    /// Answers about a handoff also while the member misses others.
+    package static let handoffReports = Capabilities(rawValue: 32_768)
+
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .requestBatches, .deltas,
         .labels,
-        .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts,
+        .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports,
     ]
 }

@@ -58,7 +58,8 @@ struct HandoffTests {
     private func joined() -> Handoff {
         var handoff = Handoff(replica: replica, configuration: NodeConfiguration(identity: identity(0)))
         var effects = NodeEffects()
-        handoff.publish(makeOwnership(local: 0, count: 3), hasLeft: false, at: start, into: &effects)
+        handoff.publish(
+            makeOwnership(local: 0, count: 3, legacy: [1, 2]), hasLeft: false, at: start, into: &effects)
         // Without the poll, as beside members that do not answer it.
         handoff.unsettleEverything(at: start)
         return handoff
@@ -122,6 +123,8 @@ struct HandoffTests {
         var effects = NodeEffects()
         handoff.publish(ownership, hasLeft: false, at: start, into: &effects)
 
+        handoff.noteDelivery(
+            by: identity(2).node, placedAs: ownership.table.fingerprint, knowingEverybody: true)
         let asked = handoff.ownersToHear(in: founder(), at: moment(after: 10).instant)
         handoff.settle(despite: [identity(1).node], keepsStrays: true, at: moment(after: 10))
 

@@ -28,6 +28,20 @@ struct HandoffPollTests {
         #expect(poll.dueAt == .distantFuture)
     }
 
+    @Test("A member that misses others is awaited no more, and does not end the poll")
+    func report() {
+        var poll = HandoffPoll(ownership, at: .zero)
+        let awaited = [0, 1, 2].map(poll.awaits)
+
+        let isOver = [(1, false), (2, true)].map {
+            poll.noteDelivery(by: identity($0).node, placedAs: ownership.table.fingerprint, isFinal: $1)
+        }
+
+        #expect(awaited == [false, true, true])
+        #expect(isOver == [false, false])
+        #expect([1, 2].map(poll.awaits) == [false, false])
+    }
+
     @Test("A member confirms nothing while it has slots to hand over")
     func pending() {
         _ = ownership.outboxes[1]?.enqueue(SlotSet([KeySlot(index: 1)]), for: .handOver)

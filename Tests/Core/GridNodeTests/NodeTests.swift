@@ -18,10 +18,10 @@ final class NodeCluster {
     private(set) var unfinishedHandOvers: [UnfinishedHandOver] = []
 
     init(
-        _ count: Int, identities: [LinkIdentity]? = nil,
+        _ count: Int, identities: [LinkIdentity]? = nil, capabilities: Capabilities = .current,
         _ change: (inout NodeConfiguration) -> Void = { _ in }
     ) {
-        let identities = identities ?? (0..<count).map { identity($0) }
+        let identities = identities ?? (0..<count).map { identity($0, capabilities: capabilities) }
         let replicas = identities.indices.map {
             makeReplica(
                 identities[$0].address.port == 0 ? $0 : Int(identities[$0].address.port) - 7_000,
@@ -66,6 +66,15 @@ final class NodeCluster {
         wire.advance(by: .seconds(5))
     }
 
+    /// Does for all outboxes what a data plane does when the stores are empty, without telling the owners.
+    func drainOutboxes() {
+        for case let outbox? in replicas.flatMap(\.ownership.outboxes) {
+            while let (slots, _) = outbox.beginComparison() {
+                outbox.finishComparison(ofEmpty: slots, isHandOver: false)
+            }
+        }
+    }
+
     func isReady(_ number: Int) -> Bool { wire.stations[number].machine.isReady }
     func hasLeft(_ number: Int) -> Bool { wire.stations[number].machine.hasLeft }
     func members(_ number: Int) -> [Member] { wire.stations[number].machine.members }
@@ -74,6 +83,11 @@ final class NodeCluster {
     func memberNames(_ number: Int) -> [String] {
         replicas[number].ownership.table.members.map(\.id.name)
     }
+}
+
+extension Capabilities {
+    /// Those of a member for whose handoff only time can be waited.
+    fileprivate static let withoutHandoffReports = current.subtracting(.handoffReports)
 }
 
 @Suite("Node")
@@ -102,7 +116,7 @@ struct NodeTests {
     @Test(
         "A joiner owns its slots at once, but is settled only when they were handed over or time has passed")
     func joiner() {
-        let cluster = NodeCluster(2)
+        let cluster = NodeCluster(2, capabilities: .withoutHandoffReports)
         cluster.startAll()
 
         #expect(cluster.isReady(1))
@@ -116,9 +130,22 @@ struct NodeTests {
         #expect(cluster.replicas[1].slots.settledCount == 16_384)
     }
 
+    @Test("A joiner is not settled while a former owner that it hears has not delivered the slots")
+    func undelivered() {
+        let cluster = NodeCluster(2)
+        cluster.startAll()
+
+        cluster.wire.advance(by: .seconds(200))
+        #expect(cluster.replicas[1].slots.settledCount == 0)
+
+        cluster.drainOutboxes()
+        cluster.wire.advance(by: .seconds(121))
+        #expect(cluster.replicas[1].slots.settledCount == 16_384)
+    }
+
     @Test("While slots keep being handed over, a joiner does not count as settled in the others")
     func longHandOver() {
-        let cluster = NodeCluster(2)
+        let cluster = NodeCluster(2, capabilities: .withoutHandoffReports)
         cluster.startAll()
         for slot in 0..<6 {
             cluster.wire.advance(by: .seconds(5))
@@ -134,7 +161,9 @@ struct NodeTests {
         "After a long hand-over, an owner that was not heard meanwhile is asked before it is taken for silent"
     )
     func unheardOwner() {
-        let cluster = NodeCluster(2) { $0.membership.probeInterval = .seconds(100) }
+        let cluster = NodeCluster(2, capabilities: .withoutHandoffReports) {
+            $0.membership.probeInterval = .seconds(100)
+        }
         cluster.startAll()
         for slot in 0..<14 {
             cluster.wire.advance(by: .seconds(5))
@@ -257,7 +286,11 @@ struct NodeTests {
         cluster.wire.advance(by: .seconds(30))
         #expect(cluster.members(2).contains { $0.state == .suspect })
         #expect(cluster.replicas[2].slots.settledCount == 0)
-        cluster.wire.advance(by: .seconds(90))
+        // The member that stays reports its delivery although it misses the dead one.
+        for _ in 0..<90 {
+            cluster.drainOutboxes()
+            cluster.wire.advance(by: .seconds(1))
+        }
         #expect(cluster.replicas[2].slots.settledCount == 16_384)
     }
 
@@ -273,6 +306,7 @@ struct NodeTests {
 
         cluster.wire.stations[1].unreachable = []
         cluster.wire.stations[2].unreachable = []
+        cluster.drainOutboxes()
         cluster.wire.advance(by: .seconds(180))
         #expect(cluster.replicas[2].slots.settledCount == 16_384)
     }
@@ -352,7 +386,9 @@ struct NodeTests {
         nodes.wire.stations[2].isDown = true
         nodes.start(0)
         nodes.start(1)
-        nodes.wire.advance(by: .seconds(15))
+        nodes.wire.advance(by: .seconds(5))
+        nodes.drainOutboxes()
+        nodes.wire.advance(by: .seconds(10))
         #expect(nodes.replicas[1].slots.settledCount == 16_384)
         let former = nodes.replicas[0].ownership.outboxes[1]
 

@@ -37,7 +37,7 @@ package struct Node: ~Copyable, LinkOwner {
         static let departure: UInt8 = 21
         /// Asks, with a placement's fingerprint, whether the receiver has handed over all that it has for the sender.
         static let handoffQuestion: UInt8 = 22
-        /// The same fingerprint, if it has; otherwise there is no answer.
+        /// The same fingerprint, if it has, and then whether it misses a member; otherwise there is no answer.
         static let handoffAnswer: UInt8 = 23
         /// The selection of keyspace notifications, as a ``GridReplication/StampedSetting``.
         static let keyEvents: UInt8 = 24
@@ -222,13 +222,14 @@ package struct Node: ~Copyable, LinkOwner {
         if schedule.isDue(at: now.instant, in: membership, mayWait: isReady) {
             place(at: now, into: &effects)
         }
-        if let owners = handoff.ownersToHear(in: membership, at: now.instant) {
+        let called = handoff.ownersToHear(in: membership, at: now.instant)
+        if let owners = called {
             let silent = membership.silentMembers(
                 among: owners, since: handoff.beganAt, at: now.instant, into: &membershipEffects)
             perform(at: now, into: &effects)
             handoff.settle(despite: silent, keepsStrays: membership.isHeldDown || departure != nil, at: now)
         }
-        let asked = handoff.membersToAsk(at: now.instant)
+        let asked = handoff.membersToAsk(called: called ?? [], at: now.instant)
         for address in asked {
             let placement = replica.ownership.table.fingerprint
             tell(address, kind: MessageKind.handoffQuestion, at: now, into: &effects) { $0.write(placement) }
@@ -290,13 +291,19 @@ package struct Node: ~Copyable, LinkOwner {
             place(at: now, into: &effects)
         case MessageKind.handoffQuestion:
             let placement = try reader.readUInt64()
-            guard let peer = links.peer(of: link), handoff.isDelivered(to: peer, placedAs: placement) else {
-                return
+            let knowsEverybody = handoff.knowsEverybody
+            guard let peer = links.peer(of: link), handoff.isDelivered(to: peer, placedAs: placement),
+                knowsEverybody || links.capabilities(of: link).contains(.handoffReports)
+            else { return }
+            _ = links.answer(kind: MessageKind.handoffAnswer, on: link) {
+                $0.write(placement)
+                if !knowsEverybody { $0.write(UInt8(1)) }
             }
-            _ = links.answer(kind: MessageKind.handoffAnswer, on: link) { $0.write(placement) }
         case MessageKind.handoffAnswer:
             let placement = try reader.readUInt64()
-            if let peer = links.peer(of: link) { handoff.noteDelivery(by: peer, placedAs: placement) }
+            guard let peer = links.peer(of: link) else { return }
+            handoff.noteDelivery(
+                by: peer, placedAs: placement, knowingEverybody: reader.remainingByteCount == 0)
         default:
             // A newer minor version may send kinds that are not known here.
             return

@@ -92,31 +92,35 @@ struct Handoff: Sendable {
     mutating func unsettleEverything(at now: Moment) {
         guard replica.ownership.localIndex != nil, replica.ownership.table.members.count > 1 else { return }
         replica.slots.unsettle(.all)
-        poll.stop()
+        poll.awaitAgain()
         replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
         beginSettling(at: now.instant)
     }
 
-    /// The members to be asked now whether they have handed everything over.
-    mutating func membersToAsk(at now: Instant) -> [NodeAddress] {
-        guard poll.dueAt <= now else { return [] }
-        if !isSettling || isSynced { poll.stop() }
-        return poll.takeDue(at: now)
+    /// The members to be asked now whether they have handed everything over; a roll call has just `called` some.
+    mutating func membersToAsk(called: [NodeID], at now: Instant) -> [NodeAddress] {
+        if poll.dueAt <= now, !isSettling || isSynced { poll.stop() }
+        guard poll.dueAt == .distantFuture, !called.isEmpty, !isSynced else { return poll.takeDue(at: now) }
+        let ownership = replica.ownership
+        return called.compactMap(ownership.table.index).filter(poll.awaits).map {
+            ownership.addresses[Int($0)]
+        }
     }
 
-    /// Whether this node has nothing more for a member, and knows of nobody else who might have.
+    /// Whether this node has nothing more for a member.
     func isDelivered(to member: NodeID, placedAs placement: UInt64) -> Bool {
-        knowsEverybody && poll.isDelivered(to: member, placedAs: placement)
+        poll.isDelivered(to: member, placedAs: placement)
     }
 
     /// A member has nothing more for this node.
-    mutating func noteDelivery(by member: NodeID, placedAs placement: UInt64) {
-        if knowsEverybody, poll.noteDelivery(by: member, placedAs: placement) {
+    mutating func noteDelivery(by member: NodeID, placedAs placement: UInt64, knowingEverybody: Bool) {
+        if poll.noteDelivery(by: member, placedAs: placement, isFinal: knowingEverybody && knowsEverybody) {
             replica.slots.settleEverything()
         }
     }
 
-    private var knowsEverybody: Bool { !replica.isPlacementDue && replica.completeness.absentees.isEmpty }
+    /// Whether nobody else can have something to hand over.
+    var knowsEverybody: Bool { !replica.isPlacementDue && replica.completeness.absentees.isEmpty }
 
     /// The other owners, and the predecessors in slots that are syncing, when it is time to look who was heard since ``beganAt``.
     ///
@@ -138,7 +142,7 @@ struct Handoff: Sendable {
             ownership.others.filter { isNeeded[Int($0)] || !ownership.slots(sharedWith: $0).isEmpty })
     }
 
-    /// Once nobody hands anything over any more, what is not held here is held nowhere, unless at a `silent` member.
+    /// Once nobody hands anything over any more, what is not held here is held nowhere, unless at a `silent` or awaited member.
     ///
     /// A node that stays away for a while, or leaves, has use for what it holds, or none for the memory: it `keepsStrays`.
     mutating func settle(despite silent: [NodeID], keepsStrays: Bool, at now: Moment) {
@@ -150,7 +154,7 @@ struct Handoff: Sendable {
         }
         guard phaseEndsAt <= now.instant else { return }
         let ownership = replica.ownership
-        let unheard = slots(heldBy: silent.compactMap(ownership.table.index))
+        let unheard = slots(heldBy: silent.compactMap(ownership.table.index)).union(awaitedSlots)
         // Who has been asked for a sign of life for long, and is not heard, is asked about each key, and may still hand over.
         let isOver =
             !isSettling || unheard.isEmpty
@@ -220,6 +224,17 @@ struct Handoff: Sendable {
 
     private var syncingSlots: [KeySlot] {
         replica.slots.owned.intersection(.all).subtracting(replica.slots.settled(among: .all)).sorted
+    }
+
+    /// The slots that have not come, and of which a former or present owner has yet to say that it has sent everything.
+    private var awaitedSlots: SlotSet {
+        let ownership = replica.ownership
+        return SlotSet(
+            syncingSlots.filter { slot in
+                !replica.slots.hasReceived(slot)
+                    && (ownership.predecessors(in: slot) + ownership.otherOwners(of: slot)).contains(
+                        where: poll.awaits)
+            })
     }
 
     /// The slots of this node that these members own too, or that only they can hand over.
