@@ -60,7 +60,7 @@ struct ReplicationCommand {
         } catch {
             throw CommandProblem(message: "the store refused an entry: \(error)")
         }
-        _ = outbox.enqueue(key, in: slot)
+        _ = outbox.enqueue(key.span, in: slot)
     }
 
     private func carry(

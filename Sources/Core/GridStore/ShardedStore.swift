@@ -1,5 +1,5 @@
 import GridCollections
-import GridIdentity
+package import GridIdentity
 
 /// The entries that one node holds: a synchronous, bounded, thread-safe map from keys to versioned values.
 ///
@@ -63,6 +63,11 @@ package final class ShardedStore: Sendable {
     /// - Complexity: O(length of the key).
     package func fingerprint(of key: Span<UInt8>) -> KeyFingerprint {
         KeyFingerprint(hash: settings.hasher.hash(key), slot: KeySlot(of: key))
+    }
+
+    /// The same for a key whose slot is known.
+    package func fingerprint(of key: Span<UInt8>, in slot: KeySlot) -> KeyFingerprint {
+        settings.fingerprint(of: key, in: slot)
     }
 
     /// The entry of `key`, tombstones and expired entries included; its shard must be locked.

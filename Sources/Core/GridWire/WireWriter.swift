@@ -86,6 +86,23 @@ package struct WireWriter: Sendable {
         }
     }
 
+    /// Moves the last bytes, from `offset` on, before those at `start`: for a head that is known only at the end.
+    package mutating func move(from offset: Int, before start: Int) {
+        precondition(
+            0 <= start && start <= offset && offset <= count, "\(start) and \(offset) of \(count) bytes")
+        let byteCount = count - offset
+        // All three ranges lie within the bytes or the temporary room, and `copyMemory` allows an overlap.
+        unsafe buffer.withUnsafeMutableBytes { bytes in
+            unsafe withUnsafeTemporaryAllocation(byteCount: byteCount, alignment: 1) { head in
+                unsafe head.copyMemory(from: .init(rebasing: bytes[offset...]))
+                unsafe UnsafeMutableRawBufferPointer(rebasing: bytes[(start + byteCount)...])
+                    .copyMemory(from: .init(rebasing: bytes[start..<offset]))
+                unsafe UnsafeMutableRawBufferPointer(rebasing: bytes[start...])
+                    .copyMemory(from: .init(rebasing: head[..<byteCount]))
+            }
+        }
+    }
+
     /// Forgets everything but the first `byteCount` bytes: for a message that cannot be finished.
     package mutating func truncate(to byteCount: Int) {
         buffer.truncate(to: byteCount)

@@ -6,7 +6,7 @@ private import GridDeterminism
 /// when they outnumber the rest. The order does not depend on the hash, so equal histories give equal orders in
 /// every process.
 ///
-/// Inlinable, because every write goes through one for each other owner; `gridbench simulator` shows it.
+/// Inlinable for `gridbench simulator`.
 @usableFromInline
 package struct OrderedKeyMap<Value: Sendable>: Sendable {
     @usableFromInline
@@ -103,16 +103,6 @@ package struct OrderedKeyMap<Value: Sendable>: Sendable {
     @inlinable
     package var firstValue: Value? {
         isEmpty ? nil : entries[first...].first { $0.value != nil }?.value
-    }
-
-    /// Calls `body` with the keys that were inserted first, at most `limit` of them.
-    @inlinable
-    package func forFirstKeys(_ limit: Int, _ body: (Span<UInt8>) -> Void) {
-        for position in first..<Swift.min(entries.count, first + limit) {
-            let key = entries[position].key
-            // A hole has no key.
-            if !key.isEmpty { body(key.span) }
-        }
     }
 
     /// Removes and returns the key that was inserted first.

@@ -65,7 +65,7 @@ struct BoundedReadTests {
         cluster.plant("new", key, at: 1)
         cluster.wire.advance(by: .seconds(2))
         // Nobody wakes the flusher, so it waits for ever.
-        _ = cluster.replicas[2].ownership.outboxes[0]?.enqueue(key, in: KeySlot(of: key.span))
+        _ = cluster.replicas[2].ownership.outboxes[0]?.enqueue(key.span, in: KeySlot(of: key.span))
 
         let operation = cluster.begin(request(key), at: 2)
         cluster.wire.advance(by: .milliseconds(400))

@@ -219,7 +219,7 @@ struct DataPlaneWriteTests {
 
         // Another thread writes under the new ownership before the plane has heard of it.
         let outbox = renewed.outboxes[1]
-        let admission = outbox?.enqueue(key, in: KeySlot(of: key.span))
+        let admission = outbox?.enqueue(key.span, in: KeySlot(of: key.span))
         #expect(admission == .wakesFlusher)
         cluster.plant("v", key, at: 0)
         if let outbox { cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) } }

@@ -72,7 +72,7 @@ struct DepartureTests {
         }
         #expect(steps(until: .milliseconds(6_900)) == [.beginHandoff, .refuseRequests])
 
-        _ = outbox.enqueue(bytes("key"), in: KeySlot(index: 1))
+        _ = outbox.enqueue(bytes("key").span, in: KeySlot(index: 1))
         #expect(steps(until: .milliseconds(7_500)) == [.resign])
         var batch = WireWriter()
         _ = outbox.writeBatch(1, from: makeReplica(0).store, byteLimit: 1_000, into: &batch) { $0 }

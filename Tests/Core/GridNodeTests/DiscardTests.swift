@@ -68,7 +68,7 @@ struct DiscardTests {
         cluster.plant("41", key, at: other, age: .seconds(60))
         cluster.plant("deleted", key, at: primary, age: .seconds(30))
         _ = try #require(cluster.replicas[primary].ownership.outboxes[other]).enqueue(
-            key, in: KeySlot(of: key.span))
+            key.span, in: KeySlot(of: key.span))
         cluster.evict(key, at: primary)
 
         cluster.wait(for: incrementing(key), at: primary)

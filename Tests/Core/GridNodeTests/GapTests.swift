@@ -45,7 +45,7 @@ struct GapTests {
     )
     func evictedHints() throws {
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[2])
-        for key in keys { _ = outbox.enqueue(key, in: KeySlot(of: key.span)) }
+        for key in keys { _ = outbox.enqueue(key.span, in: KeySlot(of: key.span)) }
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
 
         cluster.check(from: 2, to: 1)

@@ -21,7 +21,7 @@ struct KinshipTests {
     @Test("They are not taken from a batch until the two have a generation in common")
     func batch() throws {
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
-        for key in [old, young] { _ = outbox.enqueue(key, in: KeySlot(of: key.span)) }
+        for key in [old, young] { _ = outbox.enqueue(key.span, in: KeySlot(of: key.span)) }
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
 
         cluster.wire.advance(by: .seconds(60))

@@ -113,7 +113,7 @@ struct PacingTests {
         cluster.place(0, on: 2)
 
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
-        _ = outbox.enqueue(key, in: KeySlot(of: key.span))
+        _ = outbox.enqueue(key.span, in: KeySlot(of: key.span))
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         cluster.wire.advance(by: .seconds(1))
 
@@ -210,7 +210,7 @@ struct PacingTests {
         cluster.replicas[1].kinship.marks = [1]
         for key in (0..<64).map({ bytes("\($0)") }) {
             cluster.plant(String(repeating: "x", count: 64 << 10), key, at: 0, age: .seconds(50_000))
-            _ = outbox.enqueue(key, in: KeySlot(of: key.span))
+            _ = outbox.enqueue(key.span, in: KeySlot(of: key.span))
         }
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
         cluster.replicas[0].kinship.marks = [1]

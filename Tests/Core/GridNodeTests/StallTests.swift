@@ -60,7 +60,8 @@ struct StallTests {
         let cluster = PlaneCluster(2, limits: limits)
         cluster.plant("100", key, at: 0, age: .seconds(60))
         cluster.plant("500", key, at: 1, age: .seconds(30))
-        _ = try #require(cluster.replicas[1].ownership.outboxes[0]).enqueue(key, in: KeySlot(of: key.span))
+        _ = try #require(cluster.replicas[1].ownership.outboxes[0]).enqueue(
+            key.span, in: KeySlot(of: key.span))
         cluster.evict(key, at: 1)
         cluster.replicas[0].primacy.doubt(nil, at: cluster.replicas[0].clock.latest)
 

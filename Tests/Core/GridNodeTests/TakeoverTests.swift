@@ -78,7 +78,7 @@ struct TakeoverTests {
         cluster.replicas[1].store.remove(slot: slot)
         cluster.replicas[1].slots.disposed(of: .all)
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[3])
-        _ = outbox.enqueue(key, in: slot)
+        _ = outbox.enqueue(key.span, in: slot)
 
         cluster.wait(for: incrementing(key), at: 3)
         #expect(!cluster.replicas[3].primacy.confirmed.contains(slot))

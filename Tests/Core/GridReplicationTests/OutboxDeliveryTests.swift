@@ -16,12 +16,12 @@ struct OutboxDeliveryTests {
     func mark() throws {
         try store.put(bytes("1"), a, version(1))
         try store.put(bytes("2"), b, version(2))
-        _ = outbox.enqueue(a, in: commonSlot)
+        _ = outbox.enqueue(a.span, in: commonSlot)
         let mark = outbox.mark
         #expect(!outbox.hasDelivered(before: mark))
 
         _ = try outbox.takeBatch(1, from: store)
-        _ = outbox.enqueue(b, in: commonSlot)
+        _ = outbox.enqueue(b.span, in: commonSlot)
         #expect(!outbox.hasDelivered(before: mark))
 
         outbox.confirm(1, at: start)
@@ -33,10 +33,10 @@ struct OutboxDeliveryTests {
         "What was lost on its way is delivered when it has arrived after all, with what joined it meanwhile")
     func loss() throws {
         try store.put(bytes("1"), a, version(1))
-        _ = outbox.enqueue(a, in: commonSlot)
+        _ = outbox.enqueue(a.span, in: commonSlot)
         _ = try outbox.takeBatch(1, from: store)
         let mark = outbox.mark
-        _ = outbox.enqueue(a, in: commonSlot)
+        _ = outbox.enqueue(a.span, in: commonSlot)
 
         outbox.retry(1)
         #expect(!outbox.hasDelivered(before: mark))
@@ -99,8 +99,8 @@ struct OutboxDeliveryTests {
     func lag() throws {
         try store.put(bytes("1"), a, version(10))
         try store.put(bytes("2"), b, version(30))
-        _ = outbox.enqueue(b, in: commonSlot)
-        _ = outbox.enqueue(a, in: commonSlot)
+        _ = outbox.enqueue(b.span, in: commonSlot)
+        _ = outbox.enqueue(a.span, in: commonSlot)
         _ = try outbox.takeBatch(1, from: store)
         outbox.confirm(1, at: start + .milliseconds(110))
         outbox.noteArrival(of: version(100), at: start + .milliseconds(101))
@@ -118,7 +118,7 @@ struct OutboxDeliveryTests {
         _ = outbox.enqueue(SlotSet([commonSlot]), for: .handOver)
         #expect(try outbox.takeBatch(1, from: store)?.keys == [a])
         outbox.confirm(1, at: start + .seconds(1_000))
-        _ = outbox.enqueue(a, in: commonSlot, isRepetition: true)
+        _ = outbox.enqueue(a.span, in: commonSlot, isRepetition: true)
         #expect(try outbox.takeBatch(2, from: store)?.keys == [a])
         outbox.retry(2)
         #expect(try outbox.takeBatch(3, from: store)?.keys == [a])
@@ -126,8 +126,8 @@ struct OutboxDeliveryTests {
         #expect(outbox.statistics.lag == LagDistribution())
 
         // A change that joins it has one.
-        _ = outbox.enqueue(a, in: commonSlot, isRepetition: true)
-        _ = outbox.enqueue(a, in: commonSlot)
+        _ = outbox.enqueue(a.span, in: commonSlot, isRepetition: true)
+        _ = outbox.enqueue(a.span, in: commonSlot)
         _ = try outbox.takeBatch(4, from: store)
         outbox.confirm(4, at: start + .seconds(1))
         #expect(outbox.statistics.lag.count == 1)

@@ -26,7 +26,7 @@ struct OutboxTests {
         #expect(outbox.isAtRest)
         try store.put(bytes("1"), a, version(1))
 
-        #expect(outbox.enqueue(a, in: slotOfAll) == .wakesFlusher)
+        #expect(outbox.enqueue(a.span, in: slotOfAll) == .wakesFlusher)
         #expect(!outbox.isAtRest)
         var batch = WireWriter()
         _ = outbox.writeBatch(1, from: store, byteLimit: 1_000, into: &batch) { $0 }
@@ -35,7 +35,7 @@ struct OutboxTests {
         outbox.confirm(1, at: start)
 
         #expect(outbox.isAtRest)
-        #expect(outbox.enqueue(a, in: slotOfAll) == .wakesFlusher)
+        #expect(outbox.enqueue(a.span, in: slotOfAll) == .wakesFlusher)
     }
 
     // MARK: Order and coalescing
@@ -45,10 +45,10 @@ struct OutboxTests {
         let outbox = makeOutbox()
         try store.put(bytes("1"), a, version(1))
         try store.put(bytes("2"), b, version(2))
-        _ = outbox.enqueue(a, in: slotOfAll)
-        _ = outbox.enqueue(b, in: slotOfAll)
+        _ = outbox.enqueue(a.span, in: slotOfAll)
+        _ = outbox.enqueue(b.span, in: slotOfAll)
         try store.put(bytes("3"), a, version(3))
-        _ = outbox.enqueue(a, in: slotOfAll)
+        _ = outbox.enqueue(a.span, in: slotOfAll)
 
         let batch = try outbox.takeBatch(1, from: store)
 
@@ -75,9 +75,9 @@ struct OutboxTests {
         for isHeldFirst in [true, false] {
             let outbox = makeOutbox()
             try store.put(bytes("old"), a, version(3))
-            if isHeldFirst { _ = outbox.enqueue(a, in: slotOfAll) }
+            if isHeldFirst { _ = outbox.enqueue(a.span, in: slotOfAll) }
             _ = outbox.enqueue(a, in: slotOfAll, carrying: form(5, "new"))
-            if !isHeldFirst { _ = outbox.enqueue(a, in: slotOfAll) }
+            if !isHeldFirst { _ = outbox.enqueue(a.span, in: slotOfAll) }
 
             let batch = try outbox.takeBatch(1, from: store)
 
@@ -90,7 +90,7 @@ struct OutboxTests {
     @Test("A key whose entry is gone is sent as nothing, and is not an error")
     func vanishedEntry() throws {
         let outbox = makeOutbox()
-        _ = outbox.enqueue(a, in: slotOfAll)
+        _ = outbox.enqueue(a.span, in: slotOfAll)
 
         #expect(try outbox.takeBatch(1, from: store) == SentBatch())
         outbox.confirm(1, at: start)
@@ -103,7 +103,7 @@ struct OutboxTests {
         let keys = (0..<10).map { bytes("{t}\($0)") }
         for (index, key) in keys.enumerated() {
             try store.put([UInt8](repeating: 7, count: 100), key, version(UInt64(index)))
-            _ = outbox.enqueue(key, in: slotOfAll)
+            _ = outbox.enqueue(key.span, in: slotOfAll)
         }
 
         var received: [[UInt8]] = []
@@ -132,7 +132,7 @@ struct OutboxTests {
         let keys = (0..<20).map { bytes("key-\($0)") }
         for (index, key) in keys.enumerated() {
             try store.put(bytes("v"), key, version(UInt64(index)))
-            _ = outbox.enqueue(key, in: slot(of: key))
+            _ = outbox.enqueue(key.span, in: slot(of: key))
         }
 
         #expect(outbox.statistics.waitingKeyCount == 3)
@@ -191,7 +191,7 @@ struct OutboxTests {
     func confirmAndRetry() throws {
         let outbox = makeOutbox()
         try store.put(bytes("1"), a, version(1))
-        _ = outbox.enqueue(a, in: slotOfAll)
+        _ = outbox.enqueue(a.span, in: slotOfAll)
         _ = try outbox.takeBatch(1, from: store)
         _ = outbox.enqueue(b, in: slotOfAll, carrying: form(2))
         _ = try outbox.takeBatch(2, from: store)
@@ -235,7 +235,7 @@ struct OutboxTests {
         _ = outbox.enqueue(a, in: slotOfAll, carrying: form(1))
         _ = try outbox.takeBatch(1, from: store)
         _ = outbox.enqueue(b, in: slotOfAll, carrying: form(2))
-        _ = outbox.enqueue(bytes("{t}held"), in: slotOfAll)
+        _ = outbox.enqueue(bytes("{t}held").span, in: slotOfAll)
 
         let carried = outbox.takeCarried()
 
@@ -407,18 +407,18 @@ struct OutboxTests {
     @Test("The first change wakes the flusher, later ones do not, and after a rest the next one does again")
     func waking() throws {
         let outbox = makeOutbox()
-        #expect(outbox.enqueue(a, in: slotOfAll) == .wakesFlusher)
-        #expect(outbox.enqueue(b, in: slotOfAll) == .queued)
+        #expect(outbox.enqueue(a.span, in: slotOfAll) == .wakesFlusher)
+        #expect(outbox.enqueue(b.span, in: slotOfAll) == .queued)
         #expect(outbox.rest(isComparing: false))
         _ = try outbox.takeBatch(1, from: store)
         #expect(!outbox.rest(isComparing: false))
-        #expect(outbox.enqueue(a, in: slotOfAll) == .wakesFlusher)
+        #expect(outbox.enqueue(a.span, in: slotOfAll) == .wakesFlusher)
     }
 
     @Test("The flusher is woken once more when the threshold is reached")
     func threshold() {
         let outbox = makeOutbox { $0.batchThreshold = 3 }
-        let admissions = (0..<5).map { outbox.enqueue(bytes("{t}\($0)"), in: slotOfAll) }
+        let admissions = (0..<5).map { outbox.enqueue(bytes("{t}\($0)").span, in: slotOfAll) }
 
         #expect(admissions == [.wakesFlusher, .queued, .wakesFlusher, .queued, .queued])
         #expect(outbox.isOverThreshold)

@@ -30,10 +30,10 @@ struct WatermarkTests {
     func waiting() throws {
         try store.put(bytes("1"), a, version(5))
         try store.put(bytes("2"), b, version(15))
-        _ = outbox.enqueue(a, in: commonSlot)
+        _ = outbox.enqueue(a.span, in: commonSlot)
         #expect(delivered(at: 10) == .zero)
         _ = try outbox.takeBatch(1, from: store)
-        _ = outbox.enqueue(b, in: commonSlot)
+        _ = outbox.enqueue(b.span, in: commonSlot)
         #expect(delivered(at: 20) == .zero)
 
         outbox.confirm(1, at: start)
@@ -47,7 +47,7 @@ struct WatermarkTests {
         try store.put(bytes("1"), a, version(5))
         let write = writes.begin()
         #expect(delivered(at: 10) == .zero)
-        _ = outbox.enqueue(a, in: commonSlot)
+        _ = outbox.enqueue(a.span, in: commonSlot)
         writes.end(write)
         #expect(delivered(at: 20) == .zero)
 

@@ -36,7 +36,7 @@ struct ReadRepair: Sendable {
             guard let outbox = read.ownership.outboxes[Int(node)] else { continue }
             let admission =
                 isLocal
-                ? outbox.enqueue(key, in: read.slot, version: form.metadata.version, isRepetition: true)
+                ? outbox.enqueue(key.span, in: read.slot, version: form.metadata.version, isRepetition: true)
                 : outbox.enqueue(key, in: read.slot, carrying: form, isRepetition: true)
             effects.wake(outbox, after: admission)
             if admission != .full { count += 1 }

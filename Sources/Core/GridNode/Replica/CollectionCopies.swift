@@ -17,11 +17,11 @@ struct CollectionCopies {
     func spreadJoin(ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) {
         guard let version = replica.store.metadata(forKey: key, in: slot)?.version else { return }
         _ = replica.observe(version.timestamp, at: wall)
-        let (ownership, name) = (replica.ownership, [UInt8](copying: key))
+        let ownership = replica.ownership
         replica.collections.wakeLater(
             replica.tellCopyHolders(ofKey: key, version: version)
                 + ownership.table.owners(of: slot).compactMap { ownership.outboxes[Int($0)] }.filter {
-                    $0.enqueue(name, in: slot, version: version, isRepetition: true) == .wakesFlusher
+                    $0.enqueue(key, in: slot, version: version, isRepetition: true) == .wakesFlusher
                 })
     }
 }

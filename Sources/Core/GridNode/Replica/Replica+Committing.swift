@@ -104,13 +104,15 @@ extension Replica {
 
     /// Looks up the owners once more after the entry was stored: whoever became an owner meanwhile has perhaps been
     /// sent the slot before the entry was in it.
+    @inline(__always)
     func acceptedWrite(ofKey key: Span<UInt8>, version: Version, in slot: KeySlot, carried: StoredForm?)
         -> AcceptedWrite
     {
         let latest = ownership
         if carried == nil, !latest.owns(slot) { slots.noteStray(in: slot) }
         // Only who owns a key knows of copies.
-        let news = carried == nil ? tellCopyHolders(ofKey: key, version: version) : []
+        let news =
+            carried == nil && copyHolders.mayHaveAny ? tellCopyHolders(ofKey: key, version: version) : []
         return AcceptedWrite(
             slot: slot, version: version, ownership: latest, owners: latest.table.owners(of: slot),
             isHeldLocally: carried == nil, carried: carried, wokenByNews: news)

@@ -2,9 +2,10 @@ import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridPlacement
-package import GridReplication
+import GridReplication
 import GridStore
 import GridVersioning
+private import Synchronization
 
 /// How others learn what was accepted here.
 extension Replica {
@@ -31,10 +32,7 @@ extension Replica {
     ) throws(OperationFailure) {
         var write = acceptedWrite(ofKey: key, version: version, in: slot, carried: nil)
         write.delta = delta
-        let hasOthers = write.owners.count != 1 || write.owners[0] != write.ownership.localIndex
-        let outboxes =
-            hasOthers ? try replicate(write, key: [UInt8](copying: key), to: write.owners) : write.wokenByNews
-        if !outboxes.isEmpty { woken += outboxes }
+        try replicate(write, key: key, to: write.owners, waking: &woken)
     }
 
     /// Puts an accepted write into the outboxes of the owners that are named, and of those who became owners after it
@@ -42,47 +40,54 @@ extension Replica {
     ///
     /// When this node does not own the key, an outbox may be full; what it does not take is counted.
     ///
-    /// - Returns: the outboxes whose flusher must be woken.
     /// - Throws: ``OperationFailure/overloaded(pending:maximum:)`` when no outbox took the entry. Nothing has happened
     ///   then.
-    package func replicate(
-        _ write: AcceptedWrite, key: [UInt8], to owners: some Collection<UInt16>
-    ) throws(OperationFailure) -> [Outbox] {
-        var woken = write.wokenByNews
-        var takenCount = 0
-        var full: Outbox?
-        func send(to owner: UInt16, in ownership: Ownership) {
-            let outbox = ownership.outboxes[Int(owner)]
-            if outbox == nil, let form = write.carried { keepCarried(form, forKey: key) }
-            let admission = outbox.map { enqueue(write, key: key, into: $0) }
+    @inline(__always)
+    func replicate(
+        _ write: AcceptedWrite, key: Span<UInt8>, to owners: some Collection<UInt16>,
+        waking woken: inout [Outbox]
+    ) throws(OperationFailure) {
+        if !write.wokenByNews.isEmpty { woken += write.wokenByNews }
+        var (isTaken, full, latest) = (false, Outbox?.none, write.ownership)
+        func send(to owner: UInt16) {
+            let outbox = latest.outboxes[Int(owner)]
+            let admission = enqueue(write, key: key, into: outbox)
             if admission == .wakesFlusher, let outbox { woken.append(outbox) }
-            guard admission == .full else { return takenCount += 1 }
-            refuse(write.version)
-            full = outbox
+            if admission == .full { full = outbox } else { isTaken = true }
         }
-        var latest: Ownership
-        repeat {
-            latest = ownership
-            if latest === write.ownership {
-                for owner in owners { send(to: owner, in: latest) }
-            } else {
-                let change = OwnershipChange(from: write.ownership, to: latest)
-                for owner in change.recipients(owners, in: write.slot) { send(to: owner, in: latest) }
-            }
-            // Once the entry is in the outboxes of an ownership, whoever publishes the next one takes care of it.
-        } while latest !== ownership
-        if takenCount == 0, let full {
+        // Once the entry is in the outboxes of an ownership, whoever publishes the next one takes care of it.
+        func isOutdated() -> Bool {
+            latest.isReplaced.load(ordering: .acquiring) && exchange(&latest, with: ownership) !== latest
+        }
+        var needsRerouting = isOutdated()
+        if !needsRerouting {
+            for owner in owners { send(to: owner) }
+            needsRerouting = isOutdated()
+        }
+        while needsRerouting {
+            let change = OwnershipChange(from: write.ownership, to: latest)
+            for owner in change.recipients(owners, in: write.slot) { send(to: owner) }
+            needsRerouting = isOutdated()
+        }
+        guard let full else { return }
+        guard isTaken else {
             throw .overloaded(
                 pending: full.statistics.carriedByteCount, maximum: full.limits.carriedByteCount)
         }
-        return full == nil ? woken : woken + latest.tellOfGap(in: write.slot)
+        woken += latest.tellOfGap(in: write.slot)
     }
 
-    private func enqueue(_ write: AcceptedWrite, key: [UInt8], into outbox: Outbox) -> Outbox.Admission {
+    /// Without an outbox the owner is this node.
+    @inline(__always)
+    private func enqueue(_ write: AcceptedWrite, key: Span<UInt8>, into outbox: Outbox?) -> Outbox.Admission {
         guard let form = write.carried else {
-            return outbox.enqueue(key, in: write.slot, version: write.version, delta: write.delta)
+            return outbox?.enqueue(key, in: write.slot, version: write.version, delta: write.delta) ?? .queued
         }
-        return outbox.enqueue(key, in: write.slot, carrying: form)
+        let key = [UInt8](copying: key)
+        if outbox == nil { keepCarried(form, forKey: key) }
+        let admission = outbox?.enqueue(key, in: write.slot, carrying: form) ?? .queued
+        if admission == .full { refuse(write.version) }
+        return admission
     }
 
     /// An outbox is full: its owner will not get this write from here.

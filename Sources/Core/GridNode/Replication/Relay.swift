@@ -72,16 +72,16 @@ struct Relay {
             let isFull = admission == .full
             return
                 (isFull
-                ? outbox.enqueue(copy, in: slot, version: metadata.version, isRepetition: true) : admission)
+                ? outbox.enqueue(key, in: slot, version: metadata.version, isRepetition: true) : admission)
                 == .wakesFlusher
         }
     }
 
     /// The same for a change of a large entry, which is taken from the store when it is sent.
     func passOn(_ key: Span<UInt8>, _ version: Version, as delta: ValueDelta, isNews: Bool) -> [Outbox] {
-        let (slot, copy) = (KeySlot(of: key), [UInt8](copying: key))
+        let slot = KeySlot(of: key)
         return recipients(in: slot, isNews: isNews).filter {
-            $0.enqueue(copy, in: slot, version: version, delta: delta, isRepetition: true) == .wakesFlusher
+            $0.enqueue(key, in: slot, version: version, delta: delta, isRepetition: true) == .wakesFlusher
         }
     }
 

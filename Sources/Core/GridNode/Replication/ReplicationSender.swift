@@ -43,6 +43,8 @@ struct ReplicationSender: ~Copyable {
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
     private var flushes: [Flush] = []
+    /// Kept for its memory.
+    private var spareBatch = WireWriter()
     /// Outboxes by their number.
     private var timetable = Timetable<UInt32>()
     /// The pace at which this plane sends slots and hints.
@@ -273,7 +275,12 @@ struct ReplicationSender: ~Copyable {
         }
         guard let address = recipient(at: index, over: rpc, at: now.instant) else { return false }
         let isIndirect = address != outbox.address
-        var batch = WireWriter()
+        var batch = exchange(&spareBatch, with: WireWriter())
+        defer {
+            let isKept = batch.count <= 2 * configuration.batchByteLimit
+            batch.removeAll()
+            if isKept { spareBatch = batch }
+        }
         let request = rpc.reserve(.batch(outbox, isIndirect: isIndirect), at: now)
         let replica = replica
         let marks = replica.kinship.marks

@@ -42,8 +42,8 @@ final class Primacy: Sendable {
     /// Keeps the slots confirmed whose owners stay the same; called before `new` is published.
     func replace(_ old: Ownership, by new: Ownership) {
         state.withLock { _ in
-            guard !hasResigned else { return }
             if old !== Ownership.none { old.isReplaced.store(true, ordering: .releasing) }
+            guard !hasResigned else { return }
             isShared.store(new.table.members.count > 1, ordering: .releasing)
             guard new.table.members.count > 1 else { return confirmed.formUnion(SlotSet(new.primarySlots)) }
             guard confirmed.count > 0 else { return }

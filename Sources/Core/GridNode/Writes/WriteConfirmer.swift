@@ -251,7 +251,7 @@ struct WriteConfirmer: ~Copyable {
         _ write: Replica.AcceptedWrite, key: [UInt8], nodes: [UInt16], into effects: inout DataPlaneEffects
     ) {
         do throws(OperationFailure) {
-            effects.wokenOutboxes += try replica.replicate(write, key: key, to: nodes)
+            try replica.replicate(write, key: key.span, to: nodes, waking: &effects.wokenOutboxes)
         } catch {
             // The replica has counted the copies that are abandoned.
             effects.wokenOutboxes += replica.ownership.tellOfGap(in: write.slot)

@@ -97,7 +97,8 @@ struct WriteCoordinator: ~Copyable {
         }
         let write = try replica.accept(update, at: now.wall)
         replica.recentWrites.noteUnordered(at: now.wall)
-        rpc.effects.wokenOutboxes += try replica.replicate(write, key: update.key, to: write.owners)
+        let key = update.key
+        try replica.replicate(write, key: key.span, to: write.owners, waking: &rpc.effects.wokenOutboxes)
         proceed(.pace(order, .decided(.updated(UpdateResult(version: write.version)))), over: &rpc, at: now)
     }
 
@@ -311,13 +312,14 @@ struct WriteCoordinator: ~Copyable {
                 rpc.effects.wake(
                     outbox,
                     after: outbox.enqueue(
-                        made.key, in: made.write.slot, version: made.write.version, delta: made.write.delta))
+                        made.key.span, in: made.write.slot, version: made.write.version,
+                        delta: made.write.delta))
             }
             if made.write.needsConfirmation(for: order.concern) {
                 unconfirmed.append(made)
             } else {
-                rpc.effects.wokenOutboxes += try replica.replicate(
-                    made.write, key: made.key, to: made.write.owners)
+                try replica.replicate(
+                    made.write, key: made.key.span, to: made.write.owners, waking: &rpc.effects.wokenOutboxes)
             }
         }
         let copies =

@@ -36,7 +36,9 @@ struct BatchComposer {
     private let allowsDeltas: Bool
     private let allowsLabels: Bool
     private var deltas = WireWriter()
+    /// The caller's buffer, in which the batch begins at ``start``.
     private var entries: WireWriter
+    private let start: Int
     private var entryCount = 0
     private var stepCount = 0
 
@@ -45,11 +47,15 @@ struct BatchComposer {
     /// One bucket of the index at a time: a batch of large entries must not outgrow what the owner accepts.
     private static let entriesPerScanStep = 1
 
-    init(byteLimit: Int, slotByteLimit: Int, allowsDeltas: Bool, allowsLabels: Bool, itemCount: Int) {
-        entries = WireWriter(reservingByteCount: min(itemCount * 192, byteLimit))
+    init(
+        byteLimit: Int, slotByteLimit: Int, allowsDeltas: Bool, allowsLabels: Bool,
+        behind written: consuming WireWriter
+    ) {
+        start = written.count
+        entries = written
         self.allowsDeltas = allowsDeltas
         self.allowsLabels = allowsLabels
-        self.byteLimit = byteLimit
+        self.byteLimit = start + min(byteLimit, .max - start)
         self.slotByteLimit = slotByteLimit
     }
 
@@ -64,35 +70,59 @@ struct BatchComposer {
             || stepCount >= Self.maximumStepCount
     }
 
+    /// Adds the entries of changed keys until the batch is full; returns how many.
+    mutating func add(_ group: borrowing KeyLog.Group, from store: ShardedStore) -> Int {
+        let (changes, keys) = (group.changes, group.keys)
+        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        for index in changes.indices {
+            fingerprints[index] = store.fingerprint(
+                of: keys.span.extracting(changes[index].key), in: changes[index].change.slot)
+        }
+        // Another core may have written them.
+        if changes.count > 1 { store.prefetch(fingerprints.span.extracting(first: changes.count)) }
+        for index in changes.indices {
+            guard !isFull else { return index }
+            add(
+                changes[index].change, ofKey: keys.span.extracting(changes[index].key), fingerprints[index],
+                from: store)
+        }
+        return changes.count
+    }
+
+    private mutating func add(
+        _ change: KeyChange, ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, from store: ShardedStore
+    ) {
+        isEmpty = false
+        stepCount += 1
+        content.keyCount += 1
+        let delta = allowsDeltas ? change.delta : nil
+        let isHeld = store.visitStoredEntry(forKey: key, fingerprint, readAt: nil, extent: delta.extent) {
+            metadata, stored in
+            if let delta, metadata.version == change.version,
+                delta.canBeTaken(from: metadata, storedByteCount: stored.count)
+            {
+                deltas.writeCountedBytes(key)
+                deltas.write(delta, of: metadata, stored: stored)
+                content.deltaCount += 1
+            } else {
+                write(key, metadata, stored)
+                entryCount += 1
+            }
+            if !change.isRepetition { noteChange(metadata.version) }
+        }
+        guard !isHeld else { return }
+        content.remarks.gaps.insert(change.slot)
+        guard let version = change.version, !store.isFlushed(version, ofKey: key) else { return }
+        // The change is gone from here, and the owner must not go on serving what it replaced.
+        entries.writeEntry(key: key, metadata: .tombstone(version: version.predecessor), stored: Span())
+        entryCount += 1
+    }
+
     /// Adds the entries of `item`; what does not fit of a slot is left in ``scan``.
     mutating func add(_ item: OutboxItem, from store: ShardedStore) {
         isEmpty = false
         stepCount += 1
         switch item {
-        case .held(let key, let slot, let version, let delta, let isRepetition):
-            let isHeld = store.visitStoredEntry(
-                forKey: key.span, in: slot, extent: allowsDeltas ? delta.extent : .whole
-            ) { metadata, stored in
-                if allowsDeltas, let delta, metadata.version == version,
-                    delta.canBeTaken(from: metadata, storedByteCount: stored.count)
-                {
-                    deltas.writeCountedBytes(key.span)
-                    deltas.write(delta, of: metadata, stored: stored)
-                    content.deltaCount += 1
-                } else {
-                    write(key.span, metadata, stored)
-                    entryCount += 1
-                }
-                if !isRepetition { noteChange(metadata.version) }
-            }
-            if !isHeld { content.remarks.gaps.insert(slot) }
-            if !isHeld, let version, !store.isFlushed(version, ofKey: key.span) {
-                // The change is gone from here, and the owner must not go on serving what it replaced.
-                entries.writeEntry(
-                    key: key.span, metadata: .tombstone(version: version.predecessor), stored: Span())
-                entryCount += 1
-            }
-            content.keyCount += 1
         case .carried(let key, _, let form, let isRepetition):
             write(key.span, form.metadata, form.bytes.span)
             if !isRepetition { noteChange(form.metadata.version) }
@@ -148,14 +178,19 @@ struct BatchComposer {
         }
     }
 
-    func write(settledSlots: SlotSet, into writer: inout WireWriter) {
+    /// Returns the caller's buffer, with the batch unless that is empty.
+    mutating func finish(settledSlots: SlotSet) -> WireWriter {
+        guard !isEmpty else { return exchange(&entries, with: WireWriter()) }
+        let end = entries.count
         if content.deltaCount > 0 {
-            writer.writeCount(content.deltaCount)
-            writer.writeBytes(deltas.span)
+            entries.writeCount(content.deltaCount)
+            let deltas = deltas
+            entries.writeBytes(deltas.span)
         }
-        writer.writeCount(entryCount)
-        writer.writeBytes(entries.span)
-        writer.write(settledSlots)
+        entries.writeCount(entryCount)
+        entries.move(from: end, before: start)
+        entries.write(settledSlots)
+        return exchange(&entries, with: WireWriter())
     }
 }
 

@@ -68,14 +68,11 @@ package final class Outbox: Sendable {
     ///
     /// If the entry of `version` is evicted before it is sent, the owner is told to drop what is older. A `delta` is sent once, in place of the value; a retry sends all of it.
     package func enqueue(
-        _ key: [UInt8], in slot: KeySlot, version: Version? = nil, delta: ValueDelta? = nil,
+        _ key: Span<UInt8>, in slot: KeySlot, version: Version? = nil, delta: ValueDelta? = nil,
         isRepetition: Bool = false
     ) -> Admission {
         state.withLock {
-            $0.enqueue(
-                key,
-                OutboxState.Waiting(
-                    slot: slot, isHeld: true, version: version, delta: delta, isRepetition: isRepetition))
+            $0.enqueue(key, KeyChange(slot: slot, version: version, delta: delta, isRepetition: isRepetition))
         }
     }
 
@@ -84,7 +81,7 @@ package final class Outbox: Sendable {
         _ key: [UInt8], in slot: KeySlot, carrying form: StoredForm, isRepetition: Bool = false
     ) -> Admission {
         state.withLock {
-            $0.enqueue(key, OutboxState.Waiting(slot: slot, carried: form, isRepetition: isRepetition))
+            $0.carry(key, in: slot, form, isRepetition: isRepetition, wasAdmitted: false)
         }
     }
 
@@ -93,7 +90,7 @@ package final class Outbox: Sendable {
 
     /// Takes an entry that this node has carried for an owner that is none any more, whatever waits here.
     package func enqueue(_ key: [UInt8], in slot: KeySlot, carryingOn form: StoredForm) -> Admission {
-        state.withLock { $0.carryOn(key, in: slot, form) }
+        state.withLock { $0.carry(key, in: slot, form) }
     }
 
     /// Has these slots compared with the owner's copies.
@@ -226,21 +223,27 @@ package final class Outbox: Sendable {
     ) -> BatchContent? {
         var composer = BatchComposer(
             byteLimit: byteLimit, slotByteLimit: slotByteLimit ?? byteLimit, allowsDeltas: allowsDeltas,
-            allowsLabels: allowsLabels,
-            itemCount: state.withLock { $0.waitingCount })
+            allowsLabels: allowsLabels, behind: exchange(&writer, with: WireWriter()))
+        var group = state.withLock { exchange(&$0.spareGroup, with: KeyLog.Group()) }
         while !composer.isFull {
-            let beginsGroup = composer.content.keyCount.isMultiple(of: 16)
-            let item = state.withLock { state in
-                if beginsGroup { state.prefetchNext(in: store) }
-                return state.takeNext(into: batch, includingSlots: slotByteLimit != 0)
+            let item: OutboxItem? = state.withLock { state in
+                state.takeKeys(into: batch, &group)
+                return group.changes.isEmpty
+                    ? state.takeNext(into: batch, includingSlots: slotByteLimit != 0) : nil
             }
-            guard let item else { break }
-            composer.add(item, from: store)
+            if let item {
+                composer.add(item, from: store)
+                continue
+            }
+            guard !group.changes.isEmpty else { break }
+            let restCount = group.changes.count - composer.add(group, from: store)
+            if restCount > 0 { state.withLock { $0.giveBack(keyCount: restCount) } }
         }
+        writer = composer.finish(settledSlots: settled(composer.finishedSlots))
         guard !composer.isEmpty else { return nil }
-        composer.write(settledSlots: settled(composer.finishedSlots), into: &writer)
         var content = composer.content
         state.withLock { state in
+            state.spareGroup = group
             content.remarks.allowsDelay = state.takeDelay() && allowsDelay && composer.hasFewChanges
             // The delay is no lag.
             state.composed(
@@ -360,7 +363,7 @@ package final class Outbox: Sendable {
         state.withLock { state in
             let admission = state.wake()
             for (key, slot, form) in state.takeCarried() where form.metadata.version.timestamp.wall >= bound {
-                state.carryOn(key, in: slot, form)
+                state.carry(key, in: slot, form)
             }
             return admission
         }

@@ -2,10 +2,8 @@ import GridIdentity
 import GridStore
 import GridVersioning
 
-/// One thing to send.
+/// Something to send that is not in the ``KeyLog``.
 enum OutboxItem: Hashable, Sendable {
-    /// The entry that the store holds under a key.
-    case held(key: [UInt8], KeySlot, Version?, ValueDelta?, isRepetition: Bool)
     /// An entry that this node does not own.
     case carried(key: [UInt8], KeySlot, StoredForm, isRepetition: Bool)
     /// What the owner lacks of a slot.

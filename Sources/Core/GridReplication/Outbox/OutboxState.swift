@@ -6,76 +6,31 @@ import GridVersioning
 
 /// The queue behind an ``Outbox``, without the lock.
 struct OutboxState: Sendable {
-    /// What waits under one key: the join of all that was added, so nothing undoes anything newer.
-    struct Waiting: Hashable, Sendable {
-        /// What remembering a carried entry takes beside its key and value, roughly.
-        static let carriedOverhead = 64
+    /// The newest entry of a key that the store does not hold.
+    private struct Carried: Sendable {
+        /// What remembering it takes beside its key and value, roughly.
+        static let overhead = 64
 
         let slot: KeySlot
-        /// Whether the entry that the store holds is to be sent.
-        var isHeld = false
-        /// The latest version that was stored for it, if that is known.
-        var version: Version?
-        /// How that version differs from one that the owner was sent before, if that is little.
-        var delta: ValueDelta?
-        /// The newest entry that the store does not hold.
-        var carried: StoredForm?
-        /// Whether the owner only gets all of it again, so that its age says nothing about how far the owner lags behind.
-        var isRepetition = false
-        /// Its place in the order of everything that was ever put in.
-        var number: UInt64 = 0
-
-        mutating func formJoin(_ other: Waiting) {
-            if let own = delta, let added = other.delta, own.isOfCollection, added.isOfCollection {
-                delta = own.base < added.base ? own : added
-            } else if delta?.isOfCollection == true || other.delta?.isOfCollection == true {
-                delta = nil
-            } else if let first = delta, let next = other.delta, next.base == version {
-                delta = first.followed(by: next)
-            } else if let next = delta, let first = other.delta, next.base == other.version {
-                delta = first.followed(by: next)
-            } else {
-                delta = nil
-            }
-            isHeld = isHeld || other.isHeld
-            if let latest = other.version { version = max(version ?? latest, latest) }
-            isRepetition = isRepetition && other.isRepetition
-            guard let candidate = other.carried else { return }
-            if let carried, carried.metadata.version >= candidate.metadata.version { return }
-            carried = candidate
-        }
-
-        /// How many bytes count against ``Outbox/Limits/carriedByteCount``.
-        func carriedByteCount(forKey key: [UInt8]) -> Int {
-            carried.map { key.count + $0.bytes.count + Self.carriedOverhead } ?? 0
-        }
+        var form: StoredForm
+        var isRepetition: Bool
+        let number: UInt64
     }
 
-    struct Flight: Sendable {
+    private struct Flight: Sendable {
         let batch: UInt64
-        var items: [OutboxItem]
+        /// Its positions in the log.
+        var keys: Range<Int>
+        var items: [OutboxItem] = []
         /// The least number of a key in it.
         let firstNumber: UInt64
         /// The stamp of its oldest change.
         var oldestChange: HybridTimestamp?
 
-        /// Whether it may give the owner the version that `delta` begins with.
-        func bringsBase(of delta: ValueDelta?, forKey key: [UInt8], in slot: KeySlot) -> Bool {
-            guard let delta else { return false }
-            return items.contains { item in
-                switch item {
-                case .held(let sent, _, _, let other, _):
-                    sent == key && other.map { $0.base < delta.base } ?? true
-                case .slot(let delivery, _): delivery.slot == slot
-                case .carried, .complete, .gaps: false
-                }
-            }
-        }
-
         var hasSlots: Bool {
             items.contains { item in
                 switch item {
-                case .held, .carried: false
+                case .carried: false
                 case .slot, .complete, .gaps: true
                 }
             }
@@ -86,11 +41,13 @@ struct OutboxState: Sendable {
     private static let handOverMemory = Duration.seconds(600)
 
     private let limits: Outbox.Limits
-    private var keys = OrderedKeyMap<Waiting>()
+    private var log = KeyLog()
+    /// Kept for its memory while no batch is composed.
+    var spareGroup = KeyLog.Group()
+    private var carriedEntries = OrderedKeyMap<Carried>()
     private var carriedByteCount = 0
     /// No entry that is carried expires earlier.
     private var firstExpiry = WallTime.maximum
-    private var keyByteCount = 0
     var slots = RepairQueue()
     /// The slots of which the owner has missed changes that nobody remembers by key; this node may have evicted them since.
     private var missed = SlotSet()
@@ -122,8 +79,6 @@ struct OutboxState: Sendable {
     private var promptBatchCount = 0
     /// What was put in earlier may have come back under any number below this one.
     private var renumberedBelow: UInt64 = 0
-    /// The number of the key that was taken last; the greatest of all if it was no key.
-    private var takenNumber: UInt64 = 0
     var lag = LagDistribution()
     var record = DeliveryRecord()
 
@@ -131,37 +86,41 @@ struct OutboxState: Sendable {
         self.limits = limits
     }
 
+    private var keyCount: Int { log.count + carriedEntries.count }
+
     /// How much can be sent at once; slots have to be compared first.
     var waitingCount: Int {
-        keys.count + slotCountToSend + (complete.isEmpty ? 0 : 1) + (slots.hasGaps ? 1 : 0)
+        keyCount + slotCountToSend + (complete.isEmpty ? 0 : 1) + (slots.hasGaps ? 1 : 0)
     }
 
     /// Of how many slots entries wait to be sent, the one that was sent in part included.
     var slotCountToSend: Int { deliveries.count + (isScanning ? 1 : 0) }
 
-    /// A key takes about a hundred bytes beside its own and its record: an allocation, and places in the map.
-    var byteCount: Int { keyByteCount + carriedByteCount + keys.count * (MemoryLayout<Waiting>.stride + 100) }
+    /// A carried entry takes about a hundred bytes beside its own and its record: an allocation, and places in the map.
+    var byteCount: Int {
+        log.byteCount + carriedByteCount + carriedEntries.count * (MemoryLayout<Carried>.stride + 100)
+    }
 
     /// How much is used of the limit that is nearest.
     var filledPercentage: Int {
         max(
-            keys.count * 100 / max(1, limits.keyCount), keyByteCount * 100 / max(1, limits.keyByteCount),
+            keyCount * 100 / max(1, limits.keyCount), log.keyByteCount * 100 / max(1, limits.keyByteCount),
             carriedByteCount * 100 / max(1, limits.carriedByteCount))
     }
 
     var isHandingOver: Bool { !slots[.handOver].isEmpty || slotCountToSend > 0 }
 
-    var holdsOnlySlots: Bool { keys.isEmpty && slotCountToSend > 0 }
+    var holdsOnlySlots: Bool { keyCount == 0 && slotCountToSend > 0 }
 
     var holdsFewKeys: Bool {
-        !keys.isEmpty && keys.count < limits.batchThreshold && waitingCount == keys.count
+        keyCount > 0 && keyCount < limits.batchThreshold && waitingCount == keyCount
     }
 
     var isAtRest: Bool { !isFlusherAwake && waitingCount == 0 && slots.count == 0 && flights.isEmpty }
 
     var statistics: OutboxStatistics {
         var statistics = OutboxStatistics()
-        statistics.waitingKeyCount = keys.count
+        statistics.waitingKeyCount = keyCount
         statistics.carriedByteCount = carriedByteCount
         statistics.waitingSlotCount =
             slotCountToSend + complete.count + slots.count
@@ -174,11 +133,12 @@ struct OutboxState: Sendable {
     /// How many keys, and how many whole slots, the owner needs and has not confirmed.
     var missing: (keyCount: Int, slotCount: Int) {
         var missing = (
-            keyCount: keys.count, slotCount: slotCountToSend + slots.missingCount
+            keyCount: flights.reduce(keyCount) { $0 + $1.keys.count },
+            slotCount: slotCountToSend + slots.missingCount
         )
         for item in flights.flatMap(\.items) {
             switch item {
-            case .held, .carried: missing.keyCount += 1
+            case .carried: missing.keyCount += 1
             case .slot: missing.slotCount += 1
             case .complete, .gaps: break
             }
@@ -187,21 +147,21 @@ struct OutboxState: Sendable {
     }
 
     func canCarry(byteCount: Int) -> Bool {
-        carriedByteCount + byteCount + Waiting.carriedOverhead <= limits.carriedByteCount
+        carriedByteCount + byteCount + Carried.overhead <= limits.carriedByteCount
     }
 
-    /// - Complexity: O(entries in flight).
     func isSending(_ key: [UInt8]) -> Bool {
-        keys[key] != nil
-            || flights.contains { flight in
-                flight.items.contains { item in
-                    switch item {
-                    case .held(let sent, _, _, _, _), .carried(let sent, _, _, _): sent == key
-                    case .slot, .complete, .gaps: false
-                    }
-                }
+        carriedEntries[key] != nil || position(of: key) { $0 >= log.cursor || isInFlight($0) } != nil
+            || flights.flatMap(\.items).contains {
+                if case .carried(key, _, _, _) = $0 { true } else { false }
             }
     }
+
+    private func position(of key: [UInt8], where isIncluded: (Int) -> Bool) -> Int? {
+        log.position(of: key.span, hash: KeyVersion.keyHash(of: key.span), from: 0, where: isIncluded)
+    }
+
+    private func isInFlight(_ position: Int) -> Bool { flights.contains { $0.keys.contains(position) } }
 
     /// Everything that was put in before this mark has been delivered; `nil` while nobody can say how much.
     var frontier: UInt64? {
@@ -213,62 +173,54 @@ struct OutboxState: Sendable {
 
     /// The same for changed keys alone.
     var keyFrontier: UInt64? {
-        let least = flights.reduce(keys.firstValue?.number ?? .max) { min($0, $1.firstNumber) }
+        let least = flights.reduce(min(log.firstNumber ?? .max, firstCarriedNumber)) {
+            min($0, $1.firstNumber)
+        }
         return least >= renumberedBelow ? least : nil
+    }
+
+    private var firstCarriedNumber: UInt64 {
+        carriedEntries.isEmpty ? .max : carriedEntries.firstValue?.number ?? .max
     }
 
     // MARK: Adding
 
-    mutating func enqueue(_ key: [UInt8], _ added: Waiting) -> Outbox.Admission {
-        var added = added
-        if added.carried == nil {
-            // It will be compared as it is then.
-            guard !slots[.handOver].contains(added.slot) else {
-                missed.insert(added.slot)
-                return wake()
-            }
-            let isFull =
-                keys.count >= limits.keyCount || keyByteCount + key.count > limits.keyByteCount
-            if isFull, keys[key] == nil { return overflow(into: added.slot) }
-            added.number = mark
-            if keys.insert(added, forKey: key) {
-                mark += 1
-                keyByteCount += key.count
-                return wake()
-            }
+    mutating func enqueue(_ key: Span<UInt8>, _ change: KeyChange) -> Outbox.Admission {
+        // It will be compared as it is then.
+        guard !slots[.handOver].contains(change.slot) else {
+            missed.insert(change.slot)
+            return wake()
         }
-        let current = keys[key]
-        var joined = current ?? added
-        if current != nil { joined.formJoin(added) }
-        let growth = joined.carriedByteCount(forKey: key) - (current?.carriedByteCount(forKey: key) ?? 0)
-        guard growth <= 0 || carriedByteCount + growth <= limits.carriedByteCount else { return .full }
-        replace(current, by: joined, forKey: key)
+        let hash = KeyVersion.keyHash(of: key)
+        guard !log.join(change, forKey: key, hash: hash) else { return wake() }
+        guard keyCount < limits.keyCount, log.keyByteCount + key.count <= limits.keyByteCount else {
+            return overflow(into: change.slot)
+        }
+        var change = change
+        change.number = exchange(&mark, with: mark + 1)
+        log.append(change, forKey: key, hash: hash)
         return wake()
     }
 
-    /// Takes an entry that was admitted before, here or for an owner that is none any more: the limit does not apply.
+    /// Takes an entry that the store does not hold; no limit applies if it `wasAdmitted`, here or for an owner that is none any more.
     @discardableResult
-    mutating func carryOn(
-        _ key: [UInt8], in slot: KeySlot, _ form: StoredForm, isRepetition: Bool = false
+    mutating func carry(
+        _ key: [UInt8], in slot: KeySlot, _ form: StoredForm, isRepetition: Bool = false,
+        wasAdmitted: Bool = true
     ) -> Outbox.Admission {
-        let current = keys[key]
-        var joined = current ?? Waiting(slot: slot, isRepetition: isRepetition)
-        joined.formJoin(Waiting(slot: slot, carried: form, isRepetition: isRepetition))
-        replace(current, by: joined, forKey: key)
-        return wake()
-    }
-
-    private mutating func replace(_ former: Waiting?, by waiting: Waiting, forKey key: [UInt8]) {
-        carriedByteCount +=
-            waiting.carriedByteCount(forKey: key) - (former?.carriedByteCount(forKey: key) ?? 0)
-        var waiting = waiting
-        if let expiry = waiting.carried?.end { firstExpiry = min(firstExpiry, expiry) }
-        if former == nil {
-            waiting.number = mark
-            mark += 1
-            keyByteCount += key.count
+        let current = carriedEntries[key]
+        var joined = current ?? Carried(slot: slot, form: form, isRepetition: isRepetition, number: mark)
+        if joined.form.metadata.version < form.metadata.version { joined.form = form }
+        joined.isRepetition = joined.isRepetition && isRepetition
+        let growth = joined.form.bytes.count - (current?.form.bytes.count ?? -(key.count + Carried.overhead))
+        guard wasAdmitted || growth <= 0 || carriedByteCount + growth <= limits.carriedByteCount else {
+            return .full
         }
-        keys.updateValue(waiting, forKey: key)
+        carriedByteCount += growth
+        if let expiry = joined.form.end { firstExpiry = min(firstExpiry, expiry) }
+        if current == nil { mark += 1 }
+        carriedEntries.updateValue(joined, forKey: key)
+        return wake()
     }
 
     mutating func enqueue(_ added: SlotSet, for reason: RepairReason) -> Outbox.Admission {
@@ -393,54 +345,46 @@ struct OutboxState: Sendable {
 
     // MARK: Taking
 
-    /// Has the entries of the next 16 keys fetched from memory together; another core may have written them.
-    func prefetchNext(in store: ShardedStore) {
-        guard keys.count > 1 else { return }
-        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
-        var count = 0
-        keys.forFirstKeys(fingerprints.count) { key in
-            fingerprints[count] = store.fingerprint(of: key)
-            count += 1
-        }
-        store.prefetch(fingerprints.span.extracting(first: count))
+    /// Makes the next changed keys the `group`, up to a carried entry that came before them; they are in flight in `batch`.
+    mutating func takeKeys(into batch: UInt64, _ group: inout KeyLog.Group) {
+        let start = log.cursor
+        log.take(below: firstCarriedNumber, into: &group)
+        guard let first = group.changes.first else { return }
+        let index = flight(of: batch, firstNumber: first.change.number, at: start)
+        flights[index].keys = flights[index].keys.lowerBound..<log.cursor
     }
 
-    /// Returns what is to be sent next and remembers it as in flight in `batch`.
+    /// The batch has no room for so many of the keys that were taken last.
+    mutating func giveBack(keyCount: Int) {
+        log.giveBack(keyCount)
+        flights[flights.count - 1].keys.removeLast(keyCount)
+    }
+
+    /// Returns what else is to be sent next and remembers it as in flight in `batch`.
     ///
     /// Both at once: whoever asks for what is carried finds an entry here until the owner has confirmed it.
     mutating func takeNext(into batch: UInt64, includingSlots: Bool) -> OutboxItem? {
+        let number = firstCarriedNumber
         guard let item = takeNext(includingSlots: includingSlots) else { return nil }
-        if flights.last?.batch == batch {
-            flights[flights.count - 1].items.append(item)
-        } else {
-            var items: [OutboxItem] = []
-            items.reserveCapacity(1 + min(keys.count, limits.batchThreshold * 2))
-            items.append(item)
-            flights.append(Flight(batch: batch, items: items, firstNumber: takenNumber))
-        }
+        let index = flight(of: batch, firstNumber: number, at: log.cursor)
+        flights[index].items.append(item)
         return item
     }
 
-    /// Removes and returns what is to be sent next: changed keys before slots, because they are news.
-    private mutating func takeNext(includingSlots: Bool) -> OutboxItem? {
-        if let (key, waiting) = keys.popFirst() {
-            keyByteCount -= key.count
-            carriedByteCount -= waiting.carriedByteCount(forKey: key)
-            takenNumber = waiting.number
-            let isRepetition = waiting.isRepetition
-            guard let form = waiting.carried else {
-                return .held(
-                    key: key, waiting.slot, waiting.version, waiting.delta, isRepetition: isRepetition)
-            }
-            if waiting.isHeld {
-                let rest = Waiting(
-                    slot: waiting.slot, isHeld: true, version: waiting.version, isRepetition: isRepetition)
-                replace(nil, by: rest, forKey: key)
-                renumberedBelow = mark
-            }
-            return .carried(key: key, waiting.slot, form, isRepetition: isRepetition)
+    /// Where the batch that is being composed is among the flights.
+    private mutating func flight(of batch: UInt64, firstNumber: UInt64, at position: Int) -> Int {
+        if flights.last?.batch != batch {
+            flights.append(Flight(batch: batch, keys: position..<position, firstNumber: firstNumber))
         }
-        takenNumber = .max
+        return flights.count - 1
+    }
+
+    /// Removes and returns what is to be sent next: entries before slots, because they are news.
+    private mutating func takeNext(includingSlots: Bool) -> OutboxItem? {
+        if let (key, entry) = carriedEntries.popFirst() {
+            carriedByteCount -= key.count + entry.form.bytes.count + Carried.overhead
+            return .carried(key: key, entry.slot, entry.form, isRepetition: entry.isRepetition)
+        }
         if slots.hasGaps { return .gaps(slots.takeGaps()) }
         guard includingSlots else { return nil }
         if isScanning, let item = scan {
@@ -459,41 +403,32 @@ struct OutboxState: Sendable {
         for item in flights.flatMap(\.items) {
             if case .carried(let key, let slot, let form, _) = item { carried.append((key, slot, form)) }
         }
-        for (key, waiting) in keys.elements {
-            if let form = waiting.carried { carried.append((key, waiting.slot, form)) }
-        }
-        return carried
+        return carried + carriedEntries.elements.map { ($0, $1.slot, $1.form) }
     }
 
     mutating func takeCarried() -> [(key: [UInt8], slot: KeySlot, form: StoredForm)] {
-        var carried: [(key: [UInt8], slot: KeySlot, form: StoredForm)] = []
-        let items = flights.flatMap(\.items)
-        flights.removeAll()
-        for item in items { putBack(item) }
-        var held: [(key: [UInt8], slot: KeySlot)] = []
-        while let (key, waiting) = keys.popFirst() {
-            if waiting.isHeld { held.append((key, waiting.slot)) }
-            if let form = waiting.carried { carried.append((key, waiting.slot, form)) }
+        let taken = carried
+        for index in flights.indices {
+            flights[index].items.removeAll { if case .carried = $0 { true } else { false } }
         }
-        carriedByteCount = 0
-        keyByteCount = 0
-        for (key, slot) in held { replace(nil, by: Waiting(slot: slot, isHeld: true), forKey: key) }
-        renumberedBelow = mark
-        return carried
+        flights.removeAll { $0.keys.isEmpty && $0.items.isEmpty }
+        carriedEntries.removeAll()
+        (carriedByteCount, renumberedBelow) = (0, mark)
+        return taken
     }
 
     mutating func expireCarried(at wall: WallTime) {
         guard firstExpiry <= wall else { return }
         firstExpiry = .maximum
-        for (key, waiting) in keys.elements {
-            guard let metadata = waiting.carried?.metadata, let expiry = waiting.carried?.end else {
+        for case (let key, var entry) in carriedEntries.elements {
+            guard let expiry = entry.form.end else { continue }
+            guard expiry <= wall else {
+                firstExpiry = min(firstExpiry, expiry)
                 continue
             }
-            var rest = waiting
-            if expiry <= wall {
-                rest.carried = StoredForm(metadata: metadata.tombstoneAfterExpiry, bytes: [])
-            }
-            replace(waiting, by: rest, forKey: key)
+            carriedByteCount -= entry.form.bytes.count
+            entry.form = StoredForm(metadata: entry.form.metadata.tombstoneAfterExpiry, bytes: [])
+            carriedEntries.updateValue(entry, forKey: key)
         }
     }
 
@@ -519,53 +454,61 @@ struct OutboxState: Sendable {
     }
 
     mutating func noteRefusal(of batch: UInt64, where isGivenUp: (KeySlot) -> Bool) {
-        for item in flights.first(where: { $0.batch == batch })?.items ?? [] {
-            switch item {
-            case .held(_, let slot, _, _, _): if isGivenUp(slot) { refused.insert(slot) }
-            case .slot(let delivery, _): if isGivenUp(delivery.slot) { refused.insert(delivery.slot) }
-            case .carried, .complete, .gaps: break
-            }
-        }
+        guard let flight = flights.first(where: { $0.batch == batch }) else { return }
+        var sent = flight.keys.map { log[$0].slot }
+        for case .slot(let delivery, _) in flight.items { sent.append(delivery.slot) }
+        refused.formUnion(SlotSet(sent.filter(isGivenUp)))
     }
 
     mutating func confirm(_ batch: UInt64, at wall: WallTime) {
         guard let index = flights.firstIndex(where: { $0.batch == batch }) else { return }
         let flight = flights.remove(at: index)
+        releaseKeys()
         confirmedAt = wall
         if let oldest = flight.oldestChange { lag.add(wall.elapsed(since: oldest.wall)) }
     }
 
     mutating func retry(_ batch: UInt64, only missing: [RefusedDelta]) {
         guard let index = flights.firstIndex(where: { $0.batch == batch }) else { return }
-        let items = flights.remove(at: index).items
+        let flight = flights.remove(at: index)
+        defer { releaseKeys() }
         if PlantedDefect.lostHint.isPlanted { return }
         var bases = OrderedKeyMap<RefusedDelta>()
         for base in missing { _ = bases.insert(base, forKey: base.key) }
-        for item in items {
-            guard !missing.isEmpty,
-                case .held(let key, let slot, let version, let delta, let isRepetition) = item
-            else {
-                putBack(item)
+        for position in flight.keys {
+            var (key, change) = (log.key(at: position), log[position])
+            if missing.isEmpty {
+                change.delta = nil
+            } else if let base = bases[key] {
+                let isCatchingUp = flights[index...].contains { bringsBase(of: change, forKey: key, $0) }
+                if !isCatchingUp { change.delta = base.catchUp(after: change.delta) }
+            } else {
                 continue
             }
-            guard let base = bases[key] else { continue }
-            let isCatchingUp = flights[index...].contains { $0.bringsBase(of: delta, forKey: key, in: slot) }
-            let next = isCatchingUp ? delta : base.catchUp(after: delta)
-            _ = enqueue(
-                key,
-                Waiting(slot: slot, isHeld: true, version: version, delta: next, isRepetition: isRepetition))
+            _ = enqueue(key.span, change)
         }
+        for item in flight.items { putBack(item) }
         renumberedBelow = mark
         // Whoever says that the batch has to be sent again does it.
         isFlusherAwake = true
     }
 
+    /// Whether a flight may give the owner the version that the delta of `change` begins with.
+    private func bringsBase(of change: KeyChange, forKey key: [UInt8], _ flight: Flight) -> Bool {
+        guard let base = change.delta?.base else { return false }
+        return position(of: key) { flight.keys.contains($0) && log[$0].delta.map { $0.base < base } ?? true }
+            != nil
+            || flight.items.contains {
+                if case .slot(let sent, _) = $0 { sent.slot == change.slot } else { false }
+            }
+    }
+
+    private mutating func releaseKeys() { log.release(before: flights.first?.keys.lowerBound ?? log.cursor) }
+
     private mutating func putBack(_ item: OutboxItem) {
         switch item {
-        case .held(let key, let slot, let version, _, let isRepetition):
-            _ = enqueue(key, Waiting(slot: slot, isHeld: true, version: version, isRepetition: isRepetition))
         case .carried(let key, let slot, let form, let isRepetition):
-            carryOn(key, in: slot, form, isRepetition: isRepetition)
+            carry(key, in: slot, form, isRepetition: isRepetition)
         case .slot(let delivery, _):
             if case .slot(delivery, _) = scan { scan = nil }
             // What the owner has received of it does not differ any more.

@@ -43,7 +43,7 @@ package struct KeyVersion: Hashable, Comparable, Sendable {
 
     /// A hash of the bytes of a key: eight at a time, because every write of an owner needs it.
     @inline(__always)
-    static func keyHash(of key: Span<UInt8>) -> UInt32 {
+    package static func keyHash(of key: Span<UInt8>) -> UInt32 {
         let multiplier: UInt64 = 0x9E37_79B9_7F4A_7C15
         let state = unsafe key.withUnsafeBytes { bytes in
             var state = UInt64(truncatingIfNeeded: bytes.count) &* multiplier
