@@ -42,7 +42,6 @@ final class ClientHost {
         if session.receive(bytes, at: now, using: replica) { return session.takeOutput() }
         while true {
             switch session.next(at: now, using: replica) {
-            case .perform(let request): session.resume(with: answer(request))
             case .performAll(let requests): session.resume(with: requests.map(answer))
             case .dispatch:
                 for (request, _, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {

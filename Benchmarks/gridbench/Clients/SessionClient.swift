@@ -69,7 +69,7 @@ final class SessionClient {
                     pendingCount -= 1
                     _ = session.resume(with: answer, for: Int(operation.rawValue))
                 }
-            case .perform, .performAll, .survey, .resubscribe, .track, .monitor, .administer, .postpone,
+            case .performAll, .survey, .resubscribe, .track, .monitor, .administer, .postpone,
                 .block, .deliverOutput, .close, .abort:
                 throw CommandProblem(message: "a request took the slow path")
             }

@@ -34,14 +34,14 @@ struct BackpressureTests {
         var session = session()
         session.receive(Array("GET a\r\n".utf8).span)
         #expect(
-            session.next(at: SessionHarness.start) == .perform(.read(key: Array("a".utf8), level: .one)))
+            session.next(at: SessionHarness.start) == .performAll([.read(key: Array("a".utf8), level: .one)]))
         let isAwaitingAnswer = session.isAwaitingAnswer
         #expect(isAwaitingAnswer)
 
         session.receive(Array("PING\r\n".utf8).span)
         let bufferedByteCount = session.bufferedByteCount
         #expect(bufferedByteCount >= 6)
-        session.resume(with: CacheAnswer.missing)
+        session.resume(with: [CacheAnswer.missing])
 
         #expect(session.next(at: SessionHarness.start) == .needsInput)
         let remainingByteCount = session.bufferedByteCount

@@ -80,7 +80,10 @@ struct RequestBatchReplies {
                 item.request.action.isAnswered(by: answer)
             else { break }
             let (isRead, mayRemove) = item.request.action.effects
-            if !isRead { adoption.noteWrite(in: slot, mayRemove: mayRemove, at: wall) }
+            if !isRead {
+                adoption.replica.recentWrites.noteWrite(
+                    in: slot, isHeldHere: false, mayRemove: mayRemove, at: wall)
+            }
             let isOwner = adoption.merges(slot)
             let hasCopy = try readCopy(&reader, ofKey: key, in: slot, operand, merges: isOwner, at: wall)
             guard isWanted, isRead || !isOwner || hasCopy && item.task.wantsCopy else {

@@ -29,10 +29,14 @@ final class RecentWrites: Sendable {
         places[index].max((wall + Self.lifetime).milliseconds << 16, ordering: .sequentiallyConsistent)
     }
 
+    /// A write of a user has ended, and may have been applied; unless it `isHeldHere` only the primary is sure to show it.
+    func noteWrite(in slot: KeySlot, isHeldHere: Bool, mayRemove: Bool, at wall: WallTime) {
+        if !isHeldHere { note(slot, at: wall) }
+        if mayRemove { removals.wrappingAdd(1, ordering: .releasing) }
+    }
+
     /// How many changes of users may have removed a key, at whichever member.
     var removalCount: UInt64 { removals.load(ordering: .acquiring) }
-
-    func noteRemoval() { removals.wrappingAdd(1, ordering: .releasing) }
 
     /// Until when an order of a user may be under way that was overdue while this node took no more requests.
     var overdueUntil: Instant { Instant(nanoseconds: overdueEnd.load(ordering: .relaxed)) }

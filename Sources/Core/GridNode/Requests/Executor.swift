@@ -178,10 +178,10 @@ package struct Executor: Sendable {
 
     @inline(never)
     private func noteOwnWrite(in slot: KeySlot, mayRemove: Bool, isOrdered: Bool, at wall: WallTime) {
-        if mayRemove { replica.recentWrites.noteRemoval() }
         if !isOrdered { replica.recentWrites.noteUnordered(at: wall) }
         // The slot may have gone to somebody else just now, who then has to be read.
-        if !replica.owns(slot) { replica.recentWrites.note(slot, at: wall) }
+        replica.recentWrites.noteWrite(
+            in: slot, isHeldHere: replica.owns(slot), mayRemove: mayRemove, at: wall)
     }
 
     // MARK: For users and peers

@@ -8,15 +8,9 @@ import GridVersioning
 struct AnswerAdoption {
     let replica: Replica
 
-    /// A write in the slot has ended, and may have been applied.
-    ///
-    /// Call it before ``merges(_:)``: a slot that is gained meanwhile is then read at its primary.
-    func noteWrite(in slot: KeySlot, mayRemove: Bool, at wall: WallTime) {
-        replica.recentWrites.note(slot, at: wall)
-        if mayRemove { replica.recentWrites.noteRemoval() }
-    }
-
     /// Whether this node has to hold a new entry of the slot before its user is told.
+    ///
+    /// Note the write among the ``RecentWrites`` first: a slot that is gained meanwhile is then read at its primary.
     func merges(_ slot: KeySlot) -> Bool { replica.owns(slot) && !PlantedDefect.unappliedOwnWrite.isPlanted }
 
     /// Merges an ``EntryNodeCopy``; returns `false` when it needs a base that is not held here.
@@ -71,11 +65,9 @@ struct AnswerAdoption {
         -> CacheAnswer?
     {
         let decision = order.decision
-        if !decision.isPlainRead, !isDecidedHere || !replica.owns(order.slot) {
-            noteWrite(in: order.slot, mayRemove: decision.mayRemove, at: wall)
-        } else if decision.mayRemove {
-            replica.recentWrites.noteRemoval()
-        }
+        replica.recentWrites.noteWrite(
+            in: order.slot, isHeldHere: decision.isPlainRead || isDecidedHere && replica.owns(order.slot),
+            mayRemove: decision.mayRemove, at: wall)
         switch answer {
         case .decided(let decided, let copies):
             guard !isDecidedHere, decision.isUpdate else { return decided }

@@ -12,7 +12,6 @@ package import GridStore
 ///     session.receive(bytes)
 ///     while true {
 ///         switch session.next(at: now) {
-///         case .perform(let request): …; session.resume(with: answer)
 ///         case .performAll(let requests): …; session.resume(with: answers)
 ///         case .dispatch: session.takeRequests(begin), go on; later session.resume(with: answer, for: ticket)
 ///         case .resubscribe(let changes): …
@@ -306,7 +305,7 @@ package struct CommandSession: ~Copyable {
             return nil
         case .perform(let request, let reply):
             phase = .awaitingAnswer(reply)
-            return .perform(client.transaction.isUndecided ? client.transaction.guarding(request) : request)
+            return performAll([request], isUpdate: request.isUpdate)
         case .performAll(let requests, let reply):
             phase = .awaitingAnswers(reply, count: requests.count)
             return performAll(requests, isUpdate: reply.isOfUpdates)
@@ -358,18 +357,6 @@ package struct CommandSession: ~Copyable {
         return .performAll(requests.map { client.transaction.guarding($0) })
     }
 
-    /// Writes the reply of the command in progress; a failure is an error, never a missing value.
-    ///
-    /// - Precondition: ``next(at:)`` returned ``SessionStep/perform(_:)``.
-    package mutating func resume(with answer: CacheAnswer) {
-        guard case .awaitingAnswer(let reply) = phase else {
-            preconditionFailure("no command waits for one answer")
-        }
-        phase = .ready
-        guard !givesUpTransaction(after: answer) else { return }
-        client.write(reply, answer)
-    }
-
     /// Hands over the requests of a ``SessionStep/dispatch``; `begin` must not call the session.
     package mutating func takeRequests(_ begin: RequestSink) { pipeline.takeRequests(begin) }
 
@@ -394,21 +381,21 @@ package struct CommandSession: ~Copyable {
     /// What the command in progress needs of the values that it reads.
     package var awaitedPart: ValuePart { phase.awaitedPart }
 
-    /// Writes the reply of the command in progress, or goes on with it.
+    /// Writes the reply of the command in progress, or goes on with it; a failure is an error, never a missing value.
     ///
     /// - Precondition: ``next(at:)`` returned ``SessionStep/performAll(_:)``, and `answers` are as many.
     package mutating func resume(with answers: [CacheAnswer]) {
-        switch phase {
+        let awaited = exchange(&phase, with: .ready)
+        guard !givesUpTransaction(after: answers[0]) else { return }
+        switch awaited {
+        case .awaitingAnswer(let reply):
+            client.write(reply, answers[0])
         case .awaitingAnswers(let reply, let count):
             precondition(answers.count == count, "\(count) requests have \(answers.count) answers")
-            phase = .ready
-            guard !givesUpTransaction(after: answers[0]) else { return }
             client.write(reply, answers)
         case .awaitingFollowUp(let continuation, let isUpdate):
-            phase = .ready
-            guard !givesUpTransaction(after: answers[0]) else { return }
             goOn(continuation, after: answers, isUpdate: isUpdate)
-        case .ready, .awaitingAnswer, .awaitingSurvey, .awaitingAdministration, .blocked, .closing, .aborted:
+        case .ready, .awaitingSurvey, .awaitingAdministration, .blocked, .closing, .aborted:
             preconditionFailure("no command waits for answers")
         }
     }

@@ -5,10 +5,6 @@ import GridStore
 
 /// What a ``CommandSession`` needs next.
 package enum SessionStep: Hashable, Sendable {
-    /// Carry out this request and resume with the answer.
-    ///
-    /// Apart from ``performAll(_:)``, so that the commands of the hot path allocate no array.
-    case perform(CacheRequest)
     /// Carry out these requests, side by side, and resume with their answers in this order.
     case performAll([CacheRequest])
     /// Begin what ``CommandSession/takeRequests(_:)`` hands over, and go on; resume with each answer and its ticket whenever that comes.
@@ -39,7 +35,7 @@ package enum SessionStep: Hashable, Sendable {
     /// Whether only a node that takes part in the cluster can carry it out.
     package var asksCluster: Bool {
         switch self {
-        case .perform, .performAll, .survey, .block: true
+        case .performAll, .survey, .block: true
         case .dispatch, .resubscribe, .track, .monitor, .administer, .postpone, .deliverOutput, .needsInput,
             .close,
             .abort:

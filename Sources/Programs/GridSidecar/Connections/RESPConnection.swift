@@ -202,7 +202,6 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
             // A client that loses its connection finds another node; an error it may pass on to its user.
             if step.asksCluster, !replica.acceptsRequests { return end() }
             switch step {
-            case .perform(let request): perform(request, at: now)
             case .performAll(let requests): performAll(requests, at: now)
             case .dispatch: dispatch(at: now)
             case .survey(let survey): perform(survey)
@@ -255,22 +254,6 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         cutOff()
     }
 
-    private func perform(_ request: CacheRequest, at now: WallTime) {
-        administration.trackedKeys.note(request, at: now)
-        let part = session.awaitedPart
-        if let answer = administration.node.performLocally(request, part: part, at: now) {
-            note(request, answer)
-            return session.resume(with: answer)
-        }
-        plane.perform(request, part: part) { [self] answer in
-            note(request, answer)
-            guard !isClosed else { return }
-            guard !answer.isOfShutdown else { return end() }
-            session.resume(with: answer)
-            advance()
-        }
-    }
-
     private func dispatch(at now: WallTime) {
         guard administration.trackedKeys.isInUse else {
             return plane.perform(for: self) { session.takeRequests($0) }
@@ -299,9 +282,10 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         for request in requests { administration.trackedKeys.note(request, at: now) }
         RequestGroup.perform(requests, part: session.awaitedPart, on: plane, of: node, at: now) {
             [self] answers in
+            // Others are told of a change even if its client has gone.
+            for (request, answer) in zip(requests, answers) { note(request, answer) }
             guard !isClosed else { return }
             guard !answers.contains(where: \.isOfShutdown) else { return end() }
-            for (request, answer) in zip(requests, answers) { note(request, answer) }
             session.resume(with: answers)
             advance()
         }

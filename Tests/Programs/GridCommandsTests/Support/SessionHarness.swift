@@ -109,9 +109,6 @@ final class SessionHarness {
         var output: [UInt8] = []
         while true {
             switch session.next(at: now, using: replica) {
-            case .perform(let request):
-                requests.append(request)
-                session.resume(with: answer(request))
             case .performAll(let batch):
                 requests += batch
                 session.resume(with: batch.map { answer($0) as CacheAnswer })
