@@ -15,7 +15,7 @@ package struct LinkID: Hashable, Sendable {
 /// What a link table wants from the driver.
 package enum LinkEffect: Hashable, Sendable {
     /// Connect to the address, then report `opened` or `closed`.
-    case open(LinkID, NodeAddress)
+    indirect case open(LinkID, NodeAddress)
     /// Send these bytes, in order, after all earlier ones.
     case write(LinkID, [UInt8])
     /// Send these bytes as one datagram, beside the stream; only where the driver has offered datagrams.
@@ -23,7 +23,7 @@ package enum LinkEffect: Hashable, Sendable {
     /// Close the connection, sending what was written before. It is not reported as closed.
     case close(LinkID)
     /// Pass this on to whoever looks after the node.
-    case report(LinkReport)
+    indirect case report(LinkReport)
 }
 
 /// A connection that ended without this node having asked for it.

@@ -158,7 +158,7 @@ package struct LinkTable: ~Copyable, Sendable {
         for link in unflushed {
             let bytes = links.update(link.key) { link in
                 link.isDue = false
-                return link.phase.isEstablished && link.output.count > 0 ? link.output.takeBytes() : []
+                return link.phase.isEstablished && link.output.count > 0 ? link.output.lendBytes() : []
             }
             if let bytes, !bytes.isEmpty { write(bytes, on: link, into: &effects) }
         }

@@ -111,6 +111,9 @@ package struct WireWriter: Sendable {
     /// Takes the bytes and leaves the writer empty.
     package mutating func takeBytes() -> [UInt8] { buffer.takeBytes() }
 
+    /// The same for bytes that are soon dropped, and whose memory then serves again.
+    package mutating func lendBytes() -> [UInt8] { buffer.lendBytes() }
+
     /// Writes the `byteCount` most significant bytes.
     private mutating func writeBigEndian<Word: FixedWidthInteger & BitwiseCopyable>(
         _ value: Word, byteCount: Int = MemoryLayout<Word>.size

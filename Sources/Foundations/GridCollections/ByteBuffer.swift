@@ -121,6 +121,13 @@ package struct ByteBuffer: Sendable {
         return exchange(&storage, with: [])
     }
 
+    /// The same, but the memory of a few bytes stays here, too: it is written over if the caller has let go of it by then.
+    package mutating func lendBytes() -> [UInt8] {
+        let bytes = takeBytes()
+        if bytes.capacity <= Self.maximumKeptByteCount / 2 { storage = bytes }
+        return bytes
+    }
+
     @usableFromInline @inline(never)
     mutating func shrink(by byteCount: Int) {
         if count > 0 { storage.removeFirst(byteCount) } else { storage = [] }

@@ -101,9 +101,12 @@ package struct GenerationalTable<Value: Sendable>: Sendable {
     /// Looks at the value of `key` without copying it; returns `nil` when it is not in the table.
     @inlinable
     package func read<Result>(_ key: Key, _ look: (borrowing Value) -> Result) -> Result? {
-        // Bound like this the value is borrowed; with an exclamation mark it would be copied.
-        guard contains(key), let value = values[key.place] else { return nil }
-        return look(value)
+        guard contains(key) else { return nil }
+        // The place holds a value, which lies at the start of its optional; to unwrap that would copy all its references.
+        return unsafe values.withUnsafeBytes { bytes in
+            let start = unsafe bytes.baseAddress.unsafelyUnwrapped + key.place * MemoryLayout<Value?>.stride
+            return look(unsafe start.assumingMemoryBound(to: Value.self).pointee)
+        }
     }
 
     /// Changes the value of `key` in place; returns `nil` when it is not in the table.

@@ -87,16 +87,16 @@ package final class LinkTransport: @unchecked Sendable {
 
     private func serve(_ stream: any PeerStream, as link: LinkID, at address: NodeAddress?) {
         connections.insert(stream, as: link)
-        stream.onConnected = { [weak self] in self?.onOpened?(link) }
-        stream.onRead = { [weak self] bytes in self?.onReceived?(link, bytes) }
-        stream.onDatagram = { [weak self] bytes in self?.onDatagram?(link, bytes) }
-        stream.onSent = { [weak self] queuedByteCount in
-            guard let self else { return }
+        // A stream lets go of its callbacks when it ends. One weak reference would slow down the counting of all others.
+        stream.onConnected = { [self] in onOpened?(link) }
+        stream.onRead = { [self] bytes in onReceived?(link, bytes) }
+        stream.onDatagram = { [self] bytes in onDatagram?(link, bytes) }
+        stream.onSent = { [self] queuedByteCount in
             let byteCount = connections.noteSent(on: link, queuedByteCount: queuedByteCount)
             if byteCount > 0 { onSent?(link, byteCount) }
         }
-        stream.onClosed = { [weak self] error in
-            guard let self, connections.remove(link) != nil else { return }
+        stream.onClosed = { [self] error in
+            guard connections.remove(link) != nil else { return }
             var reason = LostLink.Reason.disconnected
             switch error {
             case .untrusted(let failure):
@@ -117,8 +117,8 @@ package final class LinkTransport: @unchecked Sendable {
     private func lookForForeignPeer(at address: NodeAddress) {
         let ownProtocol = carrier.transportProtocol
         for other in TransportProtocol.allCases where other != ownProtocol {
-            ProtocolInquiry.ask(for: other, at: address, on: loop) { [weak self] in
-                self?.onForeignPeer?(
+            ProtocolInquiry.ask(for: other, at: address, on: loop) { [self] in
+                onForeignPeer?(
                     ForeignPeer(address: address, ownProtocol: ownProtocol, peerProtocol: other))
             }
         }
@@ -142,14 +142,14 @@ package final class LinkTransport: @unchecked Sendable {
         stream.onDatagram = nil
         stream.onConnected = nil
         stream.onSent = nil
-        stream.onClosed = { [weak self] _ in
+        stream.onClosed = { [self] _ in
             timer.close()
-            self?.closing.removeValue(forKey: number)
+            closing.removeValue(forKey: number)
         }
-        timer.onFire = { [weak self] in
+        timer.onFire = { [self] in
             timer.close()
             stream.close()
-            self?.closing.removeValue(forKey: number)
+            closing.removeValue(forKey: number)
         }
         timer.arm(at: loop.now + lingerTimeout)
         stream.closeAfterFlush()

@@ -27,8 +27,10 @@ extension EventLoop {
 
     private func runLastJobs() {
         // A connection that goes on may begin requests, which are then sent in the same iteration.
-        for _ in 0..<2 {
-            for job in exchange(&lastJobs, with: []) { job() }
+        for _ in 0..<2 where !lastJobs.isEmpty {
+            swap(&lastJobs, &runningLastJobs)
+            for job in runningLastJobs { job.run() }
+            runningLastJobs.removeAll(keepingCapacity: true)
         }
     }
 

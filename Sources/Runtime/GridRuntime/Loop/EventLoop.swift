@@ -24,6 +24,11 @@ internal import Synchronization
     // the thread exists, and `uv_async_send` on it is called under the lock of `jobs`, which the thread also takes
     // to forbid it before closing the handle. All else is confined to the thread, as `assertCurrent` checks.
 
+    /// A bare closure would gain a wrapper on its way into an array.
+    struct LastJob {
+        let run: () -> Void
+    }
+
     private enum Lifecycle {
         case idle
         case running(uv_thread_t)
@@ -54,7 +59,8 @@ internal import Synchronization
     @safe @exclusivity(unchecked) var dueStreams: [any LoopStream] = []
     @safe @exclusivity(unchecked) var flushingStreams: [any LoopStream] = []
     /// What runs at the end of the iteration, before the streams send.
-    @safe @exclusivity(unchecked) var lastJobs: [() -> Void] = []
+    @safe @exclusivity(unchecked) var lastJobs: [LastJob] = []
+    @safe @exclusivity(unchecked) var runningLastJobs: [LastJob] = []
     /// Where all streams of the loop receive: one buffer, lent to `onRead` during the call.
     let readBuffer: UnsafeMutableRawBufferPointer
     /// Where encrypted streams of the loop decrypt what is in the other buffer; made for the first of them.
@@ -205,7 +211,7 @@ internal import Synchronization
     /// Runs `job` at the end of this iteration; what it writes is sent with everything else.
     package func runAtIterationEnd(_ job: @escaping () -> Void) {
         assertCurrent()
-        lastJobs.append(job)
+        lastJobs.append(LastJob(run: job))
     }
 
     /// Has `stream` called at the end of this iteration.
