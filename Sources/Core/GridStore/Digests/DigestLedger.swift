@@ -1,3 +1,4 @@
+private import CGridMemory
 import GridDeterminism
 import GridIdentity
 
@@ -55,11 +56,33 @@ struct DigestLedger {
 
     /// Adds an entry to the sum of its slot and period, or subtracts it, wrapping around.
     mutating func add(_ entry: Entry, by sign: Int) {
-        let key = UInt64(entry.slotIndex) << Self.slotShift | DigestPeriod(of: entry).rawValue
+        let key = Self.key(entry.slotIndex, DigestPeriod(of: entry))
         var position = place(of: key)
         if sums[position].key == 0 { position = open(key) }
         let hash = entry.keyVersion.hash
         sums[position].value &+= sign > 0 ? hash : 0 &- hash
+    }
+
+    /// Asks for the memory of the sum that a value is about to be added to.
+    @inline(never)
+    func prefetch(slotIndex: UInt16, stampedAt wall: WallTime, expiry: WallTime?) {
+        let period = DigestPeriod(stampedAt: wall.milliseconds, endingAt: expiry?.milliseconds)
+        let position = home(of: Self.key(slotIndex, period))
+        // Only asked for, not read.
+        unsafe sums.withUnsafeBufferPointer { unsafe grid_prefetch($0.baseAddress?.advanced(by: position)) }
+    }
+
+    @inline(__always)
+    private static func key(_ slotIndex: UInt16, _ period: DigestPeriod) -> UInt64 {
+        UInt64(slotIndex) << slotShift | period.rawValue
+    }
+
+    /// The highest bits of the product depend on all bits of the key.
+    @inline(__always)
+    private func home(of key: UInt64) -> Int {
+        Int(
+            truncatingIfNeeded: (key &* 0x9E37_79B9_7F4A_7C15)
+                &>> UInt64((sums.count - 1).leadingZeroBitCount))
     }
 
     /// Begins a sum, and returns its place.
@@ -75,9 +98,7 @@ struct DigestLedger {
     @inline(__always)
     private func place(of key: UInt64) -> Int {
         let mask = sums.count - 1
-        // The highest bits of the product depend on all bits of the key.
-        let product = key &* 0x9E37_79B9_7F4A_7C15
-        var position = Int(truncatingIfNeeded: product &>> UInt64(mask.leadingZeroBitCount))
+        var position = home(of: key)
         while sums[position].key != 0, sums[position].key != key { position = (position + 1) & mask }
         return position
     }

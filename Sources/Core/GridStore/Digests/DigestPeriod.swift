@@ -31,9 +31,16 @@ struct DigestPeriod: Hashable, BitwiseCopyable {
     /// The period in which an entry ends.
     @inline(__always)
     init(of entry: Entry) {
-        let (wall, expiry) = (entry.timestamp >> 16, entry.endMilliseconds)
-        guard !entry.isTombstone, entry.expires, expiry > wall else {
-            self = entry.isTombstone || entry.expires ? .over : .never
+        self.init(
+            stampedAt: entry.timestamp >> 16,
+            endingAt: entry.isTombstone ? 0 : entry.expires ? entry.endMilliseconds : nil)
+    }
+
+    /// The same for times in milliseconds.
+    @inline(__always)
+    init(stampedAt wall: UInt64, endingAt expiry: UInt64?) {
+        guard let expiry, expiry > wall else {
+            self = expiry == nil ? .never : .over
             return
         }
         let magnitude = UInt64(63 - (expiry - wall).leadingZeroBitCount)

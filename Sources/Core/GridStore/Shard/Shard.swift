@@ -34,6 +34,11 @@ struct Shard: ~Copyable {
         let value = metadata().isTombstone ? Span() : stored
         // The wait for the new place passes during that for the old one.
         table.prefetchFreePlace()
+        if table.digests.isKept {
+            table.digests.prefetch(
+                slotIndex: fingerprint.slotIndex, stampedAt: metadata().version.timestamp.wall,
+                expiry: metadata().expiry)
+        }
         let location = table.directory.find(key, fingerprint)
         if let location, location.entry.version < metadata().version {
             let metadata = metadata()
