@@ -32,6 +32,7 @@ package struct SlotSet: Hashable, Sendable {
         return all
     }()
 
+    @inlinable
     package var isEmpty: Bool { count == 0 }
 
     @inlinable

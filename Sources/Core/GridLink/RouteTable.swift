@@ -25,7 +25,8 @@ struct RouteTable: Sendable {
     /// The first connection to `address` that is preferred, or else the first.
     func link(to address: NodeAddress, where isPreferred: (LinkID) -> Bool) -> LinkID? {
         guard let index = existingIndex(of: address) else { return nil }
-        return routes[index].links.first(where: isPreferred) ?? routes[index].links.first
+        let links = routes[index].links
+        return links.count == 1 ? links[0] : links.first(where: isPreferred) ?? links.first
     }
 
     /// All connections to `address`.

@@ -188,7 +188,7 @@ struct RequestBatcher: ~Copyable {
         at now: Moment
     ) throws(WireError) {
         guard var pending = sent.remove(key) else { return }
-        timetable.skip { [sent] in !sent.contains($0.key) }
+        timetable.skip { !sent.contains($0.key) }
         reads.noteAnswer(of: pending.node, in: pending.ownership, after: now.instant.elapsed(since: sentAt))
         var index = 0
         do throws(WireError) {

@@ -149,7 +149,8 @@ struct PeerRPC: ~Copyable {
 
     /// Forgets the next alarms as long as they are for requests that were answered.
     mutating func skipObsoleteAlarms() {
-        alarms.skip { [requests] in if case .request(let key) = $0 { !requests.contains(key) } else { false }
+        alarms.skip {
+            if case .request(let key) = $0 { !requests.contains(key) } else { false }
         }
     }
 

@@ -75,10 +75,11 @@ struct OutputQueue {
         case .whole(let bytes):
             guard offset == bytes.count else { return }
         }
+        offset = 0
+        guard pieces.count > 1 else { return _ = pieces.removeLast() }
         // Lets go of the bytes at once, and of the places when all are free.
         pieces[firstIndex] = .whole([])
         firstIndex += 1
-        offset = 0
         if firstIndex == pieces.count {
             pieces.removeAll(keepingCapacity: pieces.count <= 4)
             firstIndex = 0
