@@ -137,7 +137,8 @@ package struct ByteBuffer: Sendable {
     mutating func grow(by byteCount: Int) {
         let total = count + byteCount + 1
         if total > storage.capacity { storage.reserveCapacity(max(2 * storage.capacity, total + 47)) }
-        let addedCount = min(storage.capacity, total + min(total, Self.maximumRoomByteCount)) - storage.count
+        let addedCount =
+            min(storage.capacity, total + min(total + 256, Self.maximumRoomByteCount)) - storage.count
         storage.append(addingCapacity: addedCount) { output in
             // So many bytes are free.
             unsafe output.withUnsafeMutableBufferPointer { buffer, initializedCount in
