@@ -118,7 +118,7 @@ package struct RESPParser: Sendable {
             for index in first..<first &+ count {
                 guard bytes.readArgument(at: &end, into: &argument) else { return nil }
                 ranges[index] = RESPRequest.ArgumentRange(
-                    offset: argument.lowerBound &- start, byteCount: argument.count)
+                    shortOffset: argument.lowerBound &- start, byteCount: argument.count)
             }
             return end &- start <= limits.plainRequestByteCount ? first..<first &+ count : nil
         }

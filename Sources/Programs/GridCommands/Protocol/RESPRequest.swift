@@ -15,6 +15,12 @@ package struct RESPRequest: Sendable {
             self.offset = UInt32(offset)
             self.byteCount = UInt32(byteCount)
         }
+
+        /// Of a request that is read a word at a time: it has at most 99 arguments, with lengths of at most five digits.
+        init(shortOffset offset: Int, byteCount: Int) {
+            self.offset = UInt32(truncatingIfNeeded: offset)
+            self.byteCount = UInt32(truncatingIfNeeded: byteCount)
+        }
     }
 
     /// Everything that was received and not yet discarded.
