@@ -82,6 +82,7 @@ extension ShardedStore {
             // Apart from the other merges, so that the compiler leaves out what a raw value does not need.
             @inline(always)
             func mergeRaw(into shard: inout sending Shard) throws(StoreError) -> sending StampedWrite? {
+                shard.table.digests.prefetch(slotIndex: fingerprint.slotIndex, stampedAt: now, expiry: expiry)
                 guard let version = stamp(key, fingerprint.slot, now) else { return nil }
                 let outcome = try shard.merge(
                     value, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint, at: now)

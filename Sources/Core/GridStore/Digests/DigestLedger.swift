@@ -64,8 +64,9 @@ struct DigestLedger {
     }
 
     /// Asks for the memory of the sum that a value is about to be added to.
-    @inline(never)
+    @inline(__always)
     func prefetch(slotIndex: UInt16, stampedAt wall: WallTime, expiry: WallTime?) {
+        guard isKept else { return }
         let period = DigestPeriod(stampedAt: wall.milliseconds, endingAt: expiry?.milliseconds)
         let position = home(of: Self.key(slotIndex, period))
         // Only asked for, not read.

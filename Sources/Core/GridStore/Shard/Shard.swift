@@ -34,11 +34,6 @@ struct Shard: ~Copyable {
         let value = metadata().isTombstone ? Span() : stored
         // The wait for the new place passes during that for the old one.
         table.prefetchFreePlace()
-        if table.digests.isKept {
-            table.digests.prefetch(
-                slotIndex: fingerprint.slotIndex, stampedAt: metadata().version.timestamp.wall,
-                expiry: metadata().expiry)
-        }
         let location = table.directory.find(key, fingerprint)
         if let location, location.entry.version < metadata().version {
             let metadata = metadata()
@@ -118,6 +113,9 @@ struct Shard: ~Copyable {
         _ stored: Span<UInt8>, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
+        table.digests.prefetch(
+            slotIndex: fingerprint.slotIndex, stampedAt: metadata.version.timestamp.wall,
+            expiry: metadata.expiry)
         let limit = table.shared.keySpaces.maximumValueByteCount(forKey: key)
         let byteCount = max(stored.count, metadata.encoding.claimedByteCount)
         guard byteCount <= limit else {
