@@ -21,6 +21,8 @@ public struct NamespaceOptions: Hashable, Sendable {
     public var leaseDuration = Duration.seconds(10)
     /// How many loads of the namespace may run on this member at a time; `nil` for no limit.
     public var maximumConcurrentLoadCount: Int?
+    /// Which values this member keeps decoded, and so returns to several callers.
+    public var decodedValues = DecodedValueSharing.unlessClasses
 
     /// Makes the default options.
     public init() {}
