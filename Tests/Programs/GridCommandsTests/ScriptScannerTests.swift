@@ -52,4 +52,14 @@ struct ScriptScannerTests {
             #"local s = '\\' return redis.call('get', 'b') --'"#,
         ])
     func unproven(code: String) { #expect(!Script(Array(code.utf8)).usesOnlyFirstKey) }
+
+    @Test(
+        "A script above 16 KiB is never proven, and the answer stays the same",
+        arguments: [(16_384, true), (16_385, false)])
+    func length(byteCount: Int, isProven: Bool) {
+        let code = Array("return redis.call('get', KEYS[1])".utf8)
+        let script = Script(code + repeatElement(UInt8(ascii: " "), count: byteCount - code.count))
+
+        #expect([script.usesOnlyFirstKey, script.usesOnlyFirstKey] == [isProven, isProven])
+    }
 }

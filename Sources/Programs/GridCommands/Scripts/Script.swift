@@ -4,6 +4,10 @@ private import Synchronization
 
 /// A script of a client, and the digest by which clients name it.
 final class Script: Equatable, Sendable {
+    private enum Proof: UInt8, AtomicRepresentable {
+        case untried, found, failed
+    }
+
     private static let maximumScannedByteCount = 16 << 10
 
     let text: [UInt8]
@@ -14,14 +18,12 @@ final class Script: Equatable, Sendable {
     let digest: String
     /// In milliseconds of the wall clock.
     private let avoidsPrimaryUntil = Atomic<UInt64>(0)
-    /// Whether it is proven to use no key but its first; only then do later commands run beside it.
-    let usesOnlyFirstKey: Bool
+    private let proof = Atomic(Proof.untried)
 
     init(_ text: [UInt8]) {
         self.text = text
         hasHeader = text.starts(with: "#!".utf8)
         code = hasHeader ? Array("--".utf8) + text.dropFirst(2) : text
-        usesOnlyFirstKey = code.count <= Self.maximumScannedByteCount && ScriptScanner(code).usesOnlyFirstKey
         digest = unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: 41) { digits in
             unsafe text.withUnsafeBytes { bytes in
                 // It writes 40 digits and a zero.
@@ -29,6 +31,17 @@ final class Script: Equatable, Sendable {
             }
             return String(decoding: unsafe digits.prefix(40).map { UInt8(bitPattern: $0) }, as: UTF8.self)
         }
+    }
+
+    /// Whether it is proven to use no key but its first; only then do later commands run beside it.
+    ///
+    /// The first use scans the text. Threads that do so together come to the same result.
+    var usesOnlyFirstKey: Bool {
+        let known = proof.load(ordering: .relaxed)
+        guard known == .untried else { return known == .found }
+        let isProven = code.count <= Self.maximumScannedByteCount && ScriptScanner(code).usesOnlyFirstKey
+        proof.store(isProven ? .found : .failed, ordering: .relaxed)
+        return isProven
     }
 
     /// Has it run at the nodes of its clients for ten seconds: it has needed more than its keys.
