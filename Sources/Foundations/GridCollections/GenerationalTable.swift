@@ -101,12 +101,9 @@ package struct GenerationalTable<Value: Sendable>: Sendable {
     /// Looks at the value of `key` without copying it; returns `nil` when it is not in the table.
     @inlinable
     package func read<Result>(_ key: Key, _ look: (borrowing Value) -> Result) -> Result? {
-        guard contains(key) else { return nil }
-        // The place holds a value, which lies at the start of its optional; to unwrap that would copy all its references.
-        return unsafe values.withUnsafeBytes { bytes in
-            let start = unsafe bytes.baseAddress.unsafelyUnwrapped + key.place * MemoryLayout<Value?>.stride
-            return look(unsafe start.assumingMemoryBound(to: Value.self).pointee)
-        }
+        // Bound like this the value is borrowed; with an exclamation mark it would be copied.
+        guard contains(key), let value = values[key.place] else { return nil }
+        return look(value)
     }
 
     /// Changes the value of `key` in place; returns `nil` when it is not in the table.
