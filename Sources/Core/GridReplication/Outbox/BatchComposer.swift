@@ -73,13 +73,13 @@ struct BatchComposer {
     /// Adds the entries of changed keys until the batch is full; returns how many.
     mutating func add(_ group: borrowing KeyLog.Group, from store: ShardedStore) -> Int {
         let (changes, keys) = (group.changes, group.keys)
-        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        var fingerprints = PrefetchGroup()
         for index in changes.indices {
             fingerprints[index] = store.fingerprint(
                 of: keys.span.extracting(changes[index].key), in: changes[index].change.slot)
         }
         // Another core may have written them.
-        if changes.count > 1 { store.prefetch(fingerprints.span.extracting(first: changes.count)) }
+        fingerprints.prefetch(first: changes.count, in: store)
         for index in changes.indices {
             guard !isFull else { return index }
             add(
@@ -250,7 +250,7 @@ extension WireReader {
         let bytes = rest
         var entries = InlineArray<16, (key: Range<Int>, metadata: EntryMetadata, stored: Range<Int>)?>(
             repeating: nil)
-        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        var fingerprints = PrefetchGroup()
         while entryCount > 0 {
             let count = min(entryCount, entries.count)
             for index in 0..<count {
@@ -263,7 +263,7 @@ extension WireReader {
                 entries[index] = (keyEnd - keyByteCount..<keyEnd, metadata, end - storedByteCount..<end)
                 if let fingerprint { fingerprints[index] = fingerprint }
             }
-            if count > 1 { store?.prefetch(fingerprints.span.extracting(first: count)) }
+            if let store { fingerprints.prefetch(first: count, in: store) }
             for index in 0..<count {
                 guard let (key, metadata, stored) = entries[index] else { continue }
                 body(bytes.extracting(key), fingerprints[index].slot, metadata, bytes.extracting(stored))

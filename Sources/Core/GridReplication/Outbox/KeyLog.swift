@@ -42,7 +42,7 @@ struct KeyChange: Sendable {
 struct KeyLog: Sendable {
     /// Copies of consecutive keys, to be read outside the lock of the outbox.
     struct Group: Sendable {
-        static var maximumCount: Int { 16 }
+        static var maximumCount: Int { PrefetchGroup.maximumCount }
 
         fileprivate(set) var changes: [(change: KeyChange, key: Range<Int>)] = []
         fileprivate(set) var keys = ByteBuffer()
@@ -59,6 +59,8 @@ struct KeyLog: Sendable {
 
     /// Room for more served a burst, and is given back when few keys are left.
     private static var maximumKeptCount: Int { 1_024 }
+    /// A power of two, whatever the size of a ``Group``.
+    private static var minimumChainCount: Int { 16 }
 
     /// The position of the first key that waits.
     private(set) var cursor = 0
@@ -162,7 +164,7 @@ struct KeyLog: Sendable {
 
     @inline(never)
     private mutating func rebuildIndex() {
-        var capacity = 16
+        var capacity = Self.minimumChainCount
         while capacity <= records.count { capacity *= 2 }
         chains = Array(repeating: -1, count: capacity)
         for index in records.indices {
