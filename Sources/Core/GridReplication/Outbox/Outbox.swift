@@ -240,7 +240,10 @@ package final class Outbox: Sendable {
             if restCount > 0 { state.withLock { $0.giveBack(keyCount: restCount) } }
         }
         writer = composer.finish(settledSlots: settled(composer.finishedSlots))
-        guard !composer.isEmpty else { return nil }
+        guard !composer.isEmpty else {
+            state.withLock { $0.spareGroup = group }
+            return nil
+        }
         var content = composer.content
         state.withLock { state in
             state.spareGroup = group
