@@ -40,6 +40,11 @@ struct PipelinedScriptTests {
 
         #expect(client.keysUnderWay == ["a", "b", "c", "d"])
         #expect(client.drain { $0 - 1 } == "+OK\r\n:1\r\n$-1\r\n:1\r\n$-1\r\n")
+
+        client.pipeline(["SET a 5", "EVAL \(Self.increment) 1 a"])
+
+        #expect(client.keysUnderWay == ["a"])
+        #expect(client.drain { $0 - 1 } == "+OK\r\n:6\r\n")
     }
 
     @Test("A script sees what an earlier one did to a key that it had not declared")
