@@ -67,6 +67,25 @@ struct NodeTests {
         #expect(cluster.replicas[1].slots.settledCount == 16_384)
     }
 
+    @Test(
+        "Reports settle a joiner at once, but while a member is missed only after ten quiet seconds",
+        arguments: [false, true])
+    func reportsAndTimer(missesMember: Bool) {
+        let cluster = NodeCluster(2)
+        cluster.startAll()
+        let joiner = cluster.replicas[1]
+        if missesMember { joiner.completeness.absentees = [identity(2).node] }
+
+        cluster.drainOutboxes()
+        joiner.slots.receivedWhole(SlotSet([KeySlot(index: 7)]), at: cluster.wire.now)
+        cluster.wire.advance(by: .seconds(1))
+        #expect(joiner.slots.settledCount == (missesMember ? 1 : 16_384))
+        cluster.wire.advance(by: .seconds(8))
+        #expect(joiner.slots.settledCount == (missesMember ? 1 : 16_384))
+        cluster.wire.advance(by: .seconds(2))
+        #expect(joiner.slots.settledCount == 16_384)
+    }
+
     @Test("While slots keep being handed over, a joiner does not count as settled in the others")
     func longHandOver() {
         let cluster = NodeCluster(2, capabilities: .withoutHandoffReports)
