@@ -2,15 +2,39 @@ private import GridCollections
 
 /// Something that names a value in a ``CacheNamespace``: a string, an integer or bytes.
 ///
-/// A type whose `description` identifies it conforms in one line:
+/// Keys that differ must have different bytes, and a key has the same bytes in every process. `UUID`, `Data`, `URL`, all integer
+/// types, enums with raw values and `LosslessStringConvertible` types conform in one line:
 ///
 ///     extension UUID: @retroactive CacheKey {}
+///     enum Region: String, CacheKey { case north, south }
+///
+/// Any other type says what identifies it, because a `description` may leave something out:
+///
+///     extension Seat: CacheKey {
+///         func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { "\(row)/\(number)".withKeyBytes(body) }
+///     }
 public protocol CacheKey: Hashable, Sendable {
     /// Calls `body` with the bytes of the key, which are borrowed until it returns.
     func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result
 }
 
-extension CacheKey where Self: CustomStringConvertible {
+extension CacheKey {
+    /// Tells a type without a default what to write.
+    @available(
+        *, unavailable,
+        message: """
+            a description may be the same for different keys. If this one is not, add \
+            'func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { description.withKeyBytes(body) }'; \
+            otherwise use a string that identifies the key there. Give a plain enum the raw type String.
+            """
+    )
+    @_documentation(visibility: internal)
+    public func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
+        preconditionFailure("an unavailable method was called")
+    }
+}
+
+extension CacheKey where Self: LosslessStringConvertible {
     /// Calls `body` with the UTF-8 bytes of the description.
     @inlinable
     public func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
