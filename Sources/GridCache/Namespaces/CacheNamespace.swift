@@ -23,7 +23,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     /// The value of `key`, or `nil` when there is none.
     ///
     /// - Throws: ``GridCacheError/undecodable(key:reason:)``, and other cases of ``GridCacheError`` when the owners cannot be asked.
-    @inlinable
+    @inlinable @_disfavoredOverload
     public func get(_ key: some CacheKey) async throws(GridCacheError) -> Value? {
         if let value = localValue(of: key) { return value }
         return try await value(named: name(of: key))
@@ -99,7 +99,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     /// Deletes `key`, with a stale value or a remembered absence; a load that is under way is discarded.
     ///
     /// - Throws: ``GridCacheError``, as ``GridCache/GridCache/set(_:to:expiring:concern:)`` does.
-    @discardableResult
+    @discardableResult @_disfavoredOverload
     public func delete(_ key: some CacheKey) async throws(GridCacheError) -> EntryVersion {
         try await entries.cache.delete(name(of: key))
     }
