@@ -50,6 +50,8 @@ extension GridCacheError: CustomStringConvertible {
             "other writers changed the key during each of \(attemptCount) attempts; nothing changed, try again"
         case .tooManyWatchers(let maximum):
             "the limit of \(maximum) watchers or watched prefixes is reached; watch one prefix instead of many keys"
+        case .concurrentIteration:
+            "two tasks iterate over one feed of changes; call changes() once for each task"
         case .snapshotFailed(let reason):
             "no snapshot was saved: \(reason)"
         case .needsUpgrade(let members):

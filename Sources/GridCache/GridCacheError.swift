@@ -47,6 +47,8 @@ public enum GridCacheError: Error, Hashable, Sendable {
     case contended(attemptCount: Int)
     /// The member has so many watchers already, or the cluster watches so many keys and prefixes.
     case tooManyWatchers(maximum: Int)
+    /// Another task is waiting for the next change of the same feed. No change was taken.
+    case concurrentIteration
     /// These members run a release without tags, leases and change feeds. Nothing changed.
     case needsUpgrade(members: [String])
     /// No snapshot was saved; the text says why. Earlier ones are unharmed.

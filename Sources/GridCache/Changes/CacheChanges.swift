@@ -13,6 +13,8 @@ public final class CacheChanges: AsyncSequence, Sendable {
     private let cache: GridCache
     private let watcher: ChangeHub.Key
     private let wantsValues: Bool
+    /// Whether a task is in `next()`.
+    private let isAwaited = Locked(false)
 
     /// Returns when the owners log the changes.
     init(of cache: GridCache, _ filter: ChangeFilter, after token: ChangeToken?) async throws(GridCacheError)
@@ -42,7 +44,12 @@ public final class CacheChanges: AsyncSequence, Sendable {
         /// The next change, or `nil` when the task is cancelled.
         ///
         /// - Throws: ``GridCacheError`` when the member cannot ask the others; the next call goes on at the same position.
+        ///   ``GridCacheError/concurrentIteration`` when another task is waiting for it.
         public mutating func next() async throws(GridCacheError) -> CacheChange? {
+            guard !changes.isAwaited.withLock({ exchange(&$0, with: true) }) else {
+                throw .concurrentIteration
+            }
+            defer { changes.isAwaited.withLock { $0 = false } }
             guard
                 let record = try await changes.cache.changeFeed.next(for: changes.watcher, of: changes.cache)
             else { return nil }

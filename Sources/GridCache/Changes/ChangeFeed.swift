@@ -53,7 +53,7 @@ final class ChangeFeed: Sendable {
         return start
     }
 
-    /// `nil` when the task is cancelled.
+    /// `nil` when the task is cancelled; one task at a time calls it for a key.
     func next(for key: ChangeHub.Key, of cache: GridCache) async throws(GridCacheError) -> ChangeRecord? {
         try await wait(for: key, of: cache) { $0.take(for: key) }
     }
@@ -70,8 +70,7 @@ final class ChangeFeed: Sendable {
                 if state.hub.isRefused(key) { return .refused }
                 if let output = take(&state.hub) { return .done(output) }
                 if let question = state.hub.nextQuestion(at: wall) { return .ask(question) }
-                let former = state.sleepers.updateValue(alarm, forKey: key)
-                precondition(former == nil || former === alarm, "two tasks iterate over one CacheChanges")
+                state.sleepers[key] = alarm
                 state.leader = state.leader ?? alarm
                 return .sleep(isLeader: state.leader === alarm)
             }

@@ -81,7 +81,7 @@ extension GridCache {
     ///     }
     ///
     /// Each access returns a new stream, which ends when the member shuts down. It buffers 1,024 events;
-    /// a slow reader loses the oldest.
+    /// a slow reader loses the oldest. Tasks that iterate over one stream divide its events among them.
     public var memberEvents: AsyncStream<MemberEvent> { eventFeed.stream() }
 }
 

@@ -136,7 +136,8 @@ extension GridCacheError {
         case .timedOut, .loadTimedOut: .gatewayTimeout
         case .ownersUnreachable, .stalenessUnproven, .outdated, .clockTooFarAhead, .overloaded, .notReady,
             .shutDown,
-            .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .needsUpgrade, .snapshotFailed:
+            .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .needsUpgrade, .snapshotFailed,
+            .concurrentIteration:
             .serviceUnavailable
         }
     }
