@@ -1,0 +1,24 @@
+internal import GridReplication
+internal import GridStore
+
+// Writes that depend on what is there.
+extension CacheNamespace {
+    /// Stores `value` under `key` unless there is a value.
+    ///
+    /// A load that is under way, a cached absence and a stale value count as no value, and are replaced. During a partition a
+    /// caller on each side may succeed; the later write wins afterwards.
+    ///
+    /// - Returns: the version of the write, or `nil` when there was a value and nothing changed.
+    /// - Throws: what the codec throws, and ``GridCacheError``.
+    @discardableResult
+    public func setIfAbsent(
+        _ key: some CacheKey, to value: Value, tags: [String] = [], expiring expiry: Expiry? = nil
+    ) async throws -> EntryVersion? {
+        let (name, cache) = (name(of: key), entries.cache)
+        let label = EntryLabel(tags: try entries.tags(named: tags), staleWindow: entries.options.staleWindow)
+        let update = EntryUpdate(
+            key: name, condition: .ifAbsent, value: try codec.encode(value), behind: label,
+            expiry: cache.expiryChange(expiry ?? entries.expiry, of: name, mayBeStale: true))
+        return try await cache.decide(update, nil).version.map(EntryVersion.init)
+    }
+}
