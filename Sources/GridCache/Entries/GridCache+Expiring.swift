@@ -61,24 +61,6 @@ extension GridCache {
     func expiryChange(_ expiry: Expiry, of key: some CacheBytes, mayBeStale: Bool = false)
         -> EntryUpdate.ExpiryChange
     {
-        func ending(_ end: (_ now: WallTime) -> WallTime) -> EntryUpdate.ExpiryChange {
-            let now = wall
-            return mayBeStale ? .at(end(now)) : .requested(end(now), at: now)
-        }
-        return switch expiry {
-        case .never: .never
-        case .after(let duration): ending { $0 + max(duration, .zero) }
-        case .at(let milliseconds): ending { _ in WallTime(milliseconds: UInt64(max(milliseconds, 0))) }
-        case .within(let times): ending { $0 + max(time(in: times, of: key), .zero) }
-        case .standard: options.defaultTimeToLive.map { .at(wall + $0) } ?? .never
-        }
-    }
-
-    /// One of `times`, another one for each key and each moment.
-    private func time(in times: ClosedRange<Duration>, of key: some CacheBytes) -> Duration {
-        var hash = StableHash()
-        key.withCacheBytes { hash.combine($0) }
-        hash.combine(wall.milliseconds)
-        return times.lowerBound + (times.upperBound - times.lowerBound) * Int(hash.value % 1_024) / 1_023
+        expiry.change(of: key, in: self, mayBeStale: mayBeStale)
     }
 }
