@@ -33,6 +33,7 @@ public final class GridCache: Sendable {
     let namespaceStates = NamespaceRegistry()
     let changeFeed: ChangeFeed
     let subscriptions = ChannelSubscriptions()
+    let lockQueues = LockQueues()
     package let options: Options
     let clock: MemberClock
 

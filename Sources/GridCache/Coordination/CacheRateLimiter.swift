@@ -1,0 +1,78 @@
+private import GridCollections
+internal import GridDeterminism
+internal import GridReplication
+
+/// Allows each key a number of permits per window, in the whole cluster; see <doc:LocksAndRateLimits>.
+///
+///     let logins = cache.rateLimiter("logins", limit: 5, per: .seconds(60))
+///     let decision = try await logins.acquire(userID)
+///     guard decision.isAllowed else { throw TooManyRequests(retryAfter: decision.retryAfter) }
+///
+/// A window begins with the first request of a key and lasts for the period, so twice the limit can pass around its end. A
+/// decision is one atomic increment at the key's primary, and is never repeated, however many callers contend.
+///
+/// **During a partition each side allows the limit, and a counter that a full cache evicts begins a new window.**
+public struct CacheRateLimiter: Sendable {
+    /// The answer to one request.
+    public struct Decision: Hashable, Sendable {
+        /// Whether the permits were granted.
+        public let isAllowed: Bool
+        /// How many permits are left in the window.
+        public let remaining: Int
+        /// The time until the next window if the request was refused, and zero otherwise.
+        public let retryAfter: Duration
+    }
+
+    /// How many permits a key has per window.
+    public let limit: Int
+    /// How long a window lasts.
+    public let period: Duration
+
+    private let cache: GridCache
+    private let prefix: [UInt8]
+
+    init(of cache: GridCache, name: String, limit: Int, period: Duration) {
+        self.cache = cache
+        self.limit = limit
+        self.period = period
+        // The length ends the name, so that no two limiters share a key.
+        prefix = Array("%rate:\(name.utf8.count):\(name):".utf8)
+    }
+
+    /// Takes `cost` permits of `key` if so many are left; it does not wait for any.
+    ///
+    /// - Throws: ``CacheRateLimiterError``, and ``GridCacheError`` when the owners cannot be asked; after a timeout the
+    ///   permits may have been taken.
+    public func acquire(_ key: some CacheKey, cost: Int = 1) async throws -> Decision {
+        try check(cost: cost)
+        let name = prefix + key.withKeyBytes { [UInt8](copying: $0) }
+        let increment = EntryUpdate(
+            key: name, value: .edit(.add(Int64(cost))), expiry: .keepOrBegin(at: cache.wall + period),
+            reportsPrevious: true)
+        let result = try await cache.decide(increment, .one)
+        guard case .number(let sum) = result.edit, let version = result.version, sum >= cost else {
+            throw GridCacheError.notAnInteger
+        }
+        guard sum > limit else {
+            return Decision(isAllowed: true, remaining: limit - Int(sum), retryAfter: .zero)
+        }
+        var remaining = max(limit - (Int(sum) - cost), 0)
+        if remaining > 0 {
+            // Smaller requests may have the rest. Only over this version is it certain that the window is still the same.
+            let refund = EntryUpdate(
+                key: name, condition: .ifVersion(version), value: .edit(.add(Int64(-cost))), expiry: .keep)
+            if (try? await cache.decide(refund, .one).isApplied) != true { remaining = 0 }
+        }
+        let rest = result.previous?.expiry?.elapsed(since: cache.wall) ?? period
+        return Decision(isAllowed: false, remaining: remaining, retryAfter: max(rest, .milliseconds(1)))
+    }
+
+    private func check(cost: Int) throws(CacheRateLimiterError) {
+        guard (1...1_000_000_000).contains(limit) else { throw .invalidLimit(limit) }
+        // A shorter window could be over before it reaches a primary whose clock is ahead.
+        guard (Duration.seconds(1)...Duration.seconds(366 * 86_400)).contains(period) else {
+            throw .invalidPeriod(period)
+        }
+        guard (1...limit).contains(cost) else { throw .invalidCost(cost, limit: limit) }
+    }
+}

@@ -1,0 +1,25 @@
+extension GridCache {
+    /// Runs `body` under the cluster-wide lock `name`, which is renewed meanwhile; see <doc:LocksAndRateLimits>.
+    ///
+    /// `body` gets a fencing token that is greater than that of every earlier holder, and is cancelled when the lock is lost.
+    /// The lock of a crashed holder is free after `leaseDuration`. It is not reentrant.
+    ///
+    /// **A partition can give each side a holder, and a full cache can evict the lock.** Where two holders would do harm, have
+    /// the guarded resource refuse a token below the greatest that it has seen.
+    ///
+    /// - Returns: what `body` returns.
+    /// - Throws: what `body` throws, ``CacheLockError``, `CancellationError`, and ``GridCacheError``.
+    public func withLock<Output: Sendable>(
+        _ name: String, leaseDuration: Duration = .seconds(10),
+        waitingAtMost timeout: Duration = .seconds(30),
+        _ body: @escaping @Sendable (_ fencingToken: Int64) async throws -> Output
+    ) async throws -> Output {
+        try await LockWaiter(for: LockEntry(name, of: self, lasting: leaseDuration), atMost: timeout).run(
+            body)
+    }
+
+    /// The limiter `name`, which allows each key `limit` permits per `period` in the whole cluster.
+    public func rateLimiter(_ name: String, limit: Int, per period: Duration) -> CacheRateLimiter {
+        CacheRateLimiter(of: self, name: name, limit: limit, period: period)
+    }
+}

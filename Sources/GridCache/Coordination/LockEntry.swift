@@ -1,0 +1,85 @@
+internal import GridDeterminism
+internal import GridNode
+internal import GridReplication
+internal import GridVersioning
+
+/// The entry that stands for a lock, as one caller changes it.
+///
+/// Its value names the caller, who thus recognises it after a write of unknown outcome, and never changes that of another.
+struct LockEntry: Sendable {
+    /// One write of the entry.
+    struct Grant: Sendable {
+        let version: Version
+        /// The lease counts from here, which is before the primary has decided.
+        let askedAt: WallTime
+
+        /// The primary's hybrid clock does not go back, and does not depend on the entry.
+        var fencingToken: Int64 { Int64(clamping: version.timestamp.packed) }
+    }
+
+    private static let maximumAttemptCount = 3
+
+    let cache: GridCache
+    let name: String
+    /// No namespace has such a key, because it would encode the percent sign.
+    let key: [UInt8]
+    let leaseDuration: Duration
+
+    private let holder: [UInt8]
+
+    init(_ name: String, of cache: GridCache, lasting leaseDuration: Duration) throws(CacheLockError) {
+        guard (Duration.seconds(1)...Duration.seconds(86_400)).contains(leaseDuration) else {
+            throw .invalidLeaseDuration(leaseDuration)
+        }
+        self.cache = cache
+        self.name = name
+        self.leaseDuration = leaseDuration
+        key = Array("%lock:\(name)".utf8)
+        holder = Array("\(cache.memberName) \(cache.replica.clock.stamp(at: cache.wall))".utf8)
+    }
+
+    /// Returns `nil` when another caller holds the lock.
+    func claim() async throws(GridCacheError) -> Grant? { try await change(.store(holder), if: .ifAbsent) }
+
+    /// Returns `nil` when the lock is no longer this caller's.
+    func renew(_ grant: Grant) async throws(GridCacheError) -> Grant? {
+        try await change(.keep, if: .ifVersion(grant.version))
+    }
+
+    /// Returns whether the lock was still this caller's; `grant` need not be the latest.
+    func release(_ grant: Grant) async throws(GridCacheError) -> Bool {
+        try await change(.delete, if: .ifVersion(grant.version)) != nil
+    }
+
+    /// How long the lock stays taken unless it is renewed; `nil` when it is free.
+    ///
+    /// The primary then tells the ``GridNode/KeyWaits`` of this member of the next change.
+    func remainingTime() async throws(GridCacheError) -> Duration? {
+        let held = try await cache.decide(LeaseClaim.look(at: key), .one).previous
+        return held.map { ($0.expiry ?? .maximum).elapsed(since: cache.wall) }
+    }
+
+    /// How long it is until `duration` has passed since `grant` was asked for.
+    func time(until duration: Duration, after grant: Grant) -> Duration {
+        max(duration - cache.wall.elapsed(since: grant.askedAt), .zero)
+    }
+
+    private func change(_ value: EntryUpdate.ValueChange, if condition: EntryUpdate.Condition)
+        async throws(GridCacheError) -> Grant?
+    {
+        var update = EntryUpdate(key: key, condition: condition, value: value, reportsPrevious: true)
+        for _ in 0..<Self.maximumAttemptCount {
+            let now = cache.wall
+            // The entry outlives the lease, also at a primary whose clock is ahead.
+            if value != .delete {
+                update.expiry = .at(now + leaseDuration + cache.options.maximumClockOffset)
+            }
+            // With a quorum, the lock survives the crash of its primary.
+            let result = try await cache.decide(update, .quorum)
+            if let version = result.version { return Grant(version: version, askedAt: now) }
+            guard let held = result.previous, held.value == holder else { return nil }
+            update.condition = .ifVersion(held.version)
+        }
+        throw .contended(attemptCount: Self.maximumAttemptCount)
+    }
+}

@@ -1,0 +1,93 @@
+private import GridCollections
+internal import GridNode
+
+/// One call that wants a lock; each of its loops ends with the timeout.
+///
+///     queue in LockQueues ──► claim ──► LockHold
+///                              ▲ └────► taken ──► wait for news, or for the expiry
+///                              └──────────────────┘
+final class LockWaiter: Sendable {
+    /// A waiter looks again in any case, because news can be lost, but not at once when clocks disagree about an expiry.
+    private static let pauses = Duration.milliseconds(50)...Duration.seconds(2)
+    private static let pauseAfterFailure = Duration.milliseconds(250)
+
+    private let entry: LockEntry
+    private let timeout: Duration
+    private let alarm = Alarm()
+    private let isTimedOut: Locked<Bool>
+
+    private var cache: GridCache { entry.cache }
+    private var isWaiting: Bool { !Task.isCancelled && !isTimedOut.withLock { $0 } }
+
+    init(for entry: LockEntry, atMost timeout: Duration) {
+        self.entry = entry
+        self.timeout = min(max(timeout, .zero), .seconds(365 * 86_400))
+        isTimedOut = Locked(timeout <= .zero)
+    }
+
+    /// Takes the lock, runs `body` and releases the lock.
+    func run<Output: Sendable>(_ body: @escaping @Sendable (Int64) async throws -> Output) async throws
+        -> Output
+    {
+        cache.lockQueues.add(alarm, for: entry.key)
+        defer { cache.lockQueues.remove(alarm, for: entry.key) }
+        return try await LockHold(of: entry, acquire()).run(body)
+    }
+
+    private func acquire() async throws -> LockEntry.Grant {
+        try Task.checkCancellation()
+        let cancelTimer = cache.host.schedule(after: timeout) { [self] in
+            isTimedOut.withLock { $0 = true }
+            alarm.ring()
+        }
+        defer { cancelTimer() }
+        var failure: GridCacheError?
+        repeat {
+            guard cache.lockQueues.isFirst(alarm, for: entry.key) else {
+                if isWaiting { await alarm.wait() }
+                continue
+            }
+            do throws(GridCacheError) {
+                let grant = try await entry.claim()
+                if let grant, entry.time(until: entry.leaseDuration, after: grant) > .zero { return grant }
+                failure = nil
+                await waitUntilFree()
+            } catch {
+                guard error.mayPass else { throw error }
+                failure = error
+                await pause(atMost: Self.pauseAfterFailure)
+            }
+        } while isWaiting
+        try Task.checkCancellation()
+        if let failure { throw failure }
+        throw CacheLockError.timedOut(name: entry.name, after: timeout)
+    }
+
+    /// Listens only between claims, because a member's own claim wakes its listeners.
+    private func waitUntilFree() async {
+        let wait = cache.replica.waits.add(for: entry.key, tags: []) { [alarm] _ in alarm.ring() }
+        defer { cache.replica.waits.remove(wait) }
+        do {
+            while isWaiting, let rest = try await entry.remainingTime() {
+                await pause(atMost: min(max(rest, Self.pauses.lowerBound), Self.pauses.upperBound))
+            }
+        } catch {
+            // The next claim reports a failure that lasts.
+            await pause(atMost: Self.pauseAfterFailure)
+        }
+    }
+
+    private func pause(atMost limit: Duration) async {
+        if isWaiting { await cache.host.waitForNews(alarm, atMost: limit) }
+    }
+}
+
+extension GridCacheError {
+    /// Whether the same request can succeed a little later.
+    fileprivate var mayPass: Bool {
+        switch self {
+        case .timedOut, .ownersUnreachable, .overloaded, .notReady, .contended: true
+        default: false
+        }
+    }
+}

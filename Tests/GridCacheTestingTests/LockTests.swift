@@ -1,0 +1,262 @@
+import GridCache
+import GridCacheTesting
+import Testing
+
+@Suite("Locks", .timeLimit(.minutes(3)))
+struct LockTests {
+    private struct Mishap: Error {}
+
+    private let steps: Lockstep
+    private var cluster: TestCluster { steps.cluster }
+
+    init() throws { steps = Lockstep(try TestCluster.ofFour()) }
+
+    @Test("Callers on many threads and members take turns, with rising tokens")
+    func contention() async throws {
+        let cluster = cluster
+
+        try await withThrowingDiscardingTaskGroup { group in
+            for number in 0..<100 {
+                group.addTask {
+                    let (cache, hour) = (cluster[number % 4].cache, Duration.seconds(3_600))
+                    try await cache.withLock("l", leaseDuration: hour, waitingAtMost: hour) {
+                        token in
+                        let earlier = try await cache.get("tokens", as: String.self, level: .all) ?? ""
+                        await Task.yield()
+                        try await cache.set("tokens", to: "\(earlier) \(token)")
+                    }
+                }
+            }
+        }
+
+        let text = try #require(try await cluster[0].cache.get("tokens", as: String.self, level: .all))
+        let tokens = text.split(separator: " ").compactMap { Int64($0) }
+        #expect(Set(tokens).count == 100)
+        #expect(tokens == tokens.sorted())
+    }
+
+    @Test("A holder keeps its lock for many leases, and a release wakes a waiter at once", arguments: 0..<4)
+    func renewal(waiterAt member: Int) throws {
+        let holder = LockHolder(at: 0, in: steps)
+        let waiter = LockHolder(at: member, in: steps)
+
+        steps.advance(by: .seconds(45))
+        #expect(holder.isRunning && waiter.token == nil)
+        holder.finish()
+
+        #expect(try #require(waiter.token) > holder.call.value())
+        waiter.finish()
+        #expect(try waiter.call.value() == waiter.token)
+    }
+
+    @Test("The callers of a member wait in order, and cost the cluster no more than one of them")
+    func queue() throws {
+        let holder = LockHolder(at: 0, in: steps)
+        let member = try #require((1..<4).first { !cluster.owners(of: "%lock:l").contains($0) })
+        let waiters = (0..<50).map { _ in LockHolder(at: member, in: steps) }
+
+        steps.advance(by: .seconds(10))
+        #expect((5...20).contains(cluster.account.split(separator: "\n").count { $0.contains("%lock:l") }))
+        holder.finish()
+
+        for (index, waiter) in waiters.enumerated() {
+            #expect(waiters.indices.filter { waiters[$0].isRunning } == [index])
+            waiter.finish()
+        }
+    }
+
+    @Test("A waiter gives up after its timeout, and with none at once", arguments: [0, 1])
+    func timeout(waiterAt member: Int) {
+        let holder = LockHolder(at: 0, in: steps)
+
+        let hasty = LockHolder(at: member, in: steps, waitingAtMost: .zero)
+        #expect(hasty.lockError == .timedOut(name: "l", after: .zero))
+        let patient = LockHolder(at: member, in: steps, waitingAtMost: .seconds(5))
+        let waited = steps.advance(by: .seconds(9)) { patient.call.isDone }
+
+        #expect(patient.lockError == .timedOut(name: "l", after: .seconds(5)))
+        #expect((.milliseconds(4_900) ... .milliseconds(5_100)).contains(waited))
+        holder.finish()
+        #expect(LockHolder(at: member, in: steps, waitingAtMost: .zero).isRunning)
+    }
+
+    @Test("A cancelled waiter leaves, and the next takes its place", arguments: [0, 1])
+    func cancelledWaiter(at member: Int) {
+        let holder = LockHolder(at: 0, in: steps)
+        let waiters = [LockHolder(at: member, in: steps), LockHolder(at: member, in: steps)]
+
+        waiters[0].call.cancel()
+        steps.runTasks()
+        #expect(waiters[0].call.error is CancellationError)
+        holder.finish()
+
+        #expect(waiters.map(\.isRunning) == [false, true])
+    }
+
+    @Test("A cancelled holder keeps the lock until its body returns")
+    func cancelledHolder() throws {
+        let holder = LockHolder(at: 0, in: steps, ignoresCancellation: true)
+        let waiter = LockHolder(at: 1, in: steps)
+
+        holder.call.cancel()
+        steps.advance(by: .seconds(30))
+        #expect(holder.isCancelled && waiter.token == nil)
+        holder.finish()
+
+        #expect(try #require(waiter.token) > holder.call.value())
+    }
+
+    @Test("A body that throws releases the lock")
+    func failingBody() async throws {
+        await #expect(throws: Mishap.self) {
+            try await cluster[0].cache.withLock("l") { _ in throw Mishap() }
+        }
+
+        #expect(try await cluster[1].cache.withLock("l", waitingAtMost: .zero) { _ in "ran" } == "ran")
+    }
+
+    @Test(
+        "The lock of a crashed holder is free after its lease, when its body has been cancelled",
+        arguments: 0..<4)
+    func crashedHolder(at member: Int) throws {
+        let holder = LockHolder(at: member, in: steps)
+        let waiter = LockHolder(at: (member + 1) % 4, in: steps)
+
+        cluster[member].crash()
+        let waited = steps.advance(by: .seconds(30)) { waiter.isRunning }
+
+        #expect((.seconds(10) ... .seconds(11)).contains(waited))
+        #expect(holder.isCancelled && holder.lockError == .lost(name: "l"))
+        #expect(try #require(waiter.token) > #require(holder.token))
+    }
+
+    @Test("A lock survives the crash of its primary, and tokens rise although that clock was ahead")
+    func crashedPrimary() throws {
+        let steps = Lockstep(try TestCluster(memberCount: 4))
+        let owners = steps.cluster.owners(of: "%lock:l")
+        steps.cluster[owners[0]].stepClock(by: .milliseconds(400))
+        let holder = LockHolder(at: owners[1], in: steps)
+
+        steps.cluster[owners[0]].crash()
+        let waiter = LockHolder(at: owners[2], in: steps)
+        steps.advance(by: .seconds(30))
+        #expect(holder.isRunning && waiter.token == nil)
+        holder.finish()
+
+        #expect(try #require(waiter.token) > holder.call.value())
+    }
+
+    @Test(
+        "A holder whose entry is gone is told so, and leaves alone the lock of the next, whose token is greater",
+        arguments: [false, true])
+    func deletedEntry(endsBeforeRenewal: Bool) throws {
+        let first = LockHolder(at: 0, in: steps)
+        steps.start { try await cluster[2].cache.delete("%lock:l") }
+        let second = LockHolder(at: 1, in: steps)
+
+        if endsBeforeRenewal { first.finish() } else { steps.advance(by: .seconds(4)) }
+
+        #expect(first.lockError == .lost(name: "l"))
+        #expect(first.isCancelled == !endsBeforeRenewal)
+        #expect(try #require(second.token) > #require(first.token))
+        #expect(
+            LockHolder(at: 3, in: steps, waitingAtMost: .zero).lockError == .timedOut(name: "l", after: .zero)
+        )
+        second.finish()
+        #expect(try second.call.value() == second.token)
+    }
+
+    @Test("After an eviction the next token is greater, and the holder is told")
+    func evictedEntry() throws {
+        var options = GridCache.Options()
+        (options.memoryLimitInBytes, options.replicaCount) = (4 << 20, 1)
+        let steps = Lockstep(try TestCluster(memberCount: 2, options: options))
+        let cache = steps.cluster[steps.cluster.owners(of: "%lock:l")[0]].cache
+        let first = LockHolder(at: 0, in: steps)
+
+        let isEvicted = steps.start {
+            var random = SystemRandomNumberGenerator()
+            let value = (0..<8_000).map { _ in UInt8.random(in: 0...255, using: &random) }
+            for number in 0..<50_000 {
+                let key = "\(number)"
+                guard steps.cluster.owners(of: key) == steps.cluster.owners(of: "%lock:l") else { continue }
+                try await cache.set(key, to: value)
+                _ = try await cache.get(key)
+                if number % 256 < 2,
+                    try await cache.keys(matching: "%lock:*").first(where: { _ in true }) == nil
+                {
+                    return true
+                }
+            }
+            return false
+        }
+        #expect(try isEvicted.value())
+        let second = LockHolder(at: 1, in: steps)
+        steps.advance(by: .seconds(4))
+
+        #expect(try #require(second.token) > #require(first.token))
+        #expect(first.lockError == .lost(name: "l") && second.isRunning)
+    }
+
+    @Test("A holder that reaches no owner is cancelled before another gets the lock")
+    func isolatedHolder() throws {
+        let owners = cluster.owners(of: "%lock:l")
+        let member = try #require((0..<4).first { !owners.contains($0) })
+        let holder = LockHolder(at: member, in: steps)
+        let waiter = LockHolder(at: owners[0], in: steps)
+
+        cluster.partition((0..<4).filter { $0 != member })
+        steps.advance(by: .seconds(30)) { holder.isCancelled || waiter.isRunning }
+        #expect(holder.isCancelled && waiter.token == nil)
+        steps.advance(by: .seconds(30)) { holder.call.isDone && waiter.isRunning }
+
+        #expect(holder.lockError == .lost(name: "l"))
+        #expect(try #require(waiter.token) > #require(holder.token))
+    }
+
+    @Test("A long partition gives each side a holder, and one of them is told after it")
+    func partition() throws {
+        let owners = cluster.owners(of: "%lock:l")
+        let others = (0..<4).filter { !owners.contains($0) }
+        let first = LockHolder(at: owners[0], in: steps)
+
+        cluster.partition(owners, others)
+        let second = LockHolder(at: others[0], in: steps)
+        steps.advance(by: .seconds(120)) { second.isRunning }
+        #expect(first.isRunning && second.isRunning)
+        #expect(try #require(second.token) > #require(first.token))
+        cluster.heal()
+        steps.advance(by: .seconds(60))
+
+        #expect([first, second].count(where: \.isRunning) == 1)
+        #expect([first, second].compactMap(\.lockError) == [.lost(name: "l")])
+    }
+
+    @Test("A holder outlasts a short outage of the network, with renewals of unknown outcome")
+    func unansweredRenewal() throws {
+        let owners = cluster.owners(of: "%lock:l")
+        let member = try #require((0..<4).first { !owners.contains($0) })
+        let holder = LockHolder(at: member, in: steps)
+
+        steps.advance(by: .seconds(3))
+        cluster.block(from: owners, to: [member])
+        cluster.heal(after: .seconds(3))
+        steps.advance(by: .seconds(30))
+        holder.finish()
+
+        #expect(try holder.call.value() == holder.token)
+        #expect(LockHolder(at: owners[0], in: steps, waitingAtMost: .zero).isRunning)
+    }
+
+    @Test("A lease out of range, and a member that is shut down, are errors at once")
+    func misuse() async throws {
+        let cache = cluster[0].cache
+        for lease in [Duration.seconds(-1), .milliseconds(999), .seconds(86_401)] {
+            await #expect(throws: CacheLockError.invalidLeaseDuration(lease)) {
+                try await cache.withLock("l", leaseDuration: lease) { _ in }
+            }
+        }
+        await cache.shutdown()
+        await #expect(throws: GridCacheError.shutDown) { try await cache.withLock("l") { _ in } }
+    }
+}
