@@ -1,15 +1,58 @@
 package import GridDeterminism
+import GridPlacement
 package import GridReplication
 package import GridStore
 package import GridVersioning
 
-/// The turn to load one key; each of its updates is applied only if nothing has changed the key since.
+/// The turn to load one key; each of its updates is applied only over the version that it knows.
+///
+/// A renewal, a takeover and the record of a failure give the entry a new version, but keep its ``token``. Any write, edit or
+/// delete ends the token, so a holder that finds it may go on from that version; see ``follow(_:at:)``.
 package struct Lease: Sendable {
     package let key: [UInt8]
-    package let version: Version
-    package let label: EntryLabel
+    package var version: Version
+    /// What the result is stored with.
+    package var label: EntryLabel
     /// The value that is kept under the lease.
-    package let replaced: FoundEntry?
+    package private(set) var replaced: FoundEntry?
+    /// How many loads of the key have failed in a row before this one.
+    package let failureCount: Int
+    /// Whether the entry has been seen to name another holder.
+    package private(set) var isTakenOver = false
+
+    private let mark: ItemMark
+    private let replica: Replica
+
+    /// The stamp of the first lease since the last change of the key; memcached clients know it as the CAS token.
+    package var token: HybridTimestamp { mark.writeStamp }
+
+    /// `entry` is the lease as it was stored.
+    init(
+        of key: [UInt8], storedAs entry: FoundEntry, label: EntryLabel, replaced: FoundEntry?,
+        failureCount: Int, at replica: Replica
+    ) {
+        var mark = entry.itemMark
+        mark.lease = entry.heldLease
+        (self.key, version, self.label, self.replaced) = (key, entry.version, label, replaced)
+        (self.failureCount, self.mark, self.replica) = (failureCount, mark, replica)
+    }
+
+    /// Goes on from `entry` if no more has happened to the key than to its lease; returns whether that is so.
+    package mutating func follow(_ entry: FoundEntry?, at wall: WallTime) -> Bool {
+        guard let entry, case .item(let found) = entry.parsedLabel?.mark, found.writeStamp == token,
+            let lease = found.lease
+        else { return false }
+        (version, isTakenOver) = (entry.version, lease.holder != mark.lease?.holder)
+        replaced = entry.standing(at: wall).hasValue ? entry : nil
+        return true
+    }
+
+    /// Lets the lease last until `end`.
+    package func renewal(until end: WallTime) -> EntryUpdate {
+        var update = marking(mark.lease.map { ItemMark.Lease(holder: $0.holder, end: end) })
+        update.reportsPrevious = true
+        return update
+    }
 
     /// Stores the result.
     package func fill(with value: [UInt8], expiry: EntryUpdate.ExpiryChange) -> EntryUpdate {
@@ -25,6 +68,11 @@ package struct Lease: Sendable {
         return EntryUpdate(leasing: key, if: condition, nil, behind: marked)
     }
 
+    /// Passes the turn on, and records that the load has failed.
+    package func failure(retryAt: WallTime) -> EntryUpdate {
+        marking(FailedLoads(count: failureCount + 1, retryAt: retryAt).lease)
+    }
+
     /// Passes the turn on, and leaves what was there.
     package var release: EntryUpdate {
         guard let replaced else {
@@ -33,8 +81,17 @@ package struct Lease: Sendable {
             return update
         }
         var restored = replaced.parsedLabel ?? label
-        if case .lease = restored.mark { restored.mark = nil }
+        if restored.mark?.heldLease != nil { restored.mark = nil }
         return EntryUpdate(leasing: key, if: condition, replaced, behind: restored)
+    }
+
+    private func marking(_ lease: ItemMark.Lease?) -> EntryUpdate {
+        var marked = replaced?.parsedLabel ?? label
+        marked.mark =
+            replica.ownership.membersWithoutItemMarks.isEmpty
+            ? .item(ItemMark(writeStamp: token, isStale: mark.isStale, lease: lease))
+            : lease.map { .lease(holder: $0.holder, end: $0.end) }
+        return EntryUpdate(leasing: key, if: condition, replaced, behind: marked)
     }
 
     private var condition: EntryUpdate.Condition {
@@ -44,9 +101,7 @@ package struct Lease: Sendable {
 
 extension EntryUpdate {
     /// Stores the value and the expiry of `entry`, or no value, behind a label.
-    init(
-        leasing key: [UInt8], if condition: Condition, _ entry: FoundEntry?, behind label: EntryLabel
-    ) {
+    init(leasing key: [UInt8], if condition: Condition, _ entry: FoundEntry?, behind label: EntryLabel) {
         let expiry: WallTime? = if let entry { entry.expiry } else { EntryLabel.voidExpiry }
         self.init(
             key: key, condition: condition, value: entry?.value ?? [], behind: label,

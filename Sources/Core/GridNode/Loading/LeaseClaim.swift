@@ -8,7 +8,7 @@ import GridVersioning
 /// Gets the value of a key, or the turn to load it.
 ///
 /// A lease is an entry: one without a value, or the stale value with a mark in its label. So the primary orders it like any change,
-/// and it is replicated and handed off. Whatever replaces it ends the lease, because the result is stored only over that version.
+/// and it is replicated and handed off. Any change of the key ends it; see ``Lease``.
 ///
 ///     claim if absent ──► granted
 ///           │ the entry
@@ -19,7 +19,7 @@ import GridVersioning
 /// Source: Nishtala et al., "Scaling Memcache at Facebook" (NSDI 2013), section 3.2.1.
 package struct LeaseClaim: Sendable {
     package enum Step: Sendable {
-        /// Have this decided, and pass the answer to ``LeaseClaim/receive(_:at:accepting:)``.
+        /// Have this decided, and pass the answer to ``LeaseClaim/receive(_:isRepeated:at:accepting:)``.
         case send(EntryUpdate)
         case found(FoundEntry)
         case granted(Lease)
@@ -29,7 +29,7 @@ package struct LeaseClaim: Sendable {
     }
 
     /// After how long a waiter looks again in any case, because news can be lost.
-    private static let longestWait = Duration.seconds(2)
+    package static let longestWait = Duration.seconds(2)
     /// How long a holder that is no member here is taken to have joined just now.
     private static let joiningTime = Duration.seconds(2)
     private static let maximumAttemptCount = 8
@@ -40,10 +40,15 @@ package struct LeaseClaim: Sendable {
     package var duration: Duration
     /// Whether a value that stays under the lease keeps its ``ItemMark``, or gets one; every member must know those.
     package var marksItem = false
+    /// Whether a takeover keeps the ``Lease/token``, so that the load which is taken over may still be stored.
+    package var keepsToken = false
 
     private let replica: Replica
     private let key: [UInt8]
     private var replaced: FoundEntry?
+    /// The label of the latest attempt.
+    private var sent: EntryLabel?
+    private var failureCount = 0
     private var attemptCount = 0
 
     /// Prepares a claim; the load must not have begun, because invalidations count from now on.
@@ -70,18 +75,20 @@ package struct LeaseClaim: Sendable {
     package mutating func begin(at wall: WallTime) -> Step { claim(over: nil, at: wall) }
 
     /// Takes the answer to what was sent; `isAcceptable` says whether an entry makes a load needless.
+    ///
+    /// An update that `isRepeated` after a timeout may find the lease that it has taken itself.
     package mutating func receive(
-        _ answer: CacheAnswer, at wall: WallTime, accepting isAcceptable: (FoundEntry) -> Bool
+        _ answer: CacheAnswer, isRepeated: Bool = false, at wall: WallTime,
+        accepting isAcceptable: (FoundEntry) -> Bool
     ) -> Step {
         guard case .updated(let result) = answer else {
             if case .failed(let failure) = answer { return .failed(failure) }
             preconditionFailure("a claim was answered with \(answer)")
         }
         guard result.collection == nil else { return .failed(.notAString) }
-        if let version = result.version {
-            return .granted(Lease(key: key, version: version, label: label, replaced: replaced))
-        }
+        if let version = result.version { return grant(as: version) }
         if let entry = result.previous {
+            if isRepeated, let sent, entry.label == sent.bytes { return grant(as: entry.version) }
             if isAcceptable(entry) { return .found(entry) }
             if let rest = Self.remainingLease(of: entry, at: wall, among: replica.ownership),
                 !PlantedDefect.sharedLease.isPlanted
@@ -93,6 +100,14 @@ package struct LeaseClaim: Sendable {
         return claim(over: result.previous, at: wall)
     }
 
+    private func grant(as version: Version) -> Step {
+        let stored = FoundEntry(value: [], version: version, expiry: nil, label: sent?.bytes)
+        return .granted(
+            Lease(
+                of: key, storedAs: stored, label: label, replaced: replaced, failureCount: failureCount,
+                at: replica))
+    }
+
     private mutating func claim(over entry: FoundEntry?, at wall: WallTime) -> Step {
         let ownership = replica.ownership
         guard let index = ownership.localIndex else { return .failed(.notReady) }
@@ -101,12 +116,16 @@ package struct LeaseClaim: Sendable {
         // A value that stays keeps its basis, or an invalidation that is under way would miss it.
         var leased = replaced?.parsedLabel ?? label
         let (holder, end) = (OriginTag(of: ownership.table.members[Int(index)].id), wall + duration)
-        if marksItem, var mark = replaced?.itemMark {
+        failureCount = entry?.failedLoads?.count ?? 0
+        let isTakeover = keepsToken && entry?.heldLease != nil && ownership.membersWithoutItemMarks.isEmpty
+        if var mark = (isTakeover ? entry : marksItem ? replaced : nil)?.itemMark {
             mark.lease = ItemMark.Lease(holder: holder, end: end)
+            if isTakeover, failureCount > 0, case .stale = entry?.standing(at: wall) { mark.isStale = true }
             leased.mark = .item(mark)
         } else {
             leased.mark = .lease(holder: holder, end: end)
         }
+        sent = leased
         var update = EntryUpdate(
             leasing: key, if: entry.map { .ifVersion($0.version) } ?? .ifAbsent, replaced, behind: leased)
         update.reportsPrevious = true
@@ -117,7 +136,7 @@ package struct LeaseClaim: Sendable {
     package static func remainingLease(of entry: FoundEntry, at wall: WallTime, among ownership: Ownership)
         -> Duration?
     {
-        guard let lease = entry.parsedLabel?.mark?.heldLease else { return nil }
+        guard let lease = entry.heldLease, FailedLoads(lease) == nil else { return nil }
         var end = lease.end
         if !ownership.table.members.contains(where: { OriginTag(of: $0.id) == lease.holder }) {
             end = min(end, entry.version.timestamp.wall + Self.joiningTime)

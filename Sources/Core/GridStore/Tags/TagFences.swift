@@ -40,6 +40,8 @@ private import Synchronization
     private let changeCount = Atomic<UInt64>(0)
     /// The latest basis that was seen with a tag; tags share places.
     private let bases = InlineArray<512, Atomic<UInt64>> { _ in Atomic(0) }
+    /// The latest basis of a load whose tags are not known before its end.
+    private let openBasis = Atomic<UInt64>(0)
     /// Of each segment; empty before the first fence, and locked by whoever changes a bucket.
     private let sums = Locked<[UInt64]>([])
 
@@ -101,10 +103,15 @@ private import Synchronization
         for index in 0..<label.tagCount { note(basis: label.basis, of: label.tag(index)) }
     }
 
+    /// Notes that a value which may get any tag is current as of `basis`.
+    package func noteForAllTags(basis: HybridTimestamp) {
+        openBasis.max(basis.packed, ordering: .sequentiallyConsistent)
+    }
+
     /// No value with one of these tags that was stored or loaded here has a later basis.
     package func latestBasis(of tags: [TagID]) -> HybridTimestamp {
         let stamps = tags.map { bases[Int($0.rawValue >> 55)].load(ordering: .sequentiallyConsistent) }
-        return HybridTimestamp(packed: stamps.max() ?? 0)
+        return HybridTimestamp(packed: stamps.reduce(openBasis.load(ordering: .sequentiallyConsistent), max))
     }
 
     private func note(basis: UInt64, of tag: UInt64) {
