@@ -112,6 +112,7 @@ public final class GridCache: Sendable {
     ///   ``Options/leaveTimeout``).
     public func shutdown(timeout: Duration? = nil) async {
         await host.leave(timeout: min(max(timeout ?? options.leaveTimeout, .zero), .seconds(86_400)))
+        namespaceStates.waits.shutDown()
         host.stop()
         eventFeed.finish()
         subscriptions.finish()

@@ -46,6 +46,10 @@ extension GridCacheError: CustomStringConvertible {
             problem
         case .loadTimedOut(let timeout):
             "no load gave a value within \(timeout); check the origin, or raise the namespace's timeout"
+        case .loadFailed(let key, let time):
+            "the latest loads of \(key.debugDescription) have failed; check the origin, and try again in \(time)"
+        case .recursiveLoad(let key):
+            "a loader that asks for \(key.debugDescription) waits for itself; read that value from its origin instead"
         case .contended(let attemptCount):
             "other writers changed the key during each of \(attemptCount) attempts; nothing changed, try again"
         case .tooManyWatchers(let maximum):

@@ -57,6 +57,10 @@ public enum GridCacheError: Error, Hashable, Sendable {
     case notAString
     /// The key's primary is full, and ``GridCache/Options/evictionPolicy`` lets it make no room. Nothing changed.
     case outOfMemory
+    /// Several loads of the key have failed in a row, and this member does not have their error; the next may begin after this time.
+    case loadFailed(key: String, retryAfter: Duration)
+    /// A loader has asked for its own key, directly or through the loaders of other keys.
+    case recursiveLoad(key: String)
 
     init(_ failure: OperationFailure) {
         switch failure {

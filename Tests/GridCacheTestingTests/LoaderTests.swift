@@ -73,7 +73,9 @@ struct LoaderTests {
         let (cluster, origin) = (
             try TestCluster.ofFour(), Origin(fate == "throws" ? "outage" : "first", isHolding: true)
         )
-        let first = cluster.call(origin, at: 0)
+        // A holder that hangs renews its lease until its timeout, which the others must outlast.
+        let holder = cluster.texts(at: 0) { if fate == "hangs" { $0.timeout = .seconds(5) } }
+        let first = Task { try await holder.get("k", tags: ["t"]) { try await origin.load() } }
         await origin.waitForCall()
         await origin.change(to: "second")
         let others = [1, 2, 3].map { cluster.call(origin, at: $0) }

@@ -11,6 +11,8 @@ package final class Alarm: Sendable {
 
     package var isRung: Bool { state.withLock { $0.isRung } }
 
+    var hasSleeper: Bool { state.withLock { $0.sleeper != nil } }
+
     func ring() {
         let sleeper = state.withLock { state in
             state.isRung = state.sleeper == nil

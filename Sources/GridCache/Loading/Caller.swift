@@ -1,69 +1,61 @@
 private import GridCollections
 
-/// What a caller gets for one key.
-struct Finding: Sendable {
-    /// `nil` when the origin has none.
-    let value: [UInt8]?
-    /// What the read counts as.
-    var event = NamespaceState.Event.miss
-}
-
-/// One call that waits for a load: its place in time, its deadline, and what others leave for it.
+/// One call that waits for loads: its place in time, and what others leave for it.
 final class Caller: Sendable {
+    typealias Outcome = Result<Finding, any Error>
+
     private struct State {
-        var finding: Finding?
-        var outcome: Result<[[UInt8]?], any Error>?
-        var isTimedOut = false
-        var isQueued = false
+        var shared: [[UInt8]: Outcome] = [:]
+        var failureCounts: [[UInt8]: Int] = [:]
+        var own: Result<[Finding], any Error>?
+        var isImpatient = false
+        var focus: [UInt8]?
     }
 
     /// Callers of one namespace are numbered as they arrive.
     let number: UInt64
-    let alarm = Alarm()
+    let wait: TimedWait
 
-    private let timeout: Duration
     private let state = Locked(State())
 
-    init(number: UInt64, timeout: Duration) {
+    init(number: UInt64, wait: TimedWait) {
         self.number = number
-        self.timeout = timeout
+        self.wait = wait
     }
 
-    /// Whether it is among the callers of a key in ``Flights``, which alone changes that.
-    var isQueued: Bool {
-        get { state.withLock { $0.isQueued } }
-        set { state.withLock { $0.isQueued = newValue } }
+    /// The key about which it talks to the cluster for those behind it in ``Flights``, which alone changes that.
+    var focus: [UInt8]? {
+        get { state.withLock { $0.focus } }
+        set { state.withLock { $0.focus = newValue } }
     }
 
-    var hasFinding: Bool { state.withLock { $0.finding != nil } }
+    /// Another caller has found the value of a key, or that it cannot be loaded now.
+    func give(_ outcome: Outcome, for key: [UInt8]) { tell { $0.shared[key] = outcome } }
 
-    /// Requires that the caller still waits.
-    func checkIsWaiting() throws {
-        try Task.checkCancellation()
-        if state.withLock({ $0.isTimedOut }) { throw GridCacheError.loadTimedOut(after: timeout) }
-    }
+    func takeShared() -> [[UInt8]: Outcome] { state.withLock { exchange(&$0.shared, with: [:]) } }
 
-    func timeOut() { tell { $0.isTimedOut = true } }
-
-    /// Another caller has found the value.
-    func give(_ finding: Finding) { tell { $0.finding = finding } }
-
-    func takeFinding() -> Finding? { state.withLock { $0.finding.take() } }
-
-    /// Its own load has ended.
-    func finish(with outcome: Result<[[UInt8]?], any Error>) { tell { $0.outcome = outcome } }
-
-    /// Waits for its own load.
-    func outcome() async throws -> [[UInt8]?] {
-        while true {
-            if let outcome = state.withLock({ $0.outcome.take() }) { return try outcome.get() }
-            try checkIsWaiting()
-            await alarm.wait()
+    /// A load of another caller has failed; the caller gets the error of the last one that it puts up with.
+    func noteFailure(_ error: any Error, for key: [UInt8]) {
+        tell { state in
+            state.failureCounts[key, default: 0] += 1
+            if state.failureCounts[key] == NamespaceOptions.loadAttemptCount {
+                state.shared[key] = .failure(error)
+            }
         }
     }
 
+    /// Its own load has ended.
+    func finish(with outcome: Result<[Finding], any Error>) { tell { $0.own = outcome } }
+
+    func takeOwn() -> Result<[Finding], any Error>? { state.withLock { $0.own.take() } }
+
+    /// Its soft timeout has passed.
+    func losePatience() { tell { $0.isImpatient = true } }
+
+    func takeImpatience() -> Bool { state.withLock { exchange(&$0.isImpatient, with: false) } }
+
     private func tell(_ change: (inout State) -> Void) {
         state.withLock { change(&$0) }
-        alarm.ring()
+        wait.alarm.ring()
     }
 }

@@ -1,32 +1,25 @@
 private import GridCollections
-internal import GridDeterminism
+internal import GridVersioning
 private import Synchronization
 
-/// The callers of one namespace that wait for keys in this process; of each key only the first one talks to the cluster.
+/// The callers of one namespace that wait for keys in this process; of those that focus on a key, only the first talks to the cluster.
 ///
 /// A finding goes only to callers that had arrived when it was last known to be current. So none gets a value that a change has
 /// replaced before its call.
 final class Flights: Sendable {
-    /// What a caller has to do.
-    enum Role {
-        case claim
-        case follow
-        /// To wait at most so long for a load without a lease.
-        case awaitUnleased(for: Duration)
-    }
-
-    /// A load that runs without a lease, because the cluster cannot be reached.
-    private struct Unleased {
-        let number: UInt64
-        let endsAt: WallTime
-    }
-
     private struct State {
         var queues: [[UInt8]: ArraySlice<Caller>] = [:]
-        var unleased: [[UInt8]: Unleased] = [:]
+        /// The numbers of the loads that run without a lease, because the cluster cannot be reached.
+        var unleased: [[UInt8]: UInt64] = [:]
+        /// What the latest load of a key has thrown here, under the lease with that token.
+        var errors: [[UInt8]: (token: HybridTimestamp, error: any Error)] = [:]
         var refreshing: Set<[UInt8]> = []
         var tasks: [UInt64: Task<Void, Never>] = [:]
+
+        func leader(of key: [UInt8]) -> Caller? { queues[key]?.first { $0.focus == key } }
     }
+
+    private static let maximumErrorCount = 1_024
 
     private let state = Locked(State())
     private let numbers = Atomic<UInt64>(0)
@@ -36,69 +29,91 @@ final class Flights: Sendable {
 
     // MARK: Callers
 
-    /// Queues a caller unless it is queued; it is woken when its role may have changed.
-    func role(of caller: Caller, for key: [UInt8], at wall: WallTime) -> Role {
+    func add(_ caller: Caller, for keys: [[UInt8]]) {
+        state.withLock { for key in keys { $0.queues[key, default: []].append(caller) } }
+    }
+
+    /// Lets a caller take its turn for one of its keys, or for none.
+    func focus(_ caller: Caller, on key: [UInt8]?) {
         state.withLock { state in
-            if !caller.isQueued { state.queues[key, default: []].append(caller) }
-            caller.isQueued = true
-            guard state.queues[key]?.first === caller else { return .follow }
-            guard let end = state.unleased[key]?.endsAt, wall < end else { return .claim }
-            return .awaitUnleased(for: end.elapsed(since: wall))
+            let led = caller.focus.flatMap { state.leader(of: $0) === caller ? $0 : nil }
+            caller.focus = key
+            if let led, led != key { state.leader(of: led)?.wait.alarm.ring() }
         }
     }
 
-    func remove(_ caller: Caller, for key: [UInt8]) {
+    /// Whether a caller is to talk to the cluster about its keys; it is woken when that may have changed.
+    func isTurn(of caller: Caller, for keys: [[UInt8]]) -> Bool {
         state.withLock { state in
-            guard caller.isQueued, var queue = state.queues.removeValue(forKey: key) else { return }
-            caller.isQueued = false
-            if queue.first === caller {
-                queue.removeFirst()
-                queue.first?.alarm.ring()
-            } else {
-                queue.removeAll { $0 === caller }
+            keys.allSatisfy {
+                state.unleased[$0] == nil && (caller.focus != $0 || state.leader(of: $0) === caller)
             }
-            if !queue.isEmpty { state.queues[key] = queue }
         }
     }
 
-    /// Gives a finding to the callers that arrived before `number`.
-    func share(_ finding: Finding, for key: [UInt8], before number: UInt64) {
+    func remove(_ caller: Caller, for keys: [[UInt8]]) {
         state.withLock { state in
+            for key in keys {
+                let wasLeader = caller.focus == key && state.leader(of: key) === caller
+                guard var queue = state.queues.removeValue(forKey: key) else { continue }
+                if queue.first === caller { queue.removeFirst() } else { queue.removeAll { $0 === caller } }
+                if !queue.isEmpty { state.queues[key] = queue }
+                if wasLeader { state.leader(of: key)?.wait.alarm.ring() }
+            }
+        }
+    }
+
+    /// Gives an outcome to the callers that arrived before `number`, and removes them.
+    func share(_ outcome: Caller.Outcome, for key: [UInt8], before number: UInt64) {
+        state.withLock { state in
+            let leader = state.leader(of: key)
             guard let queue = state.queues.removeValue(forKey: key) else { return }
-            for caller in queue where caller.number < number {
-                caller.isQueued = false
-                caller.give(finding)
-            }
-            let rest = queue.filter(\.isQueued)
-            guard let first = rest.first else { return }
-            state.queues[key] = rest[...]
-            if first !== queue.first { first.alarm.ring() }
+            for caller in queue where caller.number < number { caller.give(outcome, for: key) }
+            let rest = queue.filter { $0.number >= number }
+            if !rest.isEmpty { state.queues[key] = rest[...] }
+            if let next = state.leader(of: key), next !== leader { next.wait.alarm.ring() }
         }
+    }
+
+    // MARK: Errors
+
+    /// Keeps the error of a load for the callers that meet its backoff; `nil` forgets it.
+    func remember(_ error: (any Error)?, for key: [UInt8], token: HybridTimestamp) {
+        state.withLock { state in
+            state.errors[key] = error.map { (token, $0) }
+            guard state.errors.count > Self.maximumErrorCount else { return }
+            if let other = state.errors.keys.first(where: { $0 != key }) { state.errors[other] = nil }
+        }
+    }
+
+    func error(for key: [UInt8], token: HybridTimestamp) -> (any Error)? {
+        state.withLock { $0.errors[key] }.flatMap { $0.token == token ? $0.error : nil }
     }
 
     // MARK: Loads without a lease
 
-    /// Lets later callers wait for such a load until `end`; returns its number, or `nil` if another one is under way.
-    func beginUnleased(for key: [UInt8], at wall: WallTime, until end: WallTime) -> UInt64? {
+    /// Lets later callers wait for such a load; returns its number, or `nil` if another one is under way.
+    func beginUnleased(for key: [UInt8]) -> UInt64? {
         state.withLock { state in
-            if let known = state.unleased[key], wall < known.endsAt { return nil }
-            let number = nextNumber()
-            state.unleased[key] = Unleased(number: number, endsAt: end)
-            return number
+            guard state.unleased[key] == nil else { return nil }
+            state.unleased[key] = nextNumber()
+            return state.unleased[key]
         }
     }
 
     /// Whether nothing has overtaken that load.
     func isCurrent(unleased number: UInt64, for key: [UInt8]) -> Bool {
-        state.withLock { $0.unleased[key]?.number == number }
+        state.withLock { $0.unleased[key] == number }
     }
 
-    /// The load has ended, or was overtaken.
-    func endUnleased(_ number: UInt64, for key: [UInt8]) {
+    /// The load has ended, perhaps with an error, or was overtaken.
+    func endUnleased(_ number: UInt64, for key: [UInt8], error: (any Error)? = nil) {
         state.withLock { state in
-            guard state.unleased[key]?.number == number else { return }
+            guard state.unleased[key] == number else { return }
             state.unleased[key] = nil
-            state.queues[key]?.first?.alarm.ring()
+            for caller in state.queues[key] ?? [] {
+                if let error { caller.noteFailure(error, for: key) } else { caller.wait.alarm.ring() }
+            }
         }
     }
 
@@ -120,7 +135,5 @@ final class Flights: Sendable {
         }
     }
 
-    func waitForTasks() async {
-        for task in state.withLock({ Array($0.tasks.values) }) { await task.value }
-    }
+    var tasks: [Task<Void, Never>] { state.withLock { Array($0.tasks.values) } }
 }

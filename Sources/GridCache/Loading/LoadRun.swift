@@ -1,142 +1,151 @@
+private import GridCollections
 internal import GridDeterminism
 internal import GridNode
-internal import GridReplication
 internal import GridStore
+private import GridVersioning
 
 /// One call of a loader, for the keys whose turn a caller has, and what becomes of its results; it holds one permit.
 struct LoadRun: Sendable {
-    /// Is given the indices of keys, and returns their values in that order.
-    typealias Load = @Sendable ([Int]) async throws -> [[UInt8]?]
+    private typealias Outcome = Result<[LoadResult], any Error>
 
     private enum Turn: Sendable {
-        case leased(Lease)
+        case leased(HeldLease)
         /// The cluster could not be reached: the result is shared in this process, and not stored.
-        case unleased(key: [UInt8], number: UInt64, KeyWaits.Wait)
+        case unleased(number: UInt64, EntryLabel, KeyWaits.Wait)
+
+        var label: EntryLabel {
+            switch self {
+            case .leased(let held): held.lease.label
+            case .unleased(_, let label, _): label
+            }
+        }
     }
+
+    /// How often a lease is renewed within its duration.
+    private static let renewalsPerLease = 3
 
     private(set) var indices: [Int] = []
 
-    private let entries: NamespaceEntries
-    private let load: Load
+    private let loader: Loader
     private var turns: [Turn] = []
 
+    private var entries: NamespaceEntries { loader.entries }
     private var cache: GridCache { entries.cache }
     private var flights: Flights { entries.state.flights }
 
-    init(of entries: NamespaceEntries, _ load: @escaping Load) {
-        self.entries = entries
-        self.load = load
-    }
+    init(of loader: Loader) { self.loader = loader }
 
     mutating func add(_ lease: Lease, at index: Int) {
         indices.append(index)
-        turns.append(.leased(lease))
+        turns.append(.leased(HeldLease(lease, of: entries)))
     }
 
-    /// Takes the turn that a claim has ended with; returns `false` when it is another caller's, or nobody needs it.
-    mutating func add(_ step: LeaseClaim.Step, key: [UInt8], tags: [TagID], at index: Int) -> Bool {
-        switch step {
-        case .send, .found, .busy:
-            return false
-        case .granted(let lease):
-            add(lease, at: index)
-        case .failed:
-            let (wall, flights) = (cache.wall, flights)
-            guard
-                let number = flights.beginUnleased(
-                    for: key, at: wall, until: wall + entries.options.leaseDuration)
-            else { return false }
-            let wait = cache.replica.waits.add(for: key, tags: tags) { cause in
-                if cause == .change { flights.endUnleased(number, for: key) }
-            }
-            indices.append(index)
-            turns.append(.unleased(key: key, number: number, wait))
+    /// Takes the turn without a lease, unless another caller of this process has.
+    mutating func addUnleased(at index: Int) {
+        let (key, flights) = (loader.keys[index], flights)
+        guard let number = flights.beginUnleased(for: key) else { return }
+        let wait = cache.replica.waits.add(for: key, tags: loader.tags) { cause in
+            if cause == .change { flights.endUnleased(number, for: key) }
         }
-        return true
-    }
-
-    /// Loads in a task of its own, and waits for that as long as the caller does.
-    func carryOut(for caller: Caller) async throws -> [[UInt8]?] {
-        flights.run { caller.finish(with: await carryOut()) }
-        return try await caller.outcome()
+        let label = cache.replica.tags.label(loader.tags, staleWindow: .zero, at: cache.wall)
+        indices.append(index)
+        turns.append(.unleased(number: number, label, wait))
     }
 
     /// Loads, gives the permit back, and stores the results or passes the turns on.
-    func carryOut() async -> Result<[[UInt8]?], any Error> {
+    consuming func carryOut() async -> Result<[Finding], any Error> {
         let state = entries.state
-        guard !turns.isEmpty else {
+        guard let basis = turns.map(\.label.basis).max() else {
             state.permits.giveBack()
             return .success([])
         }
+        if loader.choosesTags { cache.replica.tags.fences.noteForAllTags(basis: basis) }
         let (began, start) = (flights.nextNumber(), cache.wall)
-        let loading = Task { [load, indices] in try await load(indices) }
-        let cancelTimer = cache.host.schedule(after: entries.options.timeout) { loading.cancel() }
-        var result = await loading.result
-        cancelTimer()
-        if case .failure(is CancellationError) = result, loading.isCancelled {
-            result = .failure(GridCacheError.loadTimedOut(after: entries.options.timeout))
-        }
-        state.permits.giveBack()
+        let (outcome, abandoned) = await loader.withWait { await load(within: $0) }
         state.count(.load)
         state.count(.loadMillisecond, times: cache.wall.elapsed(since: start).wholeMilliseconds)
-        // The error goes to the caller.
-        let values = try? result.get()
-        if values == nil { state.count(.loadFailure) }
-        _ = await Array(turns.indices).concurrentMap { position in
-            await finish(turns[position], with: values.map { Finding(value: $0[position]) }, begunAt: began)
+        if case .failure = outcome { state.count(.loadFailure) }
+        let run = self
+        await run.finish(with: outcome, begunAt: began)
+        if let abandoned { run.storeLateResults(of: abandoned, begunAt: began) }
+        return outcome.map { $0.map { Finding(content: $0.content) } }
+    }
+
+    /// Renews the leases until the loader returns or `wait` is interrupted; a loader that has timed out is `abandoned`.
+    private mutating func load(within wait: TimedWait) async -> (Outcome, abandoned: Task<Outcome, Never>?) {
+        let scope = LoadScope(of: entries, keys: indices.map { loader.keys[$0] })
+        defer { scope.end() }
+        if let error = wait.interruption { return (.failure(error), nil) }
+        let returned = Locked<Outcome?>(nil)
+        let loading = Task { [load = loader.load, indices] in
+            let outcome: Outcome
+            do {
+                outcome = .success(try await LoadScope.$current.withValue(scope) { try await load(indices) })
+            } catch {
+                outcome = .failure(error)
+            }
+            returned.withLock { $0 = outcome }
+            wait.alarm.ring()
+            return outcome
         }
-        return result
+        while true {
+            if let outcome = returned.withLock({ $0 }) { return (outcome, nil) }
+            if let error = wait.interruption {
+                loading.cancel()
+                return (.failure(error), error == .shutDown ? nil : loading)
+            }
+            let interval = entries.options.leaseDuration / Self.renewalsPerLease
+            let cancel = cache.host.schedule(after: interval) { wait.alarm.ring() }
+            await wait.alarm.wait()
+            cancel()
+            guard wait.interruption == nil, returned.withLock({ $0 == nil }) else { continue }
+            turns = await turns.concurrentMap { turn in
+                guard case .leased(let held) = turn else { return turn }
+                return .leased(await held.renewed())
+            }
+        }
+    }
+
+    /// A loader that ignores its cancellation may still be the first to finish.
+    private func storeLateResults(of loading: Task<Outcome, Never>, begunAt began: UInt64) {
+        Task {
+            guard case .success(let results) = await loading.value else { return }
+            await finish(with: .success(results), begunAt: began)
+        }
+    }
+
+    private func finish(with outcome: Outcome, begunAt began: UInt64) async {
+        _ = await Array(turns.indices).concurrentMap { position in
+            await finish(at: position, with: outcome.map { $0[position] }, begunAt: began)
+        }
     }
 
     /// Callers that arrived before the load `began` may have its result whatever has happened since.
-    private func finish(_ turn: Turn, with finding: Finding?, begunAt began: UInt64) async {
-        let now = flights.nextNumber()
-        switch turn {
-        case .leased(let lease):
-            guard let finding else {
-                _ = await perform(lease.release)
-                return
-            }
-            let isCurrent = await store(finding.value, under: lease)
-            flights.share(finding, for: lease.key, before: isCurrent ? now : began)
-        case .unleased(let key, let number, let wait):
-            if let finding {
-                entries.state.count(.storeFailure)
-                flights.share(
-                    finding, for: key, before: flights.isCurrent(unleased: number, for: key) ? now : began)
-            }
+    private func finish(at position: Int, with outcome: Result<LoadResult, any Error>, begunAt began: UInt64)
+        async
+    {
+        let (key, now) = (loader.keys[indices[position]], flights.nextNumber())
+        func share(_ result: LoadResult, isCurrent: Bool) {
+            flights.share(
+                .success(Finding(content: result.content)), for: key, before: isCurrent ? now : began)
+        }
+        switch (turns[position], outcome) {
+        case (.leased(var held), .success(let result)):
+            share(result, isCurrent: await held.store(result))
+        case (.leased(var held), .failure(let error)):
+            await held.fail(with: error)
+        case (.unleased(let number, var label, let wait), .success(let result)):
+            entries.state.count(.storeFailure)
+            label.tags = result.tags ?? label.tags
+            share(
+                result,
+                isCurrent: flights.isCurrent(unleased: number, for: key)
+                    && !cache.replica.tags.fences.covers(label))
             cache.replica.waits.remove(wait)
             flights.endUnleased(number, for: key)
+        case (.unleased(let number, _, let wait), .failure(let error)):
+            cache.replica.waits.remove(wait)
+            flights.endUnleased(number, for: key, error: error)
         }
-    }
-
-    /// Returns whether the lease was still in force.
-    private func store(_ value: [UInt8]?, under lease: Lease) async -> Bool {
-        guard !cache.replica.tags.fences.covers(lease.label) else {
-            entries.state.count(.overtakenLoad)
-            _ = await perform(lease.release)
-            return false
-        }
-        // Without negative caching, not even a member whose clock is behind is to believe it.
-        let absenceEnd =
-            entries.options.negativeTimeToLive.map { cache.wall + $0 } ?? cache.wall - .seconds(1)
-        let fill =
-            value.map {
-                lease.fill(
-                    with: $0, expiry: cache.expiryChange(entries.expiry, of: lease.key, mayBeStale: true))
-            }
-            ?? lease.fill(withAbsenceUntil: absenceEnd)
-        guard let isApplied = await perform(fill) else {
-            entries.state.count(.storeFailure)
-            return await perform(lease.release) == true
-        }
-        if !isApplied { entries.state.count(.overtakenLoad) }
-        return isApplied
-    }
-
-    /// Returns whether the update was applied; `nil` when it has failed.
-    private func perform(_ update: EntryUpdate) async -> Bool? {
-        let answer = await cache.perform(.update(update, concern: cache.options.writeConcern.core))
-        return if case .updated(let result) = answer { result.isApplied } else { nil }
     }
 }

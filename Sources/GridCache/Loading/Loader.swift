@@ -3,230 +3,177 @@ internal import GridNode
 internal import GridReplication
 internal import GridStore
 
-/// Gets the values of the keys of one call that a read has not found: from another caller, or by taking the turn to load them.
-///
-///     queue in Flights ──► permit ──► LeaseClaim ──► found
-///            ▲                            ├────────► granted, or unreachable ──► LoadRun
-///            └──── woken by KeyWaits ◄────┴───────── busy
-struct Loader: Sendable {
-    private let entries: NamespaceEntries
-    private let keys: [[UInt8]]
-    private let tags: [TagID]
+/// The loader of one call with its keys, and what the call asks the primary of a key.
+final class Loader: Sendable {
+    /// Is given the indices of keys, and returns their results in that order.
+    typealias Load = @Sendable ([Int]) async throws -> [LoadResult]
+
+    /// What the primary of a key says.
+    enum Reply: Sendable {
+        /// The entry gives a value, or tells of a backoff.
+        case settled(Caller.Outcome, FoundEntry)
+        /// Another caller loads; ask again after this time at the latest.
+        case busy(for: Duration)
+        case granted(Lease)
+        /// Nobody loads, and no lease was asked for.
+        case free
+        case unreachable
+    }
+
+    let entries: NamespaceEntries
+    let keys: [[UInt8]]
+    let tags: [TagID]
+    /// Whether results may come with further tags.
+    let choosesTags: Bool
     /// Whether a value, or the absence of one, is of use to the caller.
-    private let accepts: @Sendable ([UInt8]?) -> Bool
-    private let load: LoadRun.Load
+    let accepts: @Sendable (Finding.Content) -> Bool
+    let load: Load
+
+    private let isAfterShutdown: Bool
 
     private var cache: GridCache { entries.cache }
     private var options: NamespaceOptions { entries.options }
     private var flights: Flights { entries.state.flights }
-    private var permits: LoadPermits { entries.state.permits }
 
     init(
-        of entries: NamespaceEntries, keys: [[UInt8]], tags: [TagID],
-        accepts: @escaping @Sendable ([UInt8]?) -> Bool, load: @escaping LoadRun.Load
+        of entries: NamespaceEntries, keys: [[UInt8]], tags: [TagID], choosesTags: Bool,
+        accepts: @escaping @Sendable (Finding.Content) -> Bool, load: @escaping Load
     ) {
         self.entries = entries
         self.keys = keys
         self.tags = tags
+        self.choosesTags = choosesTags
         self.accepts = accepts
         self.load = load
+        isAfterShutdown = entries.cache.namespaceStates.waits.isShutDown
     }
 
-    /// The values of the keys with these indices; those whose turn this call gets at once are loaded together.
-    func values(at indices: [Int]) async throws -> [[UInt8]?] {
-        var findings =
-            indices.count > 1 ? try await withCaller { try await loadTogether(indices, for: $0) } : [:]
-        let rest = indices.filter { findings[$0] == nil }
-        let found = try await rest.concurrentMap { index in
-            do {
-                return try await withCaller { try await finding(at: index, for: $0) }
-            } catch {
-                return try await staleFinding(at: index, after: error)
-            }
+    /// What there is for the keys with these indices, which a read has not found.
+    func contents(at indices: [Int]) async throws -> [Finding.Content] {
+        try await withWait { wait in
+            let scope = LoadScope.current
+            try scope?.suspend(for: wait, keys: indices.map { keys[$0] }, of: cache)
+            var search = LoadSearch(for: indices, with: self, within: wait)
+            let outcome = await search.carryOut()
+            await scope?.resume(after: wait)
+            return try outcome.get()
         }
-        for (index, finding) in zip(rest, found) { findings[index] = finding }
-        for finding in findings.values { entries.state.count(finding.event) }
-        return indices.map { findings[$0]?.value }
     }
 
     /// Reloads keys in the background, unless that is under way or no permit is free.
     func refresh(_ indices: [Int]) {
         let due = indices.filter { flights.beginRefresh(of: keys[$0]) }
         guard !due.isEmpty else { return }
-        guard permits.take(limit: options.maximumConcurrentLoadCount) else {
+        guard entries.state.permits.take(limit: options.maximumConcurrentLoadCount) else {
             return flights.endRefresh(of: due.map { keys[$0] })
         }
-        flights.run {
-            let steps = await due.concurrentMap { index in
-                await claim(index) { !entries.isDueForRefresh($0, at: $1) && finding(in: $0, at: $1) != nil }
+        flights.run { [self] in
+            let replies = await due.concurrentMap { [self] index in
+                await claim(index) { entry, wall in
+                    backoff(in: entry, of: index, at: wall, hasWaited: false).map { .failure($0) }
+                        ?? (entries.isDueForRefresh(entry, at: wall)
+                            ? nil : finding(in: entry, at: wall).map { .success($0) })
+                }
             }
-            var run = LoadRun(of: entries, load)
-            for case (let index, .granted(let lease)) in zip(due, steps) { run.add(lease, at: index) }
-            // A failure is counted, and the next read tries again.
+            var run = LoadRun(of: self)
+            for case (let index, .granted(let lease)) in zip(due, replies) { run.add(lease, at: index) }
+            // A failure is counted, and a later read tries again.
             _ = await run.carryOut()
             flights.endRefresh(of: due.map { keys[$0] })
         }
     }
 
-    // MARK: One key
-
-    private func finding(at index: Int, for caller: Caller) async throws -> Finding {
-        let (key, waits) = (keys[index], cache.replica.waits)
-        var wait: KeyWaits.Wait?
-        defer {
-            flights.remove(caller, for: key)
-            wait.map(waits.remove)
-        }
-        while true {
-            if let shared = caller.takeFinding(), accepts(shared.value) { return shared }
-            try caller.checkIsWaiting()
-            switch flights.role(of: caller, for: key, at: cache.wall) {
-            case .follow:
-                await caller.alarm.wait()
-            case .awaitUnleased(let limit):
-                await cache.host.waitForNews(caller.alarm, atMost: limit)
-            case .claim:
-                switch try await takeTurn(at: index, for: caller, hasWaited: wait != nil) {
-                case .found(let finding): return finding
-                case .again: continue
-                case .busy(let limit) where wait != nil:
-                    await cache.host.waitForNews(caller.alarm, atMost: limit)
-                // The next claim asks the primary for news.
-                case .busy:
-                    wait = waits.add(for: key, tags: tags) { [alarm = caller.alarm] _ in alarm.ring() }
-                }
-            }
-        }
+    func withWait<Output>(_ body: (TimedWait) async throws -> Output) async rethrows -> Output {
+        try await cache.namespaceStates.waits.withWait(
+            of: options.timeout, on: cache.host, afterShutdown: isAfterShutdown, body)
     }
 
-    private enum Attempt {
-        case found(Finding)
-        case busy(for: Duration)
-        case again
+    // MARK: Asking the primary
+
+    /// Asks about a key, and for its lease if the caller `claims` it; one that `hasWaited` accepts how that load has ended.
+    func ask(about index: Int, claims: Bool, hasWaited: Bool) async -> Reply {
+        func outcome(of entry: FoundEntry, at wall: WallTime) -> Caller.Outcome? {
+            finding(in: entry, at: wall, hasWaited: hasWaited).map { .success($0) }
+                ?? backoff(in: entry, of: index, at: wall, hasWaited: hasWaited).map { .failure($0) }
+        }
+        guard !claims else { return await claim(index, unless: outcome) }
+        guard let entry = await look(at: index) else { return .free }
+        let wall = cache.wall
+        if let outcome = outcome(of: entry, at: wall) { return .settled(outcome, entry) }
+        let rest = LeaseClaim.remainingLease(of: entry, at: wall, among: cache.replica.ownership)
+        return rest.map { .busy(for: min($0, LeaseClaim.longestWait)) } ?? .free
     }
 
-    private func takeTurn(at index: Int, for caller: Caller, hasWaited: Bool) async throws -> Attempt {
-        let (key, limit) = (keys[index], options.maximumConcurrentLoadCount)
-        var number = flights.nextNumber()
-        func serve(_ entry: FoundEntry) -> Attempt {
-            guard var finding = finding(in: entry, at: cache.wall, hasWaited: hasWaited) else {
-                return .again
-            }
-            if hasWaited, finding.event == .hit { finding.event = .miss }
-            flights.share(finding, for: key, before: number)
-            if entries.isDueForRefresh(entry, at: cache.wall) { refresh([index]) }
-            return .found(finding)
-        }
-        if !permits.take(limit: limit) {
-            // A remembered absence and a stale value need no permit.
-            if let entry = await look(at: key), case .found(let finding) = serve(entry) {
-                return .found(finding)
-            }
-            guard try await permits.wait(for: caller, limit: limit) else { return .again }
-            number = flights.nextNumber()
-        }
-        var run = LoadRun(of: entries, load)
-        let step = await claim(index) { finding(in: $0, at: $1, hasWaited: hasWaited) != nil }
-        guard run.add(step, key: key, tags: tags, at: index) else {
-            permits.giveBack()
-            if case .found(let entry) = step { return serve(entry) }
-            if case .busy(let limit) = step { return .busy(for: limit) }
-            return .again
-        }
-        flights.remove(caller, for: key)
-        return .found(Finding(value: try await run.carryOut(for: caller)[0]))
+    /// What a caller gets that cannot wait for a load.
+    ///
+    /// It is looked up now, because a delete or an invalidation may have ended it during the load.
+    func staleFinding(at index: Int) async -> Finding? {
+        guard options.staleIfError > .zero, let entry = await look(at: index) else { return nil }
+        return finding(in: entry, at: cache.wall, isFallback: true)
     }
 
-    /// What a caller gets whose load has failed or timed out.
-    private func staleFinding(at index: Int, after error: any Error) async throws -> Finding {
-        let number = flights.nextNumber()
-        // It is looked up now, because a delete or an invalidation may have ended it during the load.
-        guard options.staleIfError > .zero, !Task.isCancelled, let entry = await look(at: keys[index]),
-            let finding = finding(in: entry, at: cache.wall, staleFor: options.staleIfError)
-        else {
-            entries.state.count(.miss)
-            throw error
-        }
-        flights.share(finding, for: keys[index], before: number)
-        return finding
-    }
-
-    // MARK: Many keys
-
-    /// Leaves out the keys that others are loading.
-    private func loadTogether(_ indices: [Int], for caller: Caller) async throws -> [Int: Finding] {
-        let limit = options.maximumConcurrentLoadCount
-        guard try await permits.take(limit: limit) ? true : permits.wait(for: caller, limit: limit) else {
-            return [:]
-        }
-        let steps = await indices.concurrentMap { index in
-            await claim(index) { finding(in: $0, at: $1) != nil }
-        }
-        var (run, findings, due, wall) = (LoadRun(of: entries, load), [Int: Finding](), [Int](), cache.wall)
-        for (index, step) in zip(indices, steps) where !run.add(step, key: keys[index], tags: tags, at: index)
-        {
-            guard case .found(let entry) = step else { continue }
-            findings[index] = finding(in: entry, at: wall)
-            if entries.isDueForRefresh(entry, at: wall) { due.append(index) }
-        }
-        defer { refresh(due) }
-        let loaded = run.indices
-        let found: [Finding]
-        do {
-            found = try await run.carryOut(for: caller).map { Finding(value: $0) }
-        } catch {
-            found = try await loaded.concurrentMap { try await staleFinding(at: $0, after: error) }
-        }
-        for (index, finding) in zip(loaded, found) { findings[index] = finding }
-        return findings
-    }
-
-    // MARK: Steps
-
-    private func withCaller<Output>(_ body: (Caller) async throws -> Output) async throws -> Output {
-        let caller = Caller(number: flights.nextNumber(), timeout: options.timeout)
-        let cancel = cache.host.schedule(after: options.timeout) { caller.timeOut() }
-        defer { cancel() }
-        return try await body(caller)
-    }
-
-    /// Returns any step but one to send.
-    private func claim(_ index: Int, accepting isAcceptable: (FoundEntry, WallTime) -> Bool) async
-        -> LeaseClaim.Step
+    private func claim(_ index: Int, unless settle: (FoundEntry, WallTime) -> Caller.Outcome?) async -> Reply
     {
         var wall = cache.wall
         var claim = LeaseClaim(
             of: keys[index], tags: tags, staleWindow: options.staleWindow, for: options.leaseDuration,
             at: cache.replica, wall: wall)
-        var step = claim.begin(at: wall)
-        while case .send(let update) = step {
-            let answer = await cache.perform(.update(update, concern: .one))
-            wall = cache.wall
-            step = claim.receive(answer, at: wall) { isAcceptable($0, wall) }
+        claim.keepsToken = true
+        var (step, outcome) = (claim.begin(at: wall), Caller.Outcome?.none)
+        // A claim gives up after a few attempts.
+        while true {
+            switch step {
+            case .send(let update):
+                let (answer, isRepeated) = await entries.performPatiently(.update(update, concern: .one))
+                wall = cache.wall
+                step = claim.receive(answer, isRepeated: isRepeated, at: wall) { entry in
+                    outcome = settle(entry, wall)
+                    return outcome != nil
+                }
+            case .found(let entry): return outcome.map { .settled($0, entry) } ?? .free
+            case .granted(let lease): return .granted(lease)
+            case .busy(let limit): return .busy(for: limit)
+            case .failed: return .unreachable
+            }
         }
-        return step
     }
 
-    private func look(at key: [UInt8]) async -> FoundEntry? {
-        guard
-            case .updated(let result) = await cache.perform(.update(LeaseClaim.look(at: key), concern: .one))
-        else { return nil }
-        return result.previous
+    private func look(at index: Int) async -> FoundEntry? {
+        let answer = await cache.perform(.update(LeaseClaim.look(at: keys[index]), concern: .one))
+        return if case .updated(let result) = answer { result.previous } else { nil }
     }
+
+    // MARK: Judging an entry
 
     /// What an entry gives the caller; `nil` when it has to be loaded.
     private func finding(
-        in entry: FoundEntry, at wall: WallTime, staleFor bound: Duration? = nil, hasWaited: Bool = false
+        in entry: FoundEntry, at wall: WallTime, hasWaited: Bool = false, isFallback: Bool = false
     ) -> Finding? {
+        let event: NamespaceState.Event = hasWaited ? .miss : .hit
+        let bound = isFallback || entry.hasFailedLoad ? options.staleWindow : options.staleWhileRevalidate
         let finding: Finding? =
             switch entry.standing(at: wall) {
-            case .fresh: Finding(value: entry.value, event: .hit)
-            case .absent: Finding(value: nil, event: .hit)
-            case .wasAbsent: hasWaited ? Finding(value: nil) : nil
-            case .stale(let age) where age < bound ?? options.staleWhileRevalidate:
-                Finding(value: entry.value, event: .staleHit)
+            case .fresh: Finding(content: .bytes(entry.value), event: event)
+            case .absent: Finding(content: .absence, event: event)
+            case .wasAbsent: hasWaited ? Finding(content: .absence) : nil
+            case .stale(let age) where age < bound: Finding(content: .bytes(entry.value), event: .staleHit)
             case .stale, .nothing: nil
             }
-        return finding.flatMap { accepts($0.value) ? $0 : nil }
+        return finding.flatMap { accepts($0.content) ? $0 : nil }
+    }
+
+    /// The error for a caller that must not load now: what a load has thrown at this member, if one has.
+    private func backoff(in entry: FoundEntry, of index: Int, at wall: WallTime, hasWaited: Bool) -> (
+        any Error
+    )? {
+        guard entries.isBackingOff(entry, at: wall, hasWaited: hasWaited),
+            let end = entry.failedLoads?.retryAt
+        else {
+            return nil
+        }
+        return flights.error(for: keys[index], token: entry.itemMark.writeStamp)
+            ?? GridCacheError.loadFailed(
+                key: String(decoding: keys[index], as: UTF8.self),
+                retryAfter: max(end, wall).elapsed(since: wall))
     }
 }

@@ -6,16 +6,18 @@ extension CacheNamespace {
     /// The value of `key`; if there is none, one caller in the whole cluster runs `load`, and the others wait for its result.
     ///
     /// A write, a delete or an invalidation during the load wins: the result is not stored, and no caller gets it that arrives
-    /// afterwards. If `load` throws, only its own caller gets the error, and a waiting one runs its loader. Cancelling a
-    /// caller ends its wait and not the load. If the cluster cannot be reached, `load` runs once in this process.
+    /// afterwards. If `load` throws, its caller gets the error and a waiting one runs its loader; after three failures in a row
+    /// all callers fail until ``NamespaceOptions/failureBackoff`` is over. Cancelling a caller ends its wait and not the load. If
+    /// the cluster cannot be reached, `load` runs once in this process.
     ///
     /// - Parameters:
     ///   - key: the key within the namespace.
-    ///   - tags: up to 32 tags for the loaded value.
+    ///   - tags: up to 32 tags for the loaded value; without any, a value that is reloaded keeps those that it has.
     ///   - load: reads the value from its origin, in a task of its own.
     /// - Returns: the cached or loaded value.
-    /// - Throws: what `load` or the codec throws, `CancellationError`, ``GridCacheError/loadTimedOut(after:)``, and
-    ///   ``GridCacheError`` for an invalid key, tag or option.
+    /// - Throws: what `load` throws or, during a backoff, what the latest load on this member threw; `CancellationError`,
+    ///   ``GridCacheError/loadTimedOut(after:)``, ``GridCacheError/loadFailed(key:retryAfter:)``,
+    ///   ``GridCacheError/recursiveLoad(key:)``, ``GridCacheError/shutDown``, and ``GridCacheError`` for an invalid key, tag or option.
     @inlinable
     public func get(
         _ key: some CacheKey, tags: [String] = [], orLoad load: @escaping @Sendable () async throws -> Value
@@ -38,70 +40,157 @@ extension CacheNamespace {
 
     /// The values of many keys; `load` is given those that are missing and that no other caller is loading.
     ///
-    /// A key that `load` leaves out has no value. It is called again, for single keys, if the load of another caller fails.
+    /// A key that `load` leaves out has no value. It is called again, with all that is left, if loads of other callers fail.
     ///
     /// - Throws: what the loader of a single key throws.
     public func get<Key: CacheKey>(
         keys: [Key], tags: [String] = [],
         orLoad load: @escaping @Sendable ([Key]) async throws -> [Key: Value]
     ) async throws -> [Key: Value] {
-        var values: [Key: Value] = [:]
-        let rest = readLocally(keys, into: &values)
-        guard !rest.isEmpty else { return values }
-        let loaded = try await self.values(named: rest.map { name(of: $0) }, tags: tags, allowsAbsence: true)
-        { indices in
-            let found = try await load(indices.map { rest[$0] })
-            return indices.map { found[rest[$0]] }
-        }
-        for (key, value) in zip(rest, loaded) { values[key] = value }
-        return values
+        try await values(of: keys, tags: tags, storing: nil, load)
+    }
+
+    /// Gets or loads a value whose tags and expiry depend on the value.
+    ///
+    ///     let token = try await tokens.get(id) { try await issuer.token(id) } storing: {
+    ///         EntryOptions(tags: ["user:\($0.user)"], expiring: .after($0.lifetime))
+    ///     }
+    ///
+    /// An invalidation of such a tag during the load wins, too. A value with invalid or too many tags is returned and not stored.
+    ///
+    /// - Throws: what the call without `options` throws.
+    @inlinable
+    public func get(
+        _ key: some CacheKey, tags: [String] = [], orLoad load: @escaping @Sendable () async throws -> Value,
+        storing options: @escaping @Sendable (Value) -> EntryOptions
+    ) async throws -> Value {
+        if let value = localValue(of: key) { return value }
+        guard
+            let value = try await value(
+                named: name(of: key), tags: tags, allowsAbsence: false, storing: options, load)
+        else { preconditionFailure("a loader without absences gave none") }
+        return value
+    }
+
+    /// The same for an origin that may have no value.
+    @inlinable @_disfavoredOverload
+    public func get(
+        _ key: some CacheKey, tags: [String] = [], orLoad load: @escaping @Sendable () async throws -> Value?,
+        storing options: @escaping @Sendable (Value) -> EntryOptions
+    ) async throws -> Value? {
+        if let value = localValue(of: key) { return value }
+        return try await value(named: name(of: key), tags: tags, allowsAbsence: true, storing: options, load)
+    }
+
+    /// The same for many keys.
+    public func get<Key: CacheKey>(
+        keys: [Key], tags: [String] = [],
+        orLoad load: @escaping @Sendable ([Key]) async throws -> [Key: Value],
+        storing options: @escaping @Sendable (Value) -> EntryOptions
+    ) async throws -> [Key: Value] {
+        try await values(of: keys, tags: tags, storing: options, load)
     }
 
     /// Returns when the loads have ended that run on this member now, those in the background included.
-    public func waitForLoads() async { await entries.state.flights.waitForTasks() }
+    public func waitForLoads() async { for task in entries.state.flights.tasks { await task.value } }
+
+    // MARK: Reading first
 
     @usableFromInline
     func value(
         named name: [UInt8], tags: [String], allowsAbsence: Bool,
+        storing options: (@Sendable (Value) -> EntryOptions)? = nil,
         _ load: @escaping @Sendable () async throws -> Value?
     ) async throws -> Value? {
-        try await values(named: [name], tags: tags, allowsAbsence: allowsAbsence) { _ in [try await load()] }[
-            0]
+        let hit = try await hit(named: name)
+        if let hit, !hit.isDue { return hit.value }
+        let loader = try loader(of: [name], tags: tags, allowsAbsence: allowsAbsence, storing: options) { _ in
+            [try await load()]
+        }
+        guard let hit else { return try value(of: try await loader.contents(at: [0])[0], named: name) }
+        loader.refresh([0])
+        return hit.value
     }
 
-    /// `load` is given indices of `names`.
-    private func values(
-        named names: [[UInt8]], tags: [String], allowsAbsence: Bool,
-        _ load: @escaping @Sendable ([Int]) async throws -> [Value?]
-    ) async throws -> [Value?] {
-        let (entries, codec) = (entries, codec)
-        let loader = Loader(
-            of: entries, keys: names, tags: try entries.tags(named: tags),
-            accepts: { bytes in bytes.map { (try? codec.decode($0)) != nil } ?? allowsAbsence },
-            load: { try await load($0).map { try $0.map(codec.encode) } })
-        let found = try await names.concurrentMap { (name) throws(GridCacheError) -> FoundEntry? in
-            do throws(GridCacheError) {
-                return try await entries.entry(named: name)
-            } catch {
-                if case .invalidKey = error { throw error }
-                if case .notAString = error { throw error }
-                // The cache is not needed for a value.
-                return nil
-            }
+    private func values<Key: CacheKey>(
+        of keys: [Key], tags: [String], storing options: (@Sendable (Value) -> EntryOptions)?,
+        _ load: @escaping @Sendable ([Key]) async throws -> [Key: Value]
+    ) async throws -> [Key: Value] {
+        var values: [Key: Value] = [:]
+        let rest = readLocally(keys, into: &values)
+        guard !rest.isEmpty else { return values }
+        let names = rest.map { name(of: $0) }
+        let loader = try loader(of: names, tags: tags, allowsAbsence: true, storing: options) { indices in
+            let found = try await load(indices.map { rest[$0] })
+            return indices.map { found[rest[$0]] }
         }
-        // What does not decode is counted, and is a miss.
-        var values = zip(found, names).map { entry, name in
-            entry.flatMap { try? decoded($0.value, named: name) }
-        }
-        let (wall, missing) = (entries.cache.wall, names.indices.filter { values[$0] == nil })
-        entries.state.count(.hit, times: UInt64(names.count - missing.count))
-        loader.refresh(
-            names.indices.filter {
-                values[$0] != nil && found[$0].map { entries.isDueForRefresh($0, at: wall) } == true
-            })
-        for (index, bytes) in zip(missing, try await loader.values(at: missing)) {
-            values[index] = try bytes.map { try decoded($0, named: names[index]) }
+        let hits = try await names.concurrentMap { try await hit(named: $0) }
+        for (key, hit) in zip(rest, hits) { values[key] = hit?.value }
+        loader.refresh(hits.indices.filter { hits[$0]?.isDue == true })
+        let missing = hits.indices.filter { hits[$0] == nil }
+        guard !missing.isEmpty else { return values }
+        for (index, content) in zip(missing, try await loader.contents(at: missing)) {
+            values[rest[index]] = try value(of: content, named: names[index])
         }
         return values
+    }
+
+    /// The value that a plain read finds, and whether it is due for a refresh.
+    private func hit(named name: [UInt8]) async throws(GridCacheError) -> (value: Value, isDue: Bool)? {
+        let entry: FoundEntry?
+        do {
+            entry = try await entries.entry(named: name)
+        } catch {
+            if case .invalidKey = error { throw error }
+            if case .notAString = error { throw error }
+            // The cache is not needed for a value.
+            return nil
+        }
+        // What does not decode is counted, and is a miss.
+        guard let entry, let value = try? decoded(entry.value, named: name) else { return nil }
+        entries.state.count(.hit)
+        return (value, entries.needsRefresh(entry))
+    }
+
+    // MARK: Values and bytes
+
+    /// `load` is given indices of `names`.
+    private func loader(
+        of names: [[UInt8]], tags: [String], allowsAbsence: Bool,
+        storing options: (@Sendable (Value) -> EntryOptions)?,
+        _ load: @escaping @Sendable ([Int]) async throws -> [Value?]
+    ) throws(GridCacheError) -> Loader {
+        Loader(of: entries, keys: names, tags: try entries.tags(named: tags), choosesTags: options != nil) {
+            switch $0 {
+            // What does not decode is loaded again.
+            case .bytes(let bytes): (try? codec.decode(bytes)) != nil
+            case .absence: allowsAbsence
+            case .unstorable(let value): value is Value
+            }
+        } load: { indices in
+            try await load(indices).map { value in
+                value.map { result(for: $0, tags: tags, options?($0)) } ?? LoadResult(content: .absence)
+            }
+        }
+    }
+
+    private func result(for value: Value, tags: [String], _ options: EntryOptions?) -> LoadResult {
+        do {
+            let added = options?.tags.filter { !tags.contains($0) } ?? []
+            return LoadResult(
+                content: .bytes(try codec.encode(value)),
+                tags: added.isEmpty ? nil : try entries.tags(named: tags + added), expiry: options?.expiry)
+        } catch {
+            // It is counted as a store failure.
+            return LoadResult(content: .unstorable(value))
+        }
+    }
+
+    private func value(of content: Finding.Content, named name: [UInt8]) throws(GridCacheError) -> Value? {
+        switch content {
+        case .bytes(let bytes): try decoded(bytes, named: name)
+        case .absence: nil
+        case .unstorable(let value): value as? Value
+        }
     }
 }

@@ -13,12 +13,18 @@ public struct NamespaceOptions: Hashable, Sendable {
     public var refreshAhead = Duration.zero
     /// For this long after its expiry, a value is returned at once and reloaded in the background.
     public var staleWhileRevalidate = Duration.zero
-    /// For this long after its expiry, a value is returned when its load fails or times out.
+    /// For this long after its expiry, a value is returned when its load fails or times out, and at once after a failure.
     public var staleIfError = Duration.zero
     /// How long a caller waits for a value, and after how long a load is cancelled.
     public var timeout = Duration.seconds(30)
-    /// How long others wait for a load before one of them takes over; keep it above the slowest healthy load.
+    /// How long a caller waits before it takes a value within ``staleIfError``, while the load goes on; `nil` for ``timeout``.
+    public var softTimeout: Duration?
+    /// How long others wait for a member that has stopped renewing its lease, before one of them takes over.
     public var leaseDuration = Duration.seconds(10)
+    /// How long a key is not loaded after three loads have failed in a row; zero for no backoff.
+    ///
+    /// Every further failure doubles it, up to eight times as long.
+    public var failureBackoff = Duration.seconds(1)
     /// How many loads of the namespace may run on this member at a time; `nil` for no limit.
     public var maximumConcurrentLoadCount: Int?
     /// Which values this member keeps decoded, and so returns to several callers.
@@ -26,6 +32,38 @@ public struct NamespaceOptions: Hashable, Sendable {
 
     /// Makes the default options.
     public init() {}
+
+    /// Makes options that differ from the defaults in what is given; each parameter is the property of its name.
+    public init(
+        slidesExpiry: Bool = false, negativeTimeToLive: Duration? = nil,
+        refreshAhead: Duration = .zero, staleWhileRevalidate: Duration = .zero,
+        staleIfError: Duration = .zero,
+        timeout: Duration = NamespaceOptions().timeout, softTimeout: Duration? = nil,
+        leaseDuration: Duration = NamespaceOptions().leaseDuration,
+        failureBackoff: Duration = NamespaceOptions().failureBackoff, maximumConcurrentLoadCount: Int? = nil,
+        decodedValues: DecodedValueSharing = NamespaceOptions().decodedValues
+    ) {
+        self.slidesExpiry = slidesExpiry
+        self.negativeTimeToLive = negativeTimeToLive
+        self.refreshAhead = refreshAhead
+        self.staleWhileRevalidate = staleWhileRevalidate
+        self.staleIfError = staleIfError
+        self.timeout = timeout
+        self.softTimeout = softTimeout
+        self.leaseDuration = leaseDuration
+        self.failureBackoff = failureBackoff
+        self.maximumConcurrentLoadCount = maximumConcurrentLoadCount
+        self.decodedValues = decodedValues
+    }
+
+    /// After how many failed loads in a row those who wait for a key fail, and its backoff begins.
+    static let loadAttemptCount = 3
+    private static let maximumBackoffDoublingCount = 3
+
+    func backoff(afterFailureCount count: Int) -> Duration {
+        guard count >= Self.loadAttemptCount else { return .zero }
+        return failureBackoff * (1 << min(count - Self.loadAttemptCount, Self.maximumBackoffDoublingCount))
+    }
 
     /// How long a value is kept after its expiry.
     var staleWindow: Duration { max(staleWhileRevalidate, staleIfError, .zero) }
@@ -38,12 +76,16 @@ public struct NamespaceOptions: Hashable, Sendable {
             ("refreshAhead", refreshAhead, .zero),
             ("staleWhileRevalidate", staleWhileRevalidate, .zero), ("staleIfError", staleIfError, .zero),
             ("timeout", timeout, moment), ("leaseDuration", leaseDuration, moment),
+            ("softTimeout", softTimeout ?? .zero, .zero), ("failureBackoff", failureBackoff, .zero),
         ]
         var problems = durations.filter { !($0.least...year).contains($0.value) }.map {
             "\($0.name) must be between \($0.least) and a year, not \($0.value)"
         }
         if let count = maximumConcurrentLoadCount, count < 1 {
             problems.append("maximumConcurrentLoadCount must be at least 1, not \(count)")
+        }
+        if softTimeout != nil, staleIfError <= .zero {
+            problems.append("softTimeout needs staleIfError, which says how old a value may be")
         }
         let timeToLive: Duration? = if case .after(let time) = expiry { time } else { nil }
         if slidesExpiry, timeToLive.map({ $0 > .zero }) != true {

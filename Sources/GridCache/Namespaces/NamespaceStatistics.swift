@@ -15,11 +15,12 @@ public struct NamespaceStatistics: Hashable, Sendable {
     public var decodeFailureCount: UInt64 = 0
     /// Calls of a loader that have ended; one call of a bulk loader counts once.
     public var loadCount: UInt64 = 0
-    /// Those that threw.
+    /// Those that threw, timed out or were ended by a shutdown.
     public var loadFailureCount: UInt64 = 0
     /// Loaded values that were not stored, because a write, a delete or an invalidation overtook the load.
     public var overtakenLoadCount: UInt64 = 0
-    /// Loaded values that were not stored, because they are too large or the cluster could not be reached.
+    /// Loaded values that were not stored, because they do not encode, are too large, have invalid tags, or the cluster could
+    /// not be reached.
     public var storeFailureCount: UInt64 = 0
     /// The time that all loads took together.
     public var totalLoadTime = Duration.zero
@@ -68,8 +69,11 @@ final class NamespaceState: Sendable {
     }
 }
 
-/// The namespaces that a member has used.
+/// The namespaces that a member has used, and what their loads share.
 final class NamespaceRegistry: Sendable {
+    let graph = LoadGraph()
+    let waits = TimedWaits()
+
     private let states = Locked<[[UInt8]: NamespaceState]>([:])
 
     var statistics: [NamespaceStatistics] {

@@ -135,9 +135,8 @@ extension GridCacheError {
         case .outOfMemory: .insufficientStorage
         case .timedOut, .loadTimedOut: .gatewayTimeout
         case .ownersUnreachable, .stalenessUnproven, .outdated, .clockTooFarAhead, .overloaded, .notReady,
-            .shutDown,
-            .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .needsUpgrade, .snapshotFailed,
-            .concurrentIteration:
+            .shutDown, .loadFailed, .recursiveLoad, .concurrentIteration,
+            .invalidOptions, .cannotListen, .contended, .tooManyWatchers, .needsUpgrade, .snapshotFailed:
             .serviceUnavailable
         }
     }

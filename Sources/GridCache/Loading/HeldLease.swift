@@ -1,0 +1,101 @@
+internal import GridDeterminism
+internal import GridNode
+internal import GridReplication
+internal import GridStore
+
+/// A lease from its grant to its end: it is renewed, and then filled, marked as failed or released.
+struct HeldLease: Sendable {
+    /// How often the lease may change between two attempts at one update.
+    private static let maximumAttemptCount = 8
+
+    private(set) var lease: Lease
+
+    private let entries: NamespaceEntries
+
+    private var cache: GridCache { entries.cache }
+
+    init(_ lease: Lease, of entries: NamespaceEntries) {
+        self.lease = lease
+        self.entries = entries
+        // A caller without tags leaves a value those that it has.
+        guard lease.label.tags == [entries.tag], let kept = lease.replaced?.parsedLabel?.tags else { return }
+        self.lease.label.tags += kept.filter { $0 != entries.tag }.prefix(EntryLabel.maximumTagCount)
+    }
+
+    /// Returns the lease with a new end, if it is still held; the next renewal makes up for one that fails.
+    func renewed() async -> HeldLease {
+        var (held, end) = (self, cache.wall + entries.options.leaseDuration)
+        _ = await held.apply(isPatient: false) { $0.isTakenOver ? nil : $0.renewal(until: end) }
+        return held
+    }
+
+    /// Stores a result, also after a takeover; returns whether no change has overtaken the load.
+    mutating func store(_ result: LoadResult) async -> Bool {
+        entries.state.flights.remember(nil, for: lease.key, token: lease.token)
+        if let tags = result.tags { lease.label.tags = tags }
+        let isApplied: Bool?
+        if cache.replica.tags.fences.covers(lease.label) {
+            _ = await release()
+            isApplied = false
+        } else {
+            isApplied = await fill(with: result)
+        }
+        guard let isApplied else {
+            entries.state.count(.storeFailure)
+            return await release()
+        }
+        if !isApplied { entries.state.count(.overtakenLoad) }
+        return isApplied
+    }
+
+    /// Passes the turn on after an error, with a backoff if enough loads have failed.
+    mutating func fail(with error: any Error) async {
+        // To another caller that error would say that it was cancelled itself.
+        entries.state.flights.remember(
+            error is CancellationError ? nil : error, for: lease.key, token: lease.token)
+        let retryAt = cache.wall + entries.options.backoff(afterFailureCount: lease.failureCount + 1)
+        _ = await apply { $0.isTakenOver ? nil : $0.failure(retryAt: retryAt) }
+    }
+
+    private mutating func fill(with result: LoadResult) async -> Bool? {
+        switch result.content {
+        case .bytes(let value):
+            let expiry = cache.expiryChange(result.expiry ?? entries.expiry, of: lease.key, mayBeStale: true)
+            return await apply { $0.fill(with: value, expiry: expiry) }
+        case .absence:
+            // Without negative caching, not even a member whose clock is behind is to believe it.
+            let end = entries.options.negativeTimeToLive.map { cache.wall + $0 } ?? cache.wall - .seconds(1)
+            return await apply { $0.fill(withAbsenceUntil: end) }
+        case .unstorable:
+            return nil
+        }
+    }
+
+    private mutating func release() async -> Bool {
+        await apply { $0.isTakenOver ? nil : $0.release } == true
+    }
+
+    /// Follows the lease until its update is applied; returns whether it was, or `nil` when the cluster has failed.
+    private mutating func apply(isPatient: Bool = true, _ change: (Lease) -> EntryUpdate?) async -> Bool? {
+        func perform(_ update: EntryUpdate) async -> UpdateResult? {
+            let request = CacheRequest.update(update, concern: cache.options.writeConcern.core)
+            let answer =
+                isPatient ? await entries.performPatiently(request).answer : await cache.perform(request)
+            return if case .updated(let result) = answer { result } else { nil }
+        }
+        for _ in 0..<Self.maximumAttemptCount {
+            guard let update = change(lease) else { return false }
+            guard let result = await perform(update) else { return nil }
+            if let version = result.version {
+                lease.version = version
+                return true
+            }
+            guard let seen = update.reportsPrevious ? result : await perform(LeaseClaim.look(at: lease.key))
+            else {
+                return nil
+            }
+            guard lease.follow(seen.previous, at: cache.wall) else { return false }
+        }
+        return nil
+    }
+}

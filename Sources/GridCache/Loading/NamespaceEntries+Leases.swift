@@ -1,0 +1,36 @@
+internal import GridDeterminism
+internal import GridNode
+internal import GridReplication
+
+// What the options of a namespace make of leases.
+extension NamespaceEntries {
+    /// How often an update of a lease is sent at most.
+    private static var sendCount: Int { 5 }
+
+    /// Repeats a conditional update that times out, within half of a caller's time.
+    ///
+    /// A busy cluster must not pass for one that is gone: every member would load the key, and none store it.
+    func performPatiently(_ request: CacheRequest) async -> (answer: CacheAnswer, isRepeated: Bool) {
+        let end = cache.wall + options.timeout / 2 - cache.options.writeTimeout
+        var (answer, count) = (await cache.perform(request), 1)
+        while case .failed(.timedOut) = answer, count < Self.sendCount, cache.wall < end {
+            (answer, count) = (await cache.perform(request), count + 1)
+        }
+        return (answer, count > 1)
+    }
+
+    /// Whether an entry that is served is to be reloaded, and shows neither a load nor a backoff.
+    func needsRefresh(_ entry: FoundEntry) -> Bool {
+        let wall = cache.wall
+        return isDueForRefresh(entry, at: wall) && !isBackingOff(entry, at: wall, hasWaited: false)
+            && LeaseClaim.remainingLease(of: entry, at: wall, among: cache.replica.ownership) == nil
+    }
+
+    /// Whether so many loads have failed that a caller must not load; for one that `hasWaited` for them, time does not matter.
+    func isBackingOff(_ entry: FoundEntry, at wall: WallTime, hasWaited: Bool) -> Bool {
+        guard let failed = entry.failedLoads, failed.count >= NamespaceOptions.loadAttemptCount else {
+            return false
+        }
+        return hasWaited || wall < failed.retryAt && options.failureBackoff > .zero
+    }
+}
