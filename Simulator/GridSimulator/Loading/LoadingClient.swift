@@ -73,29 +73,29 @@ final class LoadingClient {
         let change = origin.beginChange(of: key, isInvalidation: false, at: world.now)
         note("deletes", at: life, in: world)
         write(EntryUpdate(key: Origin.bytes(of: key), value: .delete), isVisible: true, at: life, in: world) {
-            [origin] in
-            origin.end(change, isAcknowledged: $0)
+            [self] version, world in
+            origin.end(change, isAcknowledged: version != nil)
+            rest(in: world)
         }
     }
 
-    /// Ends the call with an update; watchers must be told of it if it `isVisible`.
+    /// Sends an update, and tells its version if it was applied; watchers must be told of it if it `isVisible`.
     private func write(
         _ update: EntryUpdate, isVisible: Bool, at life: MemberLife, in world: World,
-        _ completion: @escaping (_ isApplied: Bool) -> Void = { _ in }
+        _ completion: @escaping (Version?, World) -> Void
     ) {
         let beganAt = world.now
         PlaneCalls.perform(.update(update, concern: .one), at: life, plane: number, in: world) {
             [self] answer, world in
             let version = if case .updated(let result) = answer { result.version } else { nil as Version? }
             note("has written: \(version.map { "\($0)" } ?? answer?.account ?? "lost")", at: life, in: world)
-            completion(version != nil)
             // A value that has expired on its way is no change.
             if let version, isVisible, update.expiry.isAfter(version.timestamp.wall) {
                 for watcher in watchers {
                     watcher.expect(version, of: update.key, begunAt: beganAt, at: world.now)
                 }
             }
-            rest(in: world)
+            completion(version, world)
         }
     }
 
@@ -120,6 +120,7 @@ final class LoadingClient {
         var claim = LeaseClaim(
             of: Origin.bytes(of: key), tags: [origin.tag(of: key)], staleWindow: .seconds(key % 2),
             for: Origin.leaseDuration, at: life.replica, wall: wall)
+        claim.keepsToken = true
         func take(_ step: LeaseClaim.Step, in world: World) {
             switch step {
             case .send(let update):
@@ -157,24 +158,74 @@ final class LoadingClient {
             .step { self.awaitBell(until: end, at: life, in: $0) }, at: world.now + Self.bellInterval)
     }
 
-    /// One load in 100 hangs, and one in 20 fails.
+    /// Of 100 loads, one hangs, one is as slow but renews its lease, three fail, and two have nothing to store.
     private func load(under lease: Lease, _ claim: Origin.Claim, at life: MemberLife, in world: World) {
-        origin.beginLoad(under: claim, in: world)
+        origin.beginLoad(under: claim, token: lease.token, in: world)
         let (value, fate) = (origin.value(of: key), chance.next(below: 100))
         note(
             "loads \(String(decoding: value, as: UTF8.self)), as of \(lease.label.basis)", at: life, in: world
         )
-        let time = fate == 0 ? Origin.leaseDuration * 1.5 : chance.exponential(mean: loaders.loadTime)
+        let end =
+            world.now + (fate < 2 ? Origin.leaseDuration * 1.5 : chance.exponential(mean: loaders.loadTime))
         let timeToLive = chance.duration(in: .seconds(1) ... .seconds(6))
-        let finish: (World) -> Void = { [self] world in
+        hold(lease, claim, until: end, renews: fate != 0, at: life, in: world) { [self] lease, world in
             origin.endLoad(under: claim)
-            let expiry = world.members[life.member].wall(at: world.now) + timeToLive
-            let stores = fate < 95
+            let wall = world.members[life.member].wall(at: world.now)
+            guard fate >= 95 else {
+                return fill(lease, with: value, until: wall + timeToLive, at: life, in: world)
+            }
             write(
-                stores ? lease.fill(with: value, expiry: .at(expiry)) : lease.release, isVisible: stores,
-                at: life, in: world)
+                fate < 98 ? lease.failure(retryAt: wall) : lease.release, isVisible: false, at: life,
+                in: world
+            ) {
+                self.rest(in: $1)
+            }
         }
-        world.queue.schedule(.step(finish), at: world.now + time)
+    }
+
+    private func hold(
+        _ lease: Lease, _ claim: Origin.Claim, until end: Instant, renews: Bool, at life: MemberLife,
+        in world: World,
+        then finish: @escaping (Lease, World) -> Void
+    ) {
+        let next = world.now + Origin.leaseDuration / 3
+        guard renews, next < end else {
+            return world.queue.schedule(.step { finish(lease, $0) }, at: max(end, world.now))
+        }
+        let renew: (World) -> Void = { [self] world in
+            let (beganAt, wall) = (world.now, world.members[life.member].wall(at: world.now))
+            write(lease.renewal(until: wall + Origin.leaseDuration), isVisible: false, at: life, in: world) {
+                [self] version, world in
+                var lease = lease
+                if let version {
+                    lease.version = version
+                    origin.renew(claim, at: beganAt)
+                }
+                hold(lease, claim, until: end, renews: version != nil, at: life, in: world, then: finish)
+            }
+        }
+        world.queue.schedule(.step(renew), at: next)
+    }
+
+    /// Stores a result; if the lease has changed, it is followed once.
+    private func fill(
+        _ lease: Lease, with value: [UInt8], until expiry: WallTime, follows: Bool = true,
+        at life: MemberLife,
+        in world: World
+    ) {
+        write(lease.fill(with: value, expiry: .at(expiry)), isVisible: true, at: life, in: world) {
+            [self] version, world in
+            guard version == nil, follows else { return rest(in: world) }
+            let look = CacheRequest.update(LeaseClaim.look(at: lease.key), concern: .one)
+            PlaneCalls.perform(look, at: life, plane: number, in: world) { [self] answer, world in
+                var lease = lease
+                guard case .updated(let result) = answer,
+                    lease.follow(result.previous, at: world.members[life.member].wall(at: world.now))
+                else { return rest(in: world) }
+                origin.endLease(of: key, token: lease.token)
+                fill(lease, with: value, until: expiry, follows: false, at: life, in: world)
+            }
+        }
     }
 
     /// The keys are followed under the numbers after those of all other clients.

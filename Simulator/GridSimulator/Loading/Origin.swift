@@ -2,6 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridStore
+import GridVersioning
 
 /// The database behind the ``Loaders``, and the checks of what is loaded from it: a value is the generation of its key.
 final class Origin {
@@ -27,12 +28,21 @@ final class Origin {
         fileprivate let generation: Int?
     }
 
+    private struct Holder {
+        let claim: Claim
+        let token: HybridTimestamp
+        /// When the claim, or the latest renewal that was acknowledged, began.
+        var renewedAt: Instant
+    }
+
     private struct Row {
         var generation = 0
         var openChangeCount = 0
         /// Every member knows of an invalidation when it is acknowledged, but only the primary of a delete.
         var (everywhere, atPrimary) = (Floor(), Floor())
-        var holder: Claim?
+        var holder: Holder?
+        /// The token of the latest lease that a load has filled after it was taken over.
+        var filledToken: HybridTimestamp?
     }
 
     static let prefix = Array("loaded-".utf8)
@@ -113,13 +123,14 @@ final class Origin {
     }
 
     /// A claim was granted.
-    func beginLoad(under claim: Claim, in world: World) {
+    func beginLoad(under claim: Claim, token: HybridTimestamp, in world: World) {
         let row = rows[claim.key]
-        rows[claim.key].holder = claim
+        rows[claim.key].holder = Holder(claim: claim, token: token, renewedAt: claim.beganAt)
         // Clocks differ by less than a second.
-        guard let rival = row.holder, rival.generation == row.generation, claim.generation == row.generation,
+        guard let holder = row.holder, holder.token != row.filledToken, case let rival = holder.claim,
+            rival.generation == row.generation, claim.generation == row.generation,
             !rival.life.isOver, !rival.life.isLeaving,
-            world.now + .seconds(1) < rival.beganAt + Self.leaseDuration
+            world.now + .seconds(1) < holder.renewedAt + Self.leaseDuration
         else { return world.inspector.report(.singleFlight, nil, in: world) }
         let bytes = Self.bytes(of: claim.key)
         let slot = KeySlot(of: bytes.span)
@@ -132,8 +143,16 @@ final class Origin {
             in: world)
     }
 
+    /// A renewal that began at `time` was acknowledged.
+    func renew(_ claim: Claim, at time: Instant) {
+        if rows[claim.key].holder?.claim.beganAt == claim.beganAt { rows[claim.key].holder?.renewedAt = time }
+    }
+
     /// The holder is about to store its result, or to pass the turn on.
     func endLoad(under claim: Claim) {
-        if rows[claim.key].holder?.beganAt == claim.beganAt { rows[claim.key].holder = nil }
+        if rows[claim.key].holder?.claim.beganAt == claim.beganAt { rows[claim.key].holder = nil }
     }
+
+    /// A load that was taken over is about to store its result, which ends the lease of its successor.
+    func endLease(of key: Int, token: HybridTimestamp) { rows[key].filledToken = token }
 }
