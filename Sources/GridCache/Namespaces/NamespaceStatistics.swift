@@ -17,7 +17,7 @@ public struct NamespaceStatistics: Hashable, Sendable {
     public var loadCount: UInt64 = 0
     /// Those that threw, timed out or were ended by a shutdown.
     public var loadFailureCount: UInt64 = 0
-    /// Loaded values that were not stored, because a write, a delete or an invalidation overtook the load.
+    /// Loaded values that were not stored, because a write, a delete, an invalidation or another load overtook the load.
     public var overtakenLoadCount: UInt64 = 0
     /// Loaded values that were not stored, because they do not encode, are too large, have invalid tags, or the cluster could
     /// not be reached.
