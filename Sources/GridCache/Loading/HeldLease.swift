@@ -2,6 +2,7 @@ internal import GridDeterminism
 internal import GridNode
 internal import GridReplication
 internal import GridStore
+private import GridVersioning
 
 /// A lease from its grant to its end: it is renewed, and then filled, marked as failed or released.
 struct HeldLease: Sendable {
@@ -29,23 +30,23 @@ struct HeldLease: Sendable {
         return held
     }
 
-    /// Stores a result, also after a takeover; returns whether no change has overtaken the load.
-    mutating func store(_ result: LoadResult) async -> Bool {
+    /// Stores a result, also after a takeover, and tells `share` whether no change has overtaken the load.
+    mutating func store(_ result: LoadResult, share: (_ isCurrent: Bool) -> Void) async {
         entries.state.flights.remember(nil, for: lease.key, token: lease.token)
         if let tags = result.tags { lease.label.tags = tags }
-        let isApplied: Bool?
-        if cache.replica.tags.fences.covers(lease.label) {
-            _ = await release()
-            isApplied = false
-        } else {
-            isApplied = await fill(with: result)
+        guard !cache.replica.tags.fences.covers(lease.label) else {
+            entries.state.count(.overtakenLoad)
+            share(false)
+            return await release()
         }
-        guard let isApplied else {
+        guard let isApplied = await fill(with: result) else {
             entries.state.count(.storeFailure)
+            // Before the release, which would have a waiter of this process load again.
+            share(await isInForce())
             return await release()
         }
         if !isApplied { entries.state.count(.overtakenLoad) }
-        return isApplied
+        share(isApplied)
     }
 
     /// Passes the turn on after an error, with a backoff if enough loads have failed.
@@ -71,8 +72,12 @@ struct HeldLease: Sendable {
         }
     }
 
-    private mutating func release() async -> Bool {
-        await apply { $0.isTakenOver ? nil : $0.release } == true
+    private mutating func release() async { _ = await apply { $0.isTakenOver ? nil : $0.release } }
+
+    private mutating func isInForce() async -> Bool {
+        let answer = await cache.perform(.update(LeaseClaim.look(at: lease.key), concern: .one))
+        guard case .updated(let result) = answer else { return false }
+        return result.previous?.version == lease.version || lease.follow(result.previous, at: cache.wall)
     }
 
     /// Follows the lease until its update is applied; returns whether it was, or `nil` when the cluster has failed.

@@ -131,7 +131,7 @@ struct LoadRun: Sendable {
         }
         switch (turns[position], outcome) {
         case (.leased(var held), .success(let result)):
-            share(result, isCurrent: await held.store(result))
+            await held.store(result) { share(result, isCurrent: $0) }
         case (.leased(var held), .failure(let error)):
             await held.fail(with: error)
         case (.unleased(let number, var label, let wait), .success(let result)):
