@@ -19,8 +19,7 @@ struct Probation {
     private var queue: [Newcomer] = []
     private var first = 0
     private(set) var count = 0
-    /// Some bits of the hashes of keys that went, each where other bits say; the last one wins.
-    private var ghosts: [UInt8] = []
+    private var ghosts = GhostTable()
 
     /// Whether there have been evictions.
     var isActive: Bool { !queue.isEmpty }
@@ -28,7 +27,7 @@ struct Probation {
     /// Whether the queue is almost full, as when there are very many small newcomers.
     var isCrowded: Bool { count > queue.count / 8 * 7 }
 
-    var byteCount: Int { queue.count * 8 + ghosts.count }
+    var byteCount: Int { queue.count * 8 + ghosts.byteCount }
 
     /// Whether the queue is as long as the limit wants it, about; it is not before there is one.
     ///
@@ -59,12 +58,10 @@ struct Probation {
     mutating func resize(limitInBytes: Int, entryCount: Int) {
         var resized = Probation()
         resized.queue = Array(repeating: Newcomer(), count: Self.queueCapacity(limitInBytes))
-        resized.ghosts = [UInt8](repeating: 0, count: Self.ghostCount(limitInBytes, entryCount))
+        resized.ghosts = ghosts
+        resized.ghosts.resize(to: Self.ghostCount(limitInBytes, entryCount))
         precondition(count <= resized.queue.count, "\(count) newcomers, \(resized.queue.count) places")
         while let newcomer = popFirst() { _ = resized.append(newcomer) }
-        for index in resized.ghosts.indices where isActive {
-            resized.ghosts[index] = ghosts[index & (ghosts.count - 1)]
-        }
         self = resized
     }
 
@@ -86,23 +83,12 @@ struct Probation {
     }
 
     /// Remembers the key of an entry that had to go.
-    mutating func remember(_ hash: UInt64) { ghosts[position(of: hash)] = Self.trace(of: hash) }
+    mutating func remember(_ hash: UInt64) { ghosts.remember(hash) }
 
     /// Whether the key went not long ago; forgets it.
-    mutating func recall(_ hash: UInt64) -> Bool {
-        guard isActive, ghosts[position(of: hash)] == Self.trace(of: hash) else { return false }
-        ghosts[position(of: hash)] = 0
-        return true
-    }
+    mutating func recall(_ hash: UInt64) -> Bool { ghosts.recall(hash) }
 
     func checkInvariants() {
         precondition(count <= queue.count, "\(count) newcomers, \(queue.count) places")
     }
-
-    private func position(of hash: UInt64) -> Int {
-        Int(truncatingIfNeeded: hash >> 24) & (ghosts.count - 1)
-    }
-
-    /// Eight bits that are never zero; of the keys that never were there, one in a hundred passes for one that went.
-    private static func trace(of hash: UInt64) -> UInt8 { UInt8(truncatingIfNeeded: hash >> 48) | 1 }
 }
