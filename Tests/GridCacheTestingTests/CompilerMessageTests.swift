@@ -35,19 +35,18 @@ struct CompilerMessageTests {
         return lines.indices.map { index in found.filter { $0.hasPrefix("<stdin>:\(index + 2):") }.joined() }
     }
 
-    @Test("A key whose description may be lossy does not compile, and the remedy does")
+    @Test("A key whose description may be lossy gets a warning, and the remedy gets none")
     func keys() throws {
         let described = #"var description: String { "x" }"#
         let remedy =
             "func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { description.withKeyBytes(body) }"
-        let refused = [
+        let doubtful = [
             "extension Date: @retroactive CacheKey {}",
             "extension Set: @retroactive CacheKey where Element == String {}",
             "extension ArraySlice: @retroactive CacheKey where Element == String {}",
             "struct Short: CacheKey, CustomStringConvertible { let id: Int; \(described) }",
             "final class Object: NSObject, CacheKey, @unchecked Sendable {}",
             "enum Titled: String, CacheKey, CustomStringConvertible { case a, b; \(described) }",
-            "enum Plain: CacheKey { case a, b }",
         ]
         let oneLiners = "Data UUID URL Bool Int8 Int16 Int128 UInt8 UInt16 UInt128".split(separator: " ")
         let accepted =
@@ -56,12 +55,13 @@ struct CompilerMessageTests {
                 "enum Chosen: String, CacheKey, CustomStringConvertible { case a; \(described); \(remedy) }",
             ]
 
-        let messages = try messages(for: refused + accepted)
+        let messages = try messages(for: doubtful + accepted + ["enum Plain: CacheKey { case a, b }"])
 
-        for (line, message) in zip(refused, messages) {
-            #expect(message.contains("error: ") && message.contains(remedy), "\(line)")
+        for (line, message) in zip(doubtful, messages) {
+            #expect(!message.contains("error: ") && message.contains(remedy), "\(line)")
         }
-        #expect(messages.suffix(accepted.count).joined() == "")
+        #expect(messages.dropLast().suffix(accepted.count).joined() == "")
+        #expect(messages.last?.contains("the raw type String") == true)
     }
 
     @Test("An array literal as the key of a namespace gets a warning, and bytes and batches get none")

@@ -10,18 +10,17 @@ extension CacheKey where Self: RawRepresentable, RawValue: LosslessStringConvert
 
 extension CacheKey
 where Self: RawRepresentable & CustomStringConvertible, RawValue: LosslessStringConvertible {
-    /// Asks a type with both a raw value and a description to choose.
+    /// Calls `body` with the UTF-8 bytes of the description, and those of the key's fields once that has proved ambiguous.
     @available(
-        *, unavailable,
+        *, deprecated,
         message: """
-            the key could be the raw value or the description. Add \
-            'func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { description.withKeyBytes(body) }' \
-            to keep the keys of release 0.2.0 if no two descriptions are equal; otherwise use rawValue there.
+            a description may be the same for different keys. If this one is not, add \
+            'func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { description.withKeyBytes(body) }'; \
+            otherwise use a string that identifies the key there.
             """
     )
-    @_documentation(visibility: internal)
     public func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
-        preconditionFailure("an unavailable method was called")
+        DescribedKeys.shared.name(of: self).withCacheBytes(body)
     }
 }
 

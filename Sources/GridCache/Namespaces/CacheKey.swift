@@ -23,14 +23,28 @@ extension CacheKey {
     @available(
         *, unavailable,
         message: """
-            a description may be the same for different keys. If this one is not, add \
-            'func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { description.withKeyBytes(body) }'; \
-            otherwise use a string that identifies the key there. Give a plain enum the raw type String.
+            add 'func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { text.withKeyBytes(body) }' with a string \
+            that identifies the key. Give a plain enum the raw type String.
             """
     )
     @_documentation(visibility: internal)
     public func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
         preconditionFailure("an unavailable method was called")
+    }
+}
+
+extension CacheKey where Self: CustomStringConvertible {
+    /// Calls `body` with the UTF-8 bytes of the description, and those of the key's fields once that has proved ambiguous.
+    @available(
+        *, deprecated,
+        message: """
+            a description may be the same for different keys. If this one is not, add \
+            'func withKeyBytes<R>(_ body: (Span<UInt8>) -> R) -> R { description.withKeyBytes(body) }'; \
+            otherwise use a string that identifies the key there.
+            """
+    )
+    public func withKeyBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
+        DescribedKeys.shared.name(of: self).withCacheBytes(body)
     }
 }
 
