@@ -105,7 +105,7 @@ package struct Plan: Sendable {
         if traffic.editCount > 0 {
             notes.append("A counter, collection or appended value is as large as its largest single change.")
         }
-        if shape.settings.hotCacheCapacity > 0 {
+        if shape.settings.nearCache.capacity > 0 {
             notes.append("The near cache (hot_cache_size) is not simulated.")
         }
         if !traffic.hasValues,

@@ -41,9 +41,15 @@ extension GridCache {
         public var memoryByteCount = 0
         /// The memory limit in bytes; see ``Options/memoryLimitInBytes``.
         public var memoryLimitInBytes = 0
-        /// Local reads that found a value.
+        /// Local reads that found a value, in the store or the near cache.
         public var hitCount: UInt64 = 0
-        /// Local reads that did not.
+        /// Those that the near cache has answered.
+        public var nearHitCount: UInt64 = 0
+        /// Memory for the near cache, in bytes.
+        public var nearCacheByteCount = 0
+        /// The estimated memory of decoded values, in bytes.
+        public var decodedValueByteCount = 0
+        /// Local reads that found no value.
         public var missCount: UInt64 = 0
         /// Misses that found a tombstone: the key was deleted, or had expired and been removed.
         public var deletedMissCount: UInt64 = 0
@@ -154,7 +160,10 @@ extension GridCache {
         statistics.tombstoneCount = store.tombstoneCount
         statistics.memoryByteCount = store.accountedByteCount
         statistics.memoryLimitInBytes = self.replica.store.memoryLimitInBytes
-        statistics.hitCount = store.hitCount
+        statistics.nearHitCount = self.replica.hotCache.hitCount
+        statistics.hitCount = store.hitCount + statistics.nearHitCount
+        statistics.nearCacheByteCount = self.replica.hotCache.byteCount
+        statistics.decodedValueByteCount = self.replica.decodedValues.byteCount
         statistics.missCount = store.missCount
         statistics.deletedMissCount = store.deletedMissCount
         statistics.expiredMissCount = store.expiredMissCount

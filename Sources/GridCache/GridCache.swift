@@ -17,8 +17,8 @@ internal import GridVersioning
 ///     let greeting = try await cache.get("greeting", as: String.self)
 ///
 /// The processes that name one another as seeds form the cluster; each key lives on ``Options/replicaCount`` of
-/// them. Every member can read and write every key. What this member owns is read on the caller's thread, without
-/// suspending; anything else is fetched from an owner. A change goes to the first owner of its key, the primary.
+/// them. Every member can read and write every key. What this member owns or has in its near cache is read on the caller's
+/// thread, without suspending; anything else is fetched from an owner. A change goes to the first owner of its key, the primary.
 ///
 /// While members reach each other, the changes of a key take effect in the order in which they were acknowledged, and a member
 /// reads its own writes. Under faults the write with the latest stamp wins. See <doc:ConsistencyModel>.

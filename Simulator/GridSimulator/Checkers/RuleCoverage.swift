@@ -95,6 +95,8 @@ extension Violation.Rule {
         case .majority, .unknownAnswer, .agreement, .digest, .availability, .drained, .forgotten, .stability,
             .expectation, .endlessRun:
             0
+        // Only scenarios with a near cache have these.
+        case .nearCopy: 0
         // Only scenarios with loaders have these.
         case .singleFlight, .overtakenLoad, .changes: 0
         // Only scenarios with collections have these.

@@ -56,6 +56,7 @@ package struct Violation: Hashable, Sendable {
         case removalRecords = "records of removed members neither refuse a write nor pile up"
         case transfers = "transfers between keys of different primaries keep their sum"
         case locks = "a coordinator that has ended blocks no key for longer than the write timeout"
+        case nearCopy = "a near copy outlasts its owner's entry by no more than its lease"
     }
 
     package let rule: Rule

@@ -12,10 +12,12 @@ extension Inspector {
             let owners = owners(of: operation.key, in: world),
             let life = world.members[operation.member].life
         else { return nil }
-        // Who wants one answer takes it from anybody, and a copy may be older than what any owner holds.
-        guard level != .one || (hasStableViews && !life.replica.hotCache.isEnabled) else { return nil }
+        // Who wants one answer takes it from anybody. Under faults a near copy may be older than what any owner holds.
+        let mayBeCopy = level == .one && life.replica.hotCache.isEnabled
+        let mayLag = mayBeCopy && !world.model.windows.isHealthy(since: world.now)
+        guard level != .one || (hasStableViews && !mayLag) else { return nil }
         let ownerCount = life.replica.ownership.table.ownerCount
-        return recency.requiredVersion(
+        return (mayBeCopy ? recencyOfAll : recency).requiredVersion(
             key: operation.key, answerCount: RecencyChecker.promisedAnswers(level, ownerCount: ownerCount),
             ownerCount: owners.count, epochOfViews: world.epochOfViews)
     }
@@ -33,6 +35,11 @@ extension Inspector {
         let copyCount = RecencyChecker.promisedCopies(concern, ownerCount: owners.leastCount)
         recency.acknowledge(
             key: operation.key, floor: write.floor, copyCount: copyCount, epochOfViews: world.epochOfViews)
+        if concern == .all {
+            recencyOfAll.acknowledge(
+                key: operation.key, floor: write.floor, copyCount: copyCount, epochOfViews: world.epochOfViews
+            )
+        }
         // The answer tells the version: another change may have given the same value a later one.
         guard case .updated(let result)? = operation.answer, let version = result.version else { return }
         let heldCount = holdings.count { $0.isOwner && $0.version.map { $0 >= version } ?? false }

@@ -27,9 +27,12 @@ final class Inspector {
     var survival: SurvivalChecker
     var carriage = CarriageChecker()
     var recency: RecencyChecker
+    /// The same for writes of concern `all` alone, which also end near copies.
+    var recencyOfAll: RecencyChecker
     var staleness: StalenessChecker
     var returns: ReturnChecker
     var splits = SplitWatch()
+    private var nearCopies = NearCopyChecker()
     /// The writes of members that nobody knew of yet: for their sake nobody kept a deletion.
     private var writesOfStrangers: Set<Version> = []
     /// The copies that were seen last.
@@ -54,6 +57,7 @@ final class Inspector {
         clocks = ClockChecker(memberCount: scenario.nodeCount)
         survival = SurvivalChecker(keyCount: keyCount)
         recency = RecencyChecker(keyCount: keyCount)
+        recencyOfAll = recency
         staleness = StalenessChecker(keyCount: keyCount)
         returns = ReturnChecker(keyCount: keyCount)
         sightings = CopyTable(keyCount: keyCount, memberCount: scenario.nodeCount)
@@ -275,6 +279,7 @@ final class Inspector {
             guard let life = member.life else { continue }
             observe(life, of: member, in: world)
         }
+        for finding in nearCopies.check(keys, in: world) { report(.nearCopy, finding, in: world) }
         let views = views(in: world)
         let isAgreed = AgreementChecker().check(views) == nil
         repairs.observe(

@@ -114,8 +114,7 @@ final class MemberLife {
         identity = configuration.identity
         replica = Replica(
             node: identity.node, store: ShardedStore(store), clock: clock,
-            hotCache: HotCache(
-                capacity: configuration.hotCacheCapacity, lifetime: configuration.hotCacheLifetime),
+            nearCache: configuration.nearCache,
             readsFromPrimary: configuration.readsFromPrimary)
         evictions = EvictionLog(watching: replica)
         node = Node(

@@ -35,10 +35,9 @@ final class ModelChecker {
     /// `keys`: those of all clients, by number.
     init(_ scenario: Scenario, keys: [[UInt8]]) {
         let settings = scenario.configuration.memberSettings
-        let lag = Self.replicationDelay + (settings.hotCacheCapacity > 0 ? settings.hotCacheLifetime : .zero)
         health = HealthWatch(scenario)
         copies = keys.map(KeyCopies.init)
-        models = Array(repeating: KeyModel(lag: lag), count: keys.count)
+        models = Array(repeating: KeyModel(lag: Self.replicationDelay), count: keys.count)
         freshness = settings.readsFromPrimary ? .primary : .lagging
     }
 

@@ -40,7 +40,7 @@ struct HealthyScenario {
         if chance.next(below: 3) == 0, scenario.network.meanDelay < .milliseconds(2) {
             scenario.network.reorderingPartsPerMillion = chance.next(below: 50_000)
         }
-        if chance.next(below: 5) == 0 { scenario.configuration.member.hotCacheCapacity = 64 }
+        if chance.next(below: 5) < 2 { scenario.configuration.member.nearCache.capacity = 64 }
         scenario.configuration.member.readsFromPrimary = chance.next(below: 4) == 0
         scenario.duration = .seconds(22)
         scenario.settleTime = .seconds(35)

@@ -24,7 +24,7 @@ extension Scenario {
         if replicaCount == 1 || comparesCopies, chance.next(below: 2) == 0 {
             outboxByteCount = 1 << (10 + chance.next(below: 6))
         }
-        if chance.next(below: 4) == 0 { configuration.member.hotCacheCapacity = 64 }
+        if chance.next(below: 4) == 0 { configuration.member.nearCache.capacity = 64 }
     }
 
     /// Lets faults last longer than deletions are remembered, with keys that stay deleted so long.

@@ -41,11 +41,13 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
 
     /// Answers about a handoff also while the member misses others.
     package static let handoffReports = Capabilities(rawValue: 32_768)
+    /// Leases for near copies: numbered news, renewals and recalls; in a request batch, reads that ask for news and updates with a label.
+    package static let copyLeases = Capabilities(rawValue: 65_536)
 
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .requestBatches, .deltas,
         .labels,
-        .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports,
+        .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
     ]
 }

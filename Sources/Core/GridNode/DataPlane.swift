@@ -37,6 +37,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private var fenceExchange: FenceExchange
     private var changes: ChangeQueries
     private var removals: RemovalHorizon
+    private var copyLeases: CopyLeases
     private var traces = RequestTraces()
     private var ownership = Ownership.none
     /// Names the next operation or survey of a user.
@@ -59,6 +60,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         fenceExchange = FenceExchange(replica: replica, configuration: configuration)
         changes = ChangeQueries(replica: replica, configuration: configuration)
         removals = RemovalHorizon(replica: replica, configuration: configuration)
+        copyLeases = CopyLeases(replica: replica)
         sender = ReplicationSender(replica: replica, configuration: configuration)
         receiver = ReplicationReceiver(replica: replica, configuration: configuration)
         queries = ClusterQueries(replica: replica, configuration: configuration)
@@ -83,7 +85,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
             next = min(next, min(writes.nextDeadline, min(fences.nextDeadline, queries.nextDeadline)))
             next = min(
                 min(next, changes.nextDeadline), min(invalidations.nextDeadline, fenceExchange.nextDeadline))
-            next = min(next, min(removals.nextDeadline, rpc.links.answersAreDueAt))
+            next = min(
+                min(next, copyLeases.nextDeadline), min(removals.nextDeadline, rpc.links.answersAreDueAt))
             return next == .distantFuture ? nil : next
         }
     }
@@ -146,7 +149,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         changes.reachedDeadline(over: &rpc, at: now)
         removals.reachedDeadline(over: &rpc, at: now)
         removals.claim(at: now)
+        copyLeases.reachedDeadline(over: &rpc, at: now)
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
+        replica.sendNews(waking: &rpc.effects.wokenOutboxes)
         rpc.links.releaseAnswers(at: now.instant)
         rpc.flush()
     }
@@ -216,6 +221,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         for link in dropped { failRequests(on: link, wereSent: true, at: now) }
         sender.ownershipChanged(to: ownership)
         fenceExchange.ownershipChanged(at: now)
+        replica.sendNews(waking: &rpc.effects.wokenOutboxes)
         rpc.flush()
     }
 
@@ -282,7 +288,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         named name: OperationID?, at now: Moment, into effects: inout DataPlaneEffects,
         bytes: () -> (key: [UInt8], operand: [UInt8])
     ) -> BegunOperation {
-        var (request, options) = (request, options)
+        var (request, options, ticket) = (request, options, HotCache.Ticket(0))
         let id = name ?? OperationID(rawValue: nextNumber)
         // This plane may not have been told of the published ownership yet.
         let isCurrent = ownership.localIndex != nil && replica.primacy.goes(by: ownership)
@@ -296,8 +302,14 @@ package struct DataPlane: ~Copyable, LinkOwner {
                     at: now.wall)
                 {
                 case .answered(let answer): return .answered(answer)
-                case .remote(let source, let revision):
-                    (request.action, options.copyRevision) = (.read(source, part), revision)
+                case .remote(let source, let reserved, let copies):
+                    (request.action, ticket) = (.read(source, part), reserved)
+                    if copies {
+                        leaseCopies(in: request.fingerprint.slot, under: ownership, at: now, into: &effects)
+                    }
+                    options.wantsNews =
+                        ticket != 0
+                        || replica.changeWatch.isWatching && !ownership.owns(request.fingerprint.slot)
                 }
             }
             if let overload { throw overload }
@@ -305,9 +317,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
             rpc.statistics.failedOperationCount += 1
             return .answered(.failed(error))
         }
-        if options.isEmpty,
+        if options.fitIntoBatch(withTicket: ticket != 0),
             batcher.take(
-                request, key: key, operand: operand, named: id, under: ownership, at: now, into: &effects)
+                request, key: key, operand: operand, named: id, ticket: ticket, under: ownership, at: now,
+                into: &effects)
         {
             nextNumber += 1
             rpc.statistics.remoteOperationCount += 1
@@ -319,6 +332,18 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 id: id, action: request.action, key: owned.key, operand: owned.operand, beganAt: now.instant,
                 options: options),
             at: now, into: &effects)
+    }
+
+    /// Sees to it that the lease for near copies from the primary of a slot is renewed.
+    private mutating func leaseCopies(
+        in slot: KeySlot, under ownership: Ownership, at now: Moment, into effects: inout DataPlaneEffects
+    ) {
+        guard let node = ownership.table.primary(of: slot), ownership.copySources[Int(node)].claimRenewal()
+        else { return }
+        swap(&effects, &rpc.effects)
+        defer { swap(&effects, &rpc.effects) }
+        copyLeases.begin(with: node, in: ownership, over: &rpc, at: now)
+        rpc.flush()
     }
 
     @inline(never)
@@ -459,7 +484,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
             try receiver.serveBatch(message, &reader, from: links.peer(of: link), over: &rpc, at: now)
         case DataKind.replicateIndirectly:
             try receiver.serveIndirectBatch(message, &reader, over: &rpc, at: now)
-        case DataKind.news: try receiver.serveNews(&reader)
+        case DataKind.news: try copyLeases.serveNews(&reader, from: links.peer(of: link))
+        case DataKind.renewal: try copyLeases.serveRenewal(message, &reader, over: &rpc)
+        case DataKind.recall: try copyLeases.serveRecall(message, &reader, over: &rpc, at: now)
         case DataKind.order, DataKind.update, DataKind.transaction:
             try writes.serveOrder(message, &reader, tracedBy: trace, unless: overload, over: &rpc, at: now)
         case DataKind.inquiry: try writes.serveInquiry(message, &reader, over: &rpc, at: now)
@@ -486,6 +513,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         default: rpc.decline(kind: kind, header, on: link, at: now)
         }
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
+        replica.sendNews(waking: &rpc.effects.wokenOutboxes)
         removals.claim(at: now)
         resumeDegradedReads(at: now)
     }

@@ -22,7 +22,8 @@ final class LockWaiter: Sendable {
     init(for entry: LockEntry, atMost timeout: Duration) {
         self.entry = entry
         self.timeout = min(max(timeout, .zero), .seconds(365 * 86_400))
-        isTimedOut = Locked(timeout <= .zero)
+        let isOver = timeout <= .zero
+        isTimedOut = Locked(isOver)
     }
 
     /// Takes the lock, runs `body` and releases the lock.

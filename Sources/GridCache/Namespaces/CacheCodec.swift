@@ -9,19 +9,31 @@
 ///     let codec = CacheCodec<User>(
 ///         encode: { Array(try PropertyListEncoder().encode($0)) },
 ///         decode: { try PropertyListDecoder().decode(User.self, from: Data($0)) })
+///
+/// A decoded value is kept for later hits through the same codec, so make a codec once and not for each call.
 public struct CacheCodec<Value>: Sendable {
     /// Turns a value into bytes.
     public let encode: @Sendable (Value) throws -> [UInt8]
     /// Turns bytes into a value; it throws for bytes that are none, such as those of an earlier release of the app.
     public let decode: @Sendable ([UInt8]) throws -> Value
+    let decoder: DecoderID
 
     /// Makes a codec from its two directions.
     public init(
         encode: @escaping @Sendable (Value) throws -> [UInt8],
         decode: @escaping @Sendable ([UInt8]) throws -> Value
     ) {
+        self.init(nil, encode: encode, decode: decode)
+    }
+
+    @usableFromInline
+    init(
+        _ format: DecoderID.Format?, encode: @escaping @Sendable (Value) throws -> [UInt8],
+        decode: @escaping @Sendable ([UInt8]) throws -> Value
+    ) {
         self.encode = encode
         self.decode = decode
+        decoder = DecoderID(format, of: Value.self)
     }
 }
 
@@ -29,7 +41,7 @@ extension CacheCodec where Value: Codable & SendableMetatype {
     /// JSON, with the default settings of `JSONEncoder` and `JSONDecoder`.
     public static var json: CacheCodec {
         CacheCodec(
-            encode: { Array(try JSONEncoder().encode($0)) },
+            .json, encode: { Array(try JSONEncoder().encode($0)) },
             decode: { try JSONDecoder().decode(Value.self, from: Data($0)) })
     }
 }
@@ -38,14 +50,14 @@ extension CacheCodec where Value: RangeReplaceableCollection<UInt8> & SendableMe
     /// The bytes as they are, for `Data` and `[UInt8]`.
     @inlinable
     public static var bytes: CacheCodec {
-        CacheCodec(encode: { Array($0) }, decode: { $0 as? Value ?? Value($0) })
+        CacheCodec(.bytes, encode: { Array($0) }, decode: { $0 as? Value ?? Value($0) })
     }
 }
 
 extension CacheCodec where Value == String {
     /// UTF-8.
     public static var text: CacheCodec {
-        CacheCodec(encode: { Array($0.utf8) }) { bytes in
+        CacheCodec(.text, encode: { Array($0.utf8) }) { bytes in
             guard let text = String(validating: bytes, as: UTF8.self) else {
                 throw GridCacheError.notText(byteCount: bytes.count)
             }
@@ -57,7 +69,7 @@ extension CacheCodec where Value == String {
 extension CacheCodec where Value: FixedWidthInteger & SendableMetatype {
     /// Decimal digits, as `INCR` and ``GridCache/GridCache/increment(_:by:expiring:concern:)`` expect them.
     public static var decimal: CacheCodec {
-        CacheCodec(encode: { Array(String($0).utf8) }) { bytes in
+        CacheCodec(.decimal, encode: { Array(String($0).utf8) }) { bytes in
             guard let number = Value(String(decoding: bytes, as: UTF8.self)) else {
                 throw DecodingError.dataCorrupted(
                     DecodingError.Context(codingPath: [], debugDescription: "not a decimal \(Value.self)"))

@@ -124,11 +124,21 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     /// A value that does not decode is left to the slow path, which counts it.
     @inlinable
     func localValue(of key: some CacheKey) -> Value? {
-        guard let bytes = key.withKeyBytes({ entries.localValue(forKey: $0) }),
-            let value = try? codec.decode(bytes)
-        else { return nil }
-        entries.countHit()
-        return value
+        switch key.withKeyBytes({ entries.localValue(forKey: $0) }) {
+        case .nothing:
+            return nil
+        case .decoded(let object):
+            entries.countHit()
+            // It was kept under the name of this codec's decoder, which stands for one type.
+            return unsafe unsafeDowncast(object, to: Decoded<Value>.self).value
+        case .bytes(let bytes):
+            let value =
+                entries.keepsDecoded(byteCount: bytes.count)
+                ? try? entries.value(of: bytes, named: name(of: key), decode: codec.decode)
+                : try? codec.decode(bytes)
+            if value != nil { entries.countHit() }
+            return value
+        }
     }
 
     /// Returns the other keys, each once.
@@ -154,7 +164,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
 
     func decoded(_ bytes: [UInt8], named name: [UInt8]) throws(GridCacheError) -> Value {
         do {
-            return try codec.decode(bytes)
+            return try entries.value(of: bytes, named: name, decode: codec.decode)
         } catch {
             entries.state.count(.decodeFailure)
             throw .undecodable(key: String(decoding: name, as: UTF8.self), reason: "\(error)")

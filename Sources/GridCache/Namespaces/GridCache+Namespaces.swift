@@ -9,7 +9,8 @@ extension GridCache {
         options: NamespaceOptions = NamespaceOptions()
     ) -> CacheNamespace<Value> {
         CacheNamespace(
-            entries: NamespaceEntries(of: self, name: name, expiring: expiry, options), codec: codec)
+            entries: NamespaceEntries(
+                of: self, name: name, expiring: expiry, options, decoder: codec.decoder), codec: codec)
     }
 
     /// A namespace of `Codable` values, which are stored as JSON.

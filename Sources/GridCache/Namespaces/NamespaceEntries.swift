@@ -24,11 +24,12 @@ final class NamespaceEntries: Sendable {
     private let problems: [String]
     private let replica: Replica
     private let isLocalReadEnough: Bool
-    private let isClockReal: Bool
-    /// From how long before its expiry on a value needs more than to be read, in milliseconds.
-    private let lead: UInt64
+    private let localValues: LocalValues
 
-    init(of cache: GridCache, name: String, expiring expiry: Expiry, _ options: NamespaceOptions) {
+    init(
+        of cache: GridCache, name: String, expiring expiry: Expiry, _ options: NamespaceOptions,
+        decoder: DecoderID
+    ) {
         self.cache = cache
         self.options = options
         self.expiry = expiry
@@ -45,10 +46,11 @@ final class NamespaceEntries: Sendable {
         problems = options.problems(expiring: expiry)
         replica = cache.replica
         isLocalReadEnough = problems.isEmpty && cache.options.readLevel == .one
-        isClockReal = if case .system = cache.clock { true } else { false }
         let sliding: Duration =
             if options.slidesExpiry, case .after(let time) = expiry { time - time / 8 } else { .zero }
-        lead = max(options.refreshAhead, sliding, .zero).wholeMilliseconds
+        localValues = LocalValues(
+            of: cache, lead: max(options.refreshAhead, sliding, .zero), decoder: decoder,
+            sharing: options.decodedValues)
     }
 
     // MARK: Names and labels
@@ -75,16 +77,16 @@ final class NamespaceEntries: Sendable {
 
     // MARK: Reading
 
-    /// A copy of the value, if this member holds one that needs nothing but to be read.
+    /// The value, if this member holds one that needs nothing but to be read.
     @usableFromInline
-    func localValue(forKey key: Span<UInt8>) -> [UInt8]? {
-        guard isLocalReadEnough else { return nil }
+    func localValue(forKey key: Span<UInt8>) -> LocalValue {
+        guard isLocalReadEnough else { return .nothing }
         guard
             _fastPath(
                 prefixByteCount <= head.scalarCount && key.count <= Self.nameByteCount - head.scalarCount)
         else {
             let name = name(of: key)
-            return localValue(named: name.span)
+            return localValues.value(named: name.span)
         }
         return unsafe withUnsafeTemporaryAllocation(byteCount: Self.nameByteCount, alignment: 16) { room in
             // The room is large enough for both, and both are copied before it is read.
@@ -96,26 +98,20 @@ final class NamespaceEntries: Sendable {
             }
             let name = unsafe UnsafeBufferPointer(
                 start: start.assumingMemoryBound(to: UInt8.self), count: prefixByteCount &+ key.count)
-            return localValue(named: unsafe name.span)
+            return localValues.value(named: unsafe name.span)
         }
     }
 
-    @inline(__always)
-    private func localValue(named name: Span<UInt8>) -> [UInt8]? {
-        let wall = isClockReal ? nil : cache.wall
-        var value: [UInt8]?
-        var isDue = false
-        _ = replica.visitLocalLabelledValue(forKey: name) { expiry in
-            let time = WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead))
-            guard wall.map({ time <= $0 }) ?? replica.hasPassed(time) else { return false }
-            // The store removes what has expired, so it must not be told that of a value which is only due for renewal.
-            isDue = true
-            return wall.map { expiry <= $0 } ?? replica.hasPassed(expiry)
-        } _: {
-            // The bytes are copied while the entry stays in place.
-            value = unsafe $0.withUnsafeBufferPointer { unsafe [UInt8]($0) }
-        }
-        return isDue ? nil : value.take()
+    /// Whether a value that was decoded from so many bytes may be kept for later hits.
+    @usableFromInline
+    func keepsDecoded(byteCount: Int) -> Bool { localValues.keeps(byteCount: byteCount) }
+
+    /// Decodes what was found under a name, unless that has been done; the value is kept for later hits.
+    @usableFromInline
+    func value<Value: Sendable>(of bytes: [UInt8], named name: [UInt8], decode: ([UInt8]) throws -> Value)
+        rethrows -> Value
+    {
+        try localValues.value(of: bytes, named: name.span, decode: decode)
     }
 
     @usableFromInline

@@ -127,20 +127,34 @@ extension GridCache {
             get { member.dataPlane.handOverBytesPerSecond }
             set { member.dataPlane.handOverBytesPerSecond = newValue }
         }
-        /// The capacity of the near cache, in hot keys that other members own; 0 disables it.
+
+        // MARK: Near cache and decoded values
+
+        /// How many keys of other members the near cache holds at most: up to a million (default); 0 disables it.
         ///
-        /// Copies serve reads of level ``ReadLevel/one`` on the caller's thread. Values above 64 KiB are not copied, and
-        /// copies do not count against ``memoryLimitInBytes``.
+        /// Copies serve reads of level ``ReadLevel/one`` on the caller's thread. See <doc:NearCache>.
         public var hotCacheCapacity: Int {
-            get { member.hotCacheCapacity }
-            set { member.hotCacheCapacity = newValue }
+            get { member.nearCache.capacity }
+            set { member.nearCache.capacity = newValue }
         }
-        /// The maximum lifetime of a near-cache copy: up to ten seconds.
+        /// How much of ``memoryLimitInBytes`` the near cache may take: by default a 32nd, and at most an eighth.
+        public var hotCacheLimitInBytes: Int? {
+            get { member.nearCache.limitInBytes }
+            set { member.nearCache.limitInBytes = newValue }
+        }
+        /// How stale a near copy can be under faults: up to ten seconds (default: one).
         ///
-        /// Usually the owner invalidates a copy as soon as its key changes.
+        /// A copy serves until its owner invalidates it, but only for this long after the owner has last shown that its
+        /// invalidations arrive.
         public var hotCacheLifetime: Duration {
-            get { member.hotCacheLifetime }
-            set { member.hotCacheLifetime = newValue }
+            get { member.nearCache.lifetime }
+            set { member.nearCache.lifetime = newValue }
+        }
+        /// How much of ``memoryLimitInBytes`` the decoded values of namespaces may take: by default a 16th, and at most an
+        /// eighth; 0 keeps none.
+        public var decodedValueLimitInBytes: Int? {
+            get { member.nearCache.decodedLimitInBytes }
+            set { member.nearCache.decodedLimitInBytes = newValue }
         }
 
         // MARK: Storage
@@ -250,6 +264,7 @@ extension GridCache {
         /// - Parameter profile: the kind of network that the failure-detection timings are tuned for.
         public init(profile: NetworkProfile = .lan) {
             member.membership = profile.membership
+            hotCacheCapacity = NearCacheSettings.maximumCapacity
         }
     }
 
@@ -299,7 +314,10 @@ extension GridCache.Options {
         problems.require(1...100_000, contains: batchThreshold, "batchThreshold")
         problems.require(0...1_000_000, contains: readRepairsPerSecond, "readRepairsPerSecond")
         problems.require(1 << 20...64 << 30, contains: handOverBytesPerSecond, "handOverBytesPerSecond")
-        problems.require(0...1_000_000, contains: hotCacheCapacity, "hotCacheCapacity")
+        problems.require(
+            0...NearCacheSettings.maximumCapacity, contains: hotCacheCapacity, "hotCacheCapacity")
+        problems.require(0...Int.max, contains: hotCacheLimitInBytes ?? 0, "hotCacheLimitInBytes")
+        problems.require(0...Int.max, contains: decodedValueLimitInBytes ?? 0, "decodedValueLimitInBytes")
         problems.require(
             1...StoreConfiguration.maximumValueByteCountLimit, contains: maximumValueByteCount,
             "maximumValueByteCount")

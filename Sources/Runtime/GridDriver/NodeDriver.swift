@@ -63,8 +63,7 @@ package final class NodeDriver: Sendable {
         replica = Replica(
             node: configuration.node.identity.node, store: ShardedStore(configuration.store),
             clock: HybridLogicalClock(maximumOffset: configuration.maximumClockOffset),
-            hotCache: HotCache(
-                capacity: configuration.node.hotCacheCapacity, lifetime: configuration.node.hotCacheLifetime),
+            nearCache: configuration.node.nearCache,
             readsFromPrimary: configuration.node.readsFromPrimary)
         loops = EventLoopGroup(count: configuration.loopCount, name: "grid")
         planes = loops.loops.map { PlaneDriver(on: $0) }

@@ -1,144 +1,223 @@
+import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridReplication
+import GridStore
 import GridVersioning
+import GridWire
 import Testing
 
 @testable import GridNode
 
-@Suite("Copies of hot keys")
+@Suite("The near cache")
 struct HotCacheTests {
-    private let start = WallTime(milliseconds: 1_000_000_000_000)
+    private let cluster = PlaneCluster(hotCacheCapacity: 64)
+    private let key: [UInt8]
 
-    private func entry(_ value: String, _ milliseconds: UInt64, expiry: WallTime? = nil) -> FoundEntry {
-        let stamp = HybridTimestamp(wall: WallTime(milliseconds: milliseconds), counter: 0)
-        return FoundEntry(
-            value: bytes(value), version: Version(timestamp: stamp, origin: OriginTag(rawValue: 1)),
-            expiry: expiry)
-    }
-
-    @Test("A copy serves for its lifetime, not past the expiry of its entry, and under its own key only")
-    func lifetime() {
-        let cache = HotCache(capacity: 16, lifetime: .seconds(2))
-        let key = bytes("key")
-        cache.keep(entry("a", 1), forKey: key, at: start)
-
-        #expect(cache.entry(forKey: key.span, at: start)?.value == bytes("a"))
-        #expect(cache.entry(forKey: key.span, at: start + .milliseconds(1_999)) != nil)
-        #expect(cache.entry(forKey: key.span, at: start + .seconds(2)) == nil)
-        for number in 0..<500 {
-            #expect(cache.entry(forKey: bytes("other-\(number)").span, at: start) == nil)
+    /// Member 2 holds a copy of `old`, whose primary is member 0.
+    init() {
+        key = cluster.key(ownedBy: [0, 1])
+        #expect(cluster.write("old", key, .all, at: 0) == applied)
+        for _ in 0..<2 {
+            #expect(cluster.read(key, at: 2) == "old")
+            cluster.wire.advance(by: .milliseconds(10))
         }
-
-        cache.keep(entry("b", 2, expiry: start + .seconds(1)), forKey: key, at: start)
-        #expect(cache.entry(forKey: key.span, at: start + .seconds(1)) == nil)
     }
 
-    @Test("A key is worth a copy when it is read again before another one takes its place")
-    func admission() {
-        let cache = HotCache(capacity: 1_024)
-        let key = bytes("key")
-
-        let answers = (0..<3).map { _ in cache.noteRead(of: key.span) }
-
-        #expect(answers == [false, true, true])
-        let isCopiedWithoutRoom = HotCache().noteRead(of: key.span)
-        #expect(!isCopiedWithoutRoom)
+    /// What member 2 would answer without asking anybody.
+    private var copy: String? {
+        cluster.replicas[2].nearCopy(ofKey: key.span, at: cluster.wire.moment(of: 2).wall).map {
+            String(decoding: $0.value, as: UTF8.self)
+        }
     }
 
-    @Test("News removes an older copy, and keeps away an answer that it has overtaken")
-    func news() {
-        let cache = HotCache(capacity: 16)
-        let key = bytes("key")
-        let hash = HotCache.hash(of: key.span)
-        cache.keep(entry("old", 1), forKey: key, at: start)
+    @Test("A copy serves for as long as its owner is heard, and until that tells of a change")
+    func validity() {
+        cluster.wire.advance(by: .seconds(200))
+        let before = cluster.wire.stations[2].machine.statistics.remoteOperationCount
+        #expect(cluster.read(key, at: 2) == "old")
+        #expect(cluster.wire.stations[2].machine.statistics.remoteOperationCount == before)
 
-        cache.hearNews(of: hash, entry("", 5).version)
-        #expect(cache.entry(forKey: key.span, at: start) == nil)
-        cache.keep(entry("late", 4), forKey: key, at: start)
-        #expect(cache.entry(forKey: key.span, at: start) == nil)
-        cache.keep(entry("new", 5), forKey: key, at: start)
+        #expect(cluster.write("new", key, at: 1) == applied)
+        cluster.wire.advance(by: .milliseconds(10))
 
-        #expect(cache.entry(forKey: key.span, at: start)?.value == bytes("new"))
+        #expect(copy == nil)
+        #expect(cluster.read(key, at: 2) == "new")
+        #expect(copy == "new")
     }
-
-    // MARK: In a cluster
 
     @Test(
-        "A key that is read again and again is served without its owners, until one of them says that it changed"
-    )
-    func cluster() {
-        let cluster = PlaneCluster(hotCacheCapacity: 64)
-        let key = cluster.key(ownedBy: [0, 1])
-        #expect(cluster.write("old", key, .all, at: 0) == applied)
-        for _ in 0..<2 { #expect(cluster.read(key, at: 2) == "old") }
-
-        let before = cluster.wire.stations[2].machine.statistics.sentMessageCount
-        #expect(cluster.read(key, at: 2) == "old")
-        #expect(cluster.wire.stations[2].machine.statistics.sentMessageCount == before)
-
-        #expect(cluster.write("new", key, .all, at: 1) == applied)
-        cluster.wire.advance(by: .milliseconds(10))
-        #expect(cluster.read(key, at: 2) == "new")
-    }
-
-    @Test("Who writes through a member reads the write there at once, although the member keeps copies")
-    func ownWrites() {
-        let cluster = PlaneCluster(hotCacheCapacity: 64)
-        let key = cluster.key(ownedBy: [0, 1])
-        #expect(cluster.write("old", key, .all, at: 0) == applied)
-        for _ in 0..<3 { #expect(cluster.read(key, at: 2) == "old") }
-
-        #expect(cluster.write("new", key, .all, at: 2) == applied)
-        #expect(cluster.read(key, at: 2) == "new")
+        "Who writes through a member reads the write there at once",
+        arguments: [WriteConcern.one, .quorum, .all])
+    func ownWrites(concern: WriteConcern) {
+        for value in ["new", "newer"] {
+            #expect(cluster.write(value, key, concern, at: 2) == applied)
+            #expect(cluster.read(key, at: 2) == value)
+        }
         let delete = EntryUpdate(key: key, condition: .ifPresent, value: .delete)
-        #expect(cluster.ask(.update(delete, concern: .all), at: 2) == applied)
+        #expect(cluster.ask(.update(delete, concern: concern), at: 2) == applied)
 
         #expect(cluster.read(key, at: 2) == "missing")
     }
 
-    @Test("When the news is lost, a copy is out of date for its lifetime and no longer")
-    func lostNews() {
-        let cluster = PlaneCluster(hotCacheCapacity: 64)
-        let key = cluster.key(ownedBy: [0, 1])
-        #expect(cluster.write("old", key, .all, at: 0) == applied)
-        for _ in 0..<2 { #expect(cluster.read(key, at: 2) == "old") }
-        cluster.wire.advance(by: .milliseconds(5))
-        cluster.plant("new", key, at: 0)
-        cluster.plant("new", key, at: 1)
-
-        #expect(cluster.read(key, at: 2) == "old")
-        cluster.wire.advance(by: .seconds(1))
-
-        #expect(cluster.read(key, at: 2) == "new")
+    @Test("After a write of concern all no copy serves, although news waits for its window")
+    func concernAll() {
+        for round in 0..<5 {
+            #expect(cluster.write("\(round)", key, .all, at: 0) == applied)
+            #expect(cluster.read(key, at: 2) == "\(round)")
+            #expect(copy == "\(round)")
+        }
     }
 
-    @Test("Late news does not make an answer worth keeping that later news has outdated")
-    func lateNews() {
-        let (cache, key, wall) = (HotCache(capacity: 16), bytes("key"), WallTime(milliseconds: 1))
-        let versions = [2, 3].map {
-            Version(timestamp: HybridTimestamp(packed: $0), origin: OriginTag(rawValue: 1))
+    @Test("A silent holder of copies delays a write of concern all, and does not fail it")
+    func silentHolder() {
+        cluster.wire.stations[2].isDeaf = true
+        let write = cluster.begin(.update(EntryUpdate(key: key, value: .store([1])), concern: .all), at: 0)
+        #expect(cluster.answer(to: write, at: 0) == nil)
+
+        cluster.wire.advance(by: .milliseconds(600))
+
+        #expect(cluster.answer(to: write, at: 0) == applied)
+        #expect(cluster.leftovers[0] == 0)
+    }
+
+    @Test("A copy ends within a second when its owner is not heard, and serves again if no news was lost")
+    func silentOwner() {
+        cluster.wire.stations[0].isDeaf = true
+        #expect(copy == "old")
+
+        cluster.wire.advance(by: .seconds(1))
+        #expect(copy == nil)
+        cluster.wire.undeafen(0)
+        cluster.wire.advance(by: .milliseconds(400))
+
+        #expect(copy == "old")
+    }
+
+    @Test("Lost news ends all copies from that owner, although the lease goes on")
+    func lostNews() throws {
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[2])
+        cluster.plant("new", key, at: 0)
+        var woken: [Outbox] = []
+        cluster.replicas[0].sendNews(waking: &woken)
+        #expect(outbox.takeNews().map(\.news.count) == [1])
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        #expect(copy == "old")
+
+        cluster.wire.advance(by: .milliseconds(400))
+
+        #expect(copy == nil)
+        #expect(cluster.read(key, at: 2) == "new")
+        #expect(copy == "new")
+    }
+
+    @Test("An answer that news has overtaken is not kept, and a later read does not revive its reservation")
+    func overtakenAnswer() {
+        let (cache, wall) = (cluster.replicas[2].hotCache, cluster.wire.moment(of: 2).wall)
+        let source = cluster.replicas[2].ownership.copySources[0]
+        func answer(_ value: String) -> CacheAnswer {
+            let version = Version(timestamp: HybridTimestamp(packed: 1), origin: OriginTag(rawValue: 1))
+            return .found(FoundEntry(value: bytes(value), version: version, expiry: nil))
         }
+        let early = cache.reserve(key.span, from: source, at: wall)
+        cache.removeCopy(ofKey: key.span)
+        let late = cache.reserve(key.span, from: source, at: wall)
 
-        for version in versions.reversed() { cache.hearNews(ofKey: key.span, version) }
-        cache.keep(FoundEntry(value: [], version: versions[0], expiry: nil), forKey: key, at: wall)
+        cache.keep(answer("early"), forKey: key.span, early)
+        #expect(copy == nil)
+        cache.keep(answer("late"), forKey: key.span, late)
 
-        let copy = cache.entry(forKey: key.span, at: wall)
+        #expect(copy == "late")
+    }
+
+    @Test("A copy ends when its owner evicts the entry")
+    func eviction() {
+        cluster.replicas[0].store.evict(
+            key.span, upTo: cluster.replicas[0].nextVersion(at: cluster.wire.moment(of: 0).wall))
+        cluster.wire.advance(by: .milliseconds(400))
+
         #expect(copy == nil)
     }
 
-    @Test("Copies take no more memory than they may, and give it back when they serve no more")
-    func memory() {
-        let (cache, wall) = (HotCache(capacity: 1_024), WallTime(milliseconds: 1_000))
-        let emptyByteCount = cache.byteCount
-        let entry = FoundEntry(
-            value: [UInt8](repeating: 1, count: 10_000),
-            version: Version(timestamp: .zero, origin: OriginTag(rawValue: 1)), expiry: nil)
+    @Test("An entry whose copies are in use outlasts a full store, which sees only the reads that renew them")
+    func hotEntryOfFullStore() throws {
+        let store = ShardedStore(
+            StoreConfiguration(shardCount: 1, memoryLimitInBytes: 256 << 10, hashSeed: 7))
+        let (holders, wall) = (CopyHolders(beside: store), cluster.wire.moment(of: 0).wall)
+        let outbox = Outbox(peer: identity(1).node, address: identity(1).address, number: 1)
+        let version = Version(
+            timestamp: HybridTimestamp(wall: wall, counter: 0), origin: OriginTag(rawValue: 1))
+        let value = [UInt8](repeating: 1, count: 200)
+        func read(_ key: [UInt8]) -> Bool {
+            store.value(forKey: key.span, store.fingerprint(of: key.span), at: wall) != nil
+        }
+        func put(_ key: [UInt8]) throws {
+            _ = try store.merge(
+                value.span, forKey: key.span, in: KeySlot(of: key.span),
+                metadata: EntryMetadata(version: version),
+                refillsEvicted: true, at: wall)
+        }
+        try put(key)
+        holders.add(outbox, ofKey: key.span, in: store)
+        var recallCount = 0
 
-        for number in 0..<100 { cache.keep(entry, forKey: bytes("\(number)"), at: wall, within: 100_000) }
-        #expect((80_000...100_000).contains(cache.byteCount - emptyByteCount))
+        for number in 0..<10_000 {
+            try put(bytes("other-\(number)"))
+            _ = read(bytes("other-\(number)"))
+            guard holders.hasNews else { continue }
+            _ = holders.send(to: [outbox]) { version }
+            holders.add(outbox, ofKey: key.span, in: store)
+            #expect(read(key))
+            recallCount += 1
+        }
 
-        cache.removeOldCopies(at: wall + .seconds(1))
-        #expect(cache.byteCount == emptyByteCount)
+        #expect(recallCount > 1)
+    }
+
+    @Test("A copy ends when its holder or its owner places the slots anew", arguments: [0, 2])
+    func placement(member: Int) {
+        cluster.place(member, on: 3, replicaCount: 1)
+        cluster.wire.advance(by: .milliseconds(10))
+
+        #expect(copy == nil)
+    }
+
+    @Test("Renewals stop when no copy has been read for five minutes, and begin again with a read")
+    func idleness() {
+        cluster.wire.advance(by: .seconds(302))
+        let before = cluster.wire.stations[2].machine.statistics.sentMessageCount
+        cluster.wire.advance(by: .seconds(5))
+        #expect(cluster.wire.stations[2].machine.statistics.sentMessageCount == before)
+
+        #expect(cluster.read(key, at: 2) == "old")
+        cluster.wire.advance(by: .milliseconds(10))
+
+        #expect(copy == "old")
+    }
+
+    @Test("Keys of a member without leases are not copied")
+    func olderOwner() {
+        let mixed = PlaneCluster(hotCacheCapacity: 64, legacy: [0])
+        mixed.plant("old", key, at: 0)
+        for _ in 0..<3 {
+            #expect(mixed.read(key, at: 2) == "old")
+            mixed.wire.advance(by: .milliseconds(10))
+        }
+
+        #expect(mixed.replicas[2].hotCache.byteCount == 0)
+    }
+
+    @Test("News without a position, as older members send it, is read")
+    func olderNews() throws {
+        var writer = WireWriter()
+        writer.writeCount(1)
+        writer.write(UInt64(7))
+        writer.write(Version(timestamp: HybridTimestamp(packed: 1), origin: OriginTag(rawValue: 1)))
+        let encoded = [UInt8](copying: writer.span)
+        var reader = WireReader(encoded.span)
+
+        let message = try reader.readNewsMessage()
+
+        #expect(message.news.map(\.keyHash) == [7] && message.position == nil && message.leaseEnd == nil)
     }
 }

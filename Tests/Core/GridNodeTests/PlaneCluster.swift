@@ -29,10 +29,12 @@ private let storeConfiguration = StoreConfiguration(
 func makeReplica(_ number: Int, epoch: UInt64 = 1, hotCacheCapacity: Int = 0, readsFromPrimary: Bool = false)
     -> Replica
 {
-    Replica(
+    var nearCache = NearCacheSettings()
+    nearCache.capacity = hotCacheCapacity
+    return Replica(
         node: identity(number, epoch: epoch).node, store: ShardedStore(storeConfiguration),
         clock: HybridLogicalClock(maximumOffset: .milliseconds(500)),
-        hotCache: HotCache(capacity: hotCacheCapacity), readsFromPrimary: readsFromPrimary)
+        nearCache: nearCache, readsFromPrimary: readsFromPrimary)
 }
 
 /// The ownership that `local` sees in a cluster of `count` members with two copies of each key.

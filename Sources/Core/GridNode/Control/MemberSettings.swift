@@ -18,9 +18,7 @@ package struct MemberSettings: Hashable, Sendable {
     package var dataPlane = DataPlaneConfiguration()
     package var outbox = Outbox.Limits()
     package var maximumClockOffset: Duration = .milliseconds(500)
-    /// How many copies of other members' keys the node keeps at most; 0 for none.
-    package var hotCacheCapacity = 0
-    package var hotCacheLifetime: Duration = .seconds(1)
+    package var nearCache = NearCacheSettings()
     /// Whether a read of level `one` is answered by the primary while that can be reached; it switches the near cache off.
     package var readsFromPrimary = false
     package var memoryLimitInBytes = 1 << 30
@@ -48,8 +46,8 @@ extension MemberSettings {
         node.dataPlane.hedgeDelay = dataPlane.readTimeout / 4
         node.dataPlane.link.maximumPayloadByteCount = 2 * maximumValueByteCount + (1 << 20)
         node.readsFromPrimary = readsFromPrimary
-        node.hotCacheCapacity = readsFromPrimary ? 0 : hotCacheCapacity
-        node.hotCacheLifetime = hotCacheLifetime
+        node.nearCache = nearCache
+        if readsFromPrimary { node.nearCache.capacity = 0 }
         node.controlLink.connectTimeout = dataPlane.link.connectTimeout
         return node
     }

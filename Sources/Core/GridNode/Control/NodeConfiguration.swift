@@ -16,9 +16,7 @@ package struct NodeConfiguration: Hashable, Sendable {
     package var dataPlane = DataPlaneConfiguration()
     package var controlLink = LinkConfiguration()
     package var outbox = Outbox.Limits()
-    /// How many keys of other members are copied at most, and for how long a copy serves.
-    package var hotCacheCapacity = 0
-    package var hotCacheLifetime: Duration = .seconds(1)
+    package var nearCache = NearCacheSettings()
     /// Whether a read of level `one` is answered by the primary while that can be reached.
     package var readsFromPrimary = false
     /// How long a new owner goes on asking others about keys that it does not hold, after the last sign of a

@@ -25,6 +25,14 @@ struct RequestBatch: Sendable {
         case readOnlyScript = 5
         case script = 6
         case scriptAndCopy = 7
+        /// The entry node will keep a near copy, and wants news of the key.
+        case copyAtOwner = 8
+        case copyAtPrimary = 9
+
+        var wantsNews: Bool { self == .copyAtOwner || self == .copyAtPrimary }
+
+        /// Whether it is a read that any owner may answer.
+        var isOwnerRead: Bool { self == .readAtOwner || self == .copyAtOwner }
 
         var wantsCopy: Bool { self == .updateAndCopy || self == .scriptAndCopy }
     }
@@ -59,6 +67,8 @@ struct RequestBatch: Sendable {
         let id: OperationID
         let request: KeyRequest
         let task: Task
+        /// The reservation in the near cache for the answer to a read.
+        let ticket: HotCache.Ticket
         /// Where they lie in ``keys`` and ``fields``.
         let key: Range<Int>
         let operand: Range<Int>
@@ -82,7 +92,8 @@ struct RequestBatch: Sendable {
 
     /// - Precondition: the key is valid.
     mutating func append(
-        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID, wantsCopy: Bool
+        _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID, wantsCopy: Bool,
+        ticket: HotCache.Ticket = 0
     ) {
         assert(!isFull, "a batch of \(items.count) requests and \(byteCount) bytes takes no more")
         keys.write(UInt16(key.count))
@@ -92,10 +103,11 @@ struct RequestBatch: Sendable {
         switch request.action {
         case .read(let source, let part):
             switch source {
-            case .owners: (task, hasOwnerReads) = (.readAtOwner, true)
-            case .primary: task = .readAtPrimary
+            case .owners: (task, hasOwnerReads) = (ticket == 0 ? .readAtOwner : .copyAtOwner, true)
+            case .primary: task = ticket == 0 ? .readAtPrimary : .copyAtPrimary
             case .ordered: task = .orderedRead
             }
+            if ticket != 0 { capabilities.insert(.copyLeases) }
             fields.write(task.rawValue)
             let isWhole = part == .whole
             fields.write(UInt8(isWhole ? 0 : 1))
@@ -105,6 +117,7 @@ struct RequestBatch: Sendable {
             fields.write(task.rawValue)
             fields.write(rule, operand: operand)
             if rule.hasOperand { operandByteCount = operand.count }
+            if rule.labelling != .none { capabilities.insert(.copyLeases) }
         case .script(let isReadOnly, _):
             task = isReadOnly ? .readOnlyScript : wantsCopy ? .scriptAndCopy : .script
             fields.write(task.rawValue)
@@ -115,7 +128,7 @@ struct RequestBatch: Sendable {
         let (keyEnd, end) = (keys.count, fields.count)
         items.append(
             Item(
-                id: id, request: request, task: task, key: keyEnd - key.count..<keyEnd,
+                id: id, request: request, task: task, ticket: ticket, key: keyEnd - key.count..<keyEnd,
                 operand: end - operandByteCount..<end))
     }
 
@@ -132,7 +145,8 @@ struct RequestBatch: Sendable {
         let item = items[index]
         return SingleRequest(
             id: item.id, action: item.request.action, key: [UInt8](copying: keys.span.extracting(item.key)),
-            operand: [UInt8](copying: fields.span.extracting(item.operand)), beganAt: start)
+            operand: [UInt8](copying: fields.span.extracting(item.operand)), beganAt: start,
+            options: SingleRequest.Options(wantsNews: item.task.wantsNews))
     }
 }
 

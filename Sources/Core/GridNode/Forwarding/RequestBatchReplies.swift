@@ -54,15 +54,18 @@ struct RequestBatchReplies {
             tag = try reader.readTag("batched reply")
         }
         let slot = item.request.fingerprint.slot
+        // What follows an ordered read must not see less.
+        if item.task == .orderedRead { adoption.replica.hotCache.removeCopy(ofKey: key) }
         switch (tag, item.request.action) {
         case (.declined, _):
             return .declined
         case (.nothing, .read):
+            if item.ticket != 0 { adoption.replica.hotCache.keep(.missing, forKey: key, item.ticket) }
             return isWanted ? .told(.missing) : .unfinished(.read(nil, marks: []))
         case (.held, .read), (.part, .read):
             let byteCount = tag == .part ? try reader.readCount(of: "value", maximum: Int(UInt32.max)) : nil
             let form = try reader.readStoredForm()
-            let awaitsFences = item.task != .readAtOwner
+            let awaitsFences = !item.task.isOwnerRead
             guard isTrusted,
                 !adoption.isOvertaken(
                     form, ofKey: key, askedAt: askedAt, awaitsFences: awaitsFences, at: wall)
@@ -72,6 +75,9 @@ struct RequestBatchReplies {
                 adoption.keep(form, ofKey: key, in: slot, at: wall)
             }
             let answer = adoption.replica.answer(from: form, ofKey: key, at: wall)
+            if item.ticket != 0, byteCount == nil {
+                adoption.replica.hotCache.keep(answer, forKey: key, item.ticket)
+            }
             guard byteCount != nil, case .found(var entry) = answer else { return .told(answer) }
             entry.wholeByteCount = byteCount
             return .told(.found(entry))
@@ -84,12 +90,16 @@ struct RequestBatchReplies {
                 adoption.replica.recentWrites.noteWrite(
                     in: slot, isHeldHere: false, mayRemove: mayRemove, at: wall)
             }
+            adoption.replica.hotCache.removeCopy(ofKey: key)
             let isOwner = adoption.merges(slot)
             let hasCopy = try readCopy(&reader, ofKey: key, in: slot, operand, merges: isOwner, at: wall)
             guard isWanted, isRead || !isOwner || hasCopy && item.task.wantsCopy else {
                 return .unfinished(.decided(answer))
             }
-            if !isRead { adoption.announce(answer, ofKey: key, isMerged: isOwner) }
+            if !isRead {
+                adoption.announce(
+                    answer, ofKey: key, isMerged: isOwner, wakesWaiters: !item.request.action.isLeasing)
+            }
             return .told(answer)
         case (.nothing, _), (.held, _), (.part, _), (.decided, .read), (.marks, _):
             break
@@ -121,6 +131,10 @@ struct RequestBatchReplies {
 }
 
 extension KeyRequest.Action {
+    fileprivate var isLeasing: Bool {
+        if case .update(let rule, _) = self { rule.labelling == .leasing } else { false }
+    }
+
     @inline(__always)
     fileprivate var effects: (isRead: Bool, mayRemove: Bool) {
         switch self {

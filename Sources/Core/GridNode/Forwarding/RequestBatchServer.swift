@@ -47,7 +47,7 @@ struct RequestBatchServer: ~Copyable {
             for index in 0..<groupCount {
                 try serve(
                     try keys.readBatchedKey(), fingerprints[index], &reader, updatingWith: authority,
-                    at: now.wall, waking: &rpc.effects.wokenOutboxes)
+                    from: message.link, over: &rpc, at: now.wall)
             }
             count -= groupCount
         }
@@ -60,16 +60,20 @@ struct RequestBatchServer: ~Copyable {
 
     private mutating func serve(
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ reader: inout WireReader,
-        updatingWith authority: Authority?, at wall: WallTime, waking woken: inout [Outbox]
+        updatingWith authority: Authority?, from link: LinkID, over rpc: inout PeerRPC, at wall: WallTime
     ) throws(WireError) {
         let task: RequestBatch.Task = try reader.readTag("batched request")
         let isWelcome = replies.count < Self.maximumByteCount && !key.isEmpty
         var isAnswered = false
         switch task {
-        case .readAtOwner, .readAtPrimary, .orderedRead:
+        case .readAtOwner, .readAtPrimary, .orderedRead, .copyAtOwner, .copyAtPrimary:
             let part = try reader.readValuePart()
             let source: ReadSource =
-                task == .readAtOwner ? .owners(.one) : task == .readAtPrimary ? .primary : .ordered
+                task.isOwnerRead ? .owners(.one) : task == .orderedRead ? .ordered : .primary
+            // Noted before the store is looked at, so that no change is missed. A member without an outbox gets no lease.
+            if task.wantsNews, isWelcome, let holder = rpc.outbox(behind: link, in: replica.ownership) {
+                replica.willBeCopied(key, by: holder)
+            }
             isAnswered = isWelcome && read(key, fingerprint, from: source, part, at: wall)
         case .update, .updateAndCopy:
             let rule = try reader.readUpdateRule()
@@ -78,7 +82,8 @@ struct RequestBatchServer: ~Copyable {
             var decision = executor.decision(rule, operandByteCount: operand.count, at: wall)
             do throws(OperationFailure) {
                 isAnswered = try executor.execute(
-                    &decision, operand: operand, forKey: key, fingerprint, authority, waking: &woken)
+                    &decision, operand: operand, forKey: key, fingerprint, authority,
+                    waking: &rpc.effects.wokenOutboxes)
             } catch {
                 return write(.failed(error))
             }
@@ -94,7 +99,7 @@ struct RequestBatchServer: ~Copyable {
                 let outcome = try executor.execute(
                     script: script, isReadOnly: task == .readOnlyScript, forKey: key, in: fingerprint.slot,
                     authority,
-                    at: wall, waking: &woken)
+                    at: wall, waking: &rpc.effects.wokenOutboxes)
                 guard let outcome else { break }
                 let made = task.wantsCopy ? outcome.writes.first : nil
                 return write(

@@ -77,7 +77,8 @@ struct RequestBatcher: ~Copyable {
     /// Takes a request for the primary of its slot; returns `false` when it has to go on its own.
     mutating func take(
         _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID,
-        under ownership: Ownership, at now: Moment, into effects: inout DataPlaneEffects
+        ticket: HotCache.Ticket, under ownership: Ownership, at now: Moment,
+        into effects: inout DataPlaneEffects
     ) -> Bool {
         let slot = request.fingerprint.slot
         guard ownership.ordering === ownership.table, ownership.localIndex != nil,
@@ -95,7 +96,7 @@ struct RequestBatcher: ~Copyable {
                     beganAt: now.instant))
         }
         open[index].batch.append(
-            request, key: key, operand: operand, named: id, wantsCopy: replica.owns(slot))
+            request, key: key, operand: operand, named: id, wantsCopy: replica.owns(slot), ticket: ticket)
         count += 1
         return true
     }
@@ -118,7 +119,8 @@ struct RequestBatcher: ~Copyable {
         case .script(_, let concern):
             guard concern == .one else { return false }
         case .update(let rule, let concern):
-            guard concern == .one || rule.isRead, case .none = rule.labelling,
+            guard concern == .one || rule.isRead,
+                rule.labelling != .leasing || !replica.waits.isAwaited(key),
                 !rule.operates || replica.collections.isOpen && !replica.waits.isAwaited(key),
                 operandByteCount <= replica.store.maximumValueByteCount(forKey: key)
             else { return false }
@@ -301,7 +303,7 @@ struct RequestBatcher: ~Copyable {
         let items = pending.batch.items
         if pending.fates.isEmpty { pending.fates = Array(repeating: .batched, count: items.count) }
         for index in start..<items.count where pending.fates[index] == .batched {
-            let isHedged = items[index].task == .readAtOwner
+            let isHedged = items[index].task.isOwnerRead
             guard task == nil || (task == .hedge) == isHedged else { continue }
             if isHedged {
                 pending.fates[index] = .hedged

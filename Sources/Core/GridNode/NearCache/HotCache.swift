@@ -1,151 +1,152 @@
 private import GridCollections
-package import GridDeterminism
-package import GridReplication
+import GridDeterminism
+import GridReplication
+import GridStore
 import GridVersioning
 private import Synchronization
 
-/// Copies of keys that this node does not own and is asked for again and again.
+/// The near cache: copies of keys that this node reads and does not own.
 ///
-/// A copy serves reads for a short time only. Earlier than that it goes when the owner that it came from tells that the key
-/// has changed; this node has asked for that news with the read. News can overtake the answer that it makes out of date, so
-/// it is remembered as the least version that is still worth keeping.
-///
-/// A key is copied when it is read for the second time in a short while. Each key has one place, by its hash: a key that
-/// finds another one there takes the place.
+/// A copy serves until its owner tells that the key has changed, and only while that ``CopySource`` shows that such news arrives. News
+/// can overtake the answer that it makes out of date. So a read reserves the key's place before it is sent, news removes the
+/// reservation, and an answer is kept only in the place that was reserved for it.
 package final class HotCache: Sendable {
-    private struct Copy: Sendable {
+    final class Copy: Sendable {
         let key: [UInt8]
         let entry: FoundEntry
-        let keptAt: WallTime
 
-        /// Each of the two arrays takes about 48 bytes beside its own.
-        var byteCount: Int { key.count + entry.value.count + 96 }
+        init(key: [UInt8], entry: FoundEntry) {
+            self.key = key
+            self.entry = entry
+        }
+
+        /// The object and each of its three arrays take about 48 bytes beside their contents.
+        var byteCount: Int { key.count + entry.value.count + (entry.label?.count ?? 0) + 256 }
     }
 
-    /// What is known of the keys that share a place.
+    /// Names a reservation; zero names none.
+    typealias Ticket = UInt32
+
     private struct Place: Sendable {
+        let source: CopySource
+        let generation: UInt32
+        let ticket: Ticket
+        /// `nil` while the place is only reserved.
         var copy: Copy?
-        /// The key that was read last, by a part of its hash.
-        var latestReader: UInt32 = 0
-        /// Of which key there was news, and its version then.
-        var news: (hash: UInt64, version: Version)?
+        /// The revision of the fences at which none covered the copy.
+        var revision = UInt64.max
     }
 
-    private static let segmentCount = 16
-    /// Larger values are not copied: they cost more memory than time.
-    package static let maximumValueByteCount = 64 << 10
+    package let settings: NearCacheSettings
 
-    /// For how long a copy serves.
-    private let lifetime: Duration
-    private let placesPerSegment: Int
-    private let copiedByteCount = Atomic(0)
-    private let segments: InlineArray<16, Locked<[Place]>>
+    private let store: ShardedStore
+    private let places: BoundedTable<Place>
+    private let lastTicket = Atomic<Ticket>(0)
+    /// Sixteen counters, a cache line apart.
+    private let hits = InlineArray<128, Atomic<UInt64>> { _ in Atomic(0) }
 
-    /// Makes a cache of about `capacity` copies; none if it is zero.
-    package init(capacity: Int = 0, lifetime: Duration = .seconds(1)) {
-        precondition(capacity >= 0 && lifetime > .zero, "a cache of \(capacity) copies for \(lifetime)")
-        self.lifetime = lifetime
-        placesPerSegment = (capacity + Self.segmentCount - 1) / Self.segmentCount
-        segments = InlineArray { _ in Locked([]) }
+    init(_ settings: NearCacheSettings, beside store: ShardedStore) {
+        self.settings = settings
+        self.store = store
+        places = BoundedTable(seed: store.configuration.hashSeed, maximumCount: settings.capacity)
+        followMemoryLimit()
     }
 
-    package var isEnabled: Bool { placesPerSegment > 0 }
+    package var isEnabled: Bool { settings.capacity > 0 && settings.limitInBytes != 0 }
 
-    /// About how much memory the places and the copies take.
-    var byteCount: Int {
-        Self.segmentCount * placesPerSegment * MemoryLayout<Place>.stride
-            + copiedByteCount.load(ordering: .relaxed)
-    }
+    /// About how much memory the copies take.
+    package var byteCount: Int { places.byteCount }
 
-    /// Gives the memory of copies back that serve no more.
-    ///
-    /// - Complexity: O(capacity) if there are any copies.
-    func removeOldCopies(at wall: WallTime) {
-        for segment in segments.indices where copiedByteCount.load(ordering: .relaxed) > 0 {
-            segments[segment].withLock { places in
-                for index in places.indices
-                where places[index].copy.map({ $0.keptAt + lifetime <= wall }) ?? false {
-                    put(nil, into: &places[index])
-                }
-            }
-        }
-    }
+    package var hitCount: UInt64 { hits.indices.reduce(0) { $0 + hits[$1].load(ordering: .relaxed) } }
 
-    /// The entry of `key`, if there is a copy that may still serve.
-    package func entry(forKey key: Span<UInt8>, at wall: WallTime) -> FoundEntry? {
-        guard isEnabled else { return nil }
-        return withPlace(of: Self.hash(of: key)) { place in
-            guard let copy = place.copy, copy.key.count == key.count,
-                key.indices.allSatisfy({ key[$0] == copy.key[$0] }), copy.keptAt <= wall,
-                wall < copy.keptAt + lifetime, copy.entry.expiry.map({ wall < $0 }) ?? true
-            else { return nil }
-            return copy.entry
-        }
-    }
-
-    /// Notes that the key was read; returns whether it is worth a copy.
-    func noteRead(of key: Span<UInt8>) -> Bool {
-        guard isEnabled else { return false }
-        let hash = Self.hash(of: key)
-        return withPlace(of: hash) { place in
-            let reader = UInt32(truncatingIfNeeded: hash >> 32) | 1
-            defer { place.latestReader = reader }
-            return place.latestReader == reader
-        }
-    }
-
-    /// Keeps what an owner answered just now, unless there has been news of the key since, or all copies would take too many bytes.
-    func keep(_ entry: FoundEntry, forKey key: [UInt8], at wall: WallTime, within limit: Int = .max) {
-        guard isEnabled, entry.value.count <= Self.maximumValueByteCount else { return }
-        let hash = Self.hash(of: key.span)
-        withPlace(of: hash) { place in
-            if let news = place.news, news.hash == hash, entry.version < news.version { return }
-            let copy = Copy(key: key, entry: entry, keptAt: wall)
-            put(nil, into: &place)
-            if copiedByteCount.load(ordering: .relaxed) + copy.byteCount <= limit { put(copy, into: &place) }
-        }
-    }
-
-    /// The key has come to a version.
-    @inline(__always)
-    func hearNews(ofKey key: Span<UInt8>, _ version: Version) {
-        if isEnabled { hearNews(of: Self.hash(of: key), version) }
-    }
-
-    /// The key with this hash has come to a version.
-    func hearNews(of hash: UInt64, _ version: Version) {
-        guard isEnabled else { return }
-        withPlace(of: hash) { place in
-            // News may overtake each other, too.
-            if let news = place.news, news.hash == hash, version < news.version { return }
-            place.news = (hash, version)
-            if let copy = place.copy, Self.hash(of: copy.key.span) == hash, copy.entry.version < version {
-                put(nil, into: &place)
-            }
-        }
-    }
-
-    /// A change has found the key otherwise than its copy may say.
-    func removeCopy(ofKey key: Span<UInt8>) {
-        guard isEnabled else { return }
-        withPlace(of: Self.hash(of: key)) { put(nil, into: &$0) }
-    }
-
+    /// The hash by which members name a key to each other.
     static func hash(of key: Span<UInt8>) -> UInt64 {
         var hash = StableHash()
         hash.combine(key)
         return hash.value
     }
 
-    private func put(_ copy: Copy?, into place: inout Place) {
-        copiedByteCount.add((copy?.byteCount ?? 0) - (place.copy?.byteCount ?? 0), ordering: .relaxed)
-        place.copy = copy
+    // MARK: Reading
+
+    /// The copy of `key`, if there is one that may serve.
+    @inline(__always)
+    func copy(ofKey key: Span<UInt8>, hasPassed: (WallTime) -> Bool) -> Copy? {
+        guard isEnabled else { return nil }
+        let (hash, fences) = (Self.hash(of: key), LabelledEntries(of: store).fences)
+        let revision = fences.revision &+ store.flushRevision
+        return places.use(hash) { place -> Copy? in
+            guard let copy = place.copy, place.source.generation(hasPassed) == place.generation,
+                copy.key.count == key.count, key.indices.allSatisfy({ key[$0] == copy.key[$0] }),
+                copy.entry.expiry.map(hasPassed) != true
+            else { return nil }
+            guard place.revision != revision else { return copy }
+            guard copy.entry.parsedLabel.map(fences.covers) != true,
+                !store.isFlushed(copy.entry.version, ofKey: key)
+            else { return nil }
+            place.revision = revision
+            return copy
+        }
     }
 
-    private func withPlace<Result>(of hash: UInt64, _ body: (inout Place) -> Result) -> Result {
-        segments[Int(hash % UInt64(Self.segmentCount))].withLock { places in
-            if places.isEmpty { places = [Place](repeating: Place(), count: placesPerSegment) }
-            return body(&places[Int(hash >> 8 % UInt64(placesPerSegment))])
+    /// Counts a read that a copy has answered.
+    func countHit(of copy: Copy) {
+        hits[Int(copy.entry.version.timestamp.packed >> 16 & 15) * 8].wrappingAdd(1, ordering: .relaxed)
+    }
+
+    // MARK: Filling
+
+    /// Reserves the place for the answer to a read that is about to be sent to `source`; zero if it will not be kept.
+    func reserve(_ key: Span<UInt8>, from source: CopySource, at wall: WallTime) -> Ticket {
+        let hash = Self.hash(of: key)
+        guard let generation = source.generation({ $0 <= wall }), places.admits(hash) else { return 0 }
+        var ticket = lastTicket.wrappingAdd(1, ordering: .relaxed).newValue
+        places.put(hash) { place in
+            guard let place, place.copy == nil, place.source === source, place.generation == generation else {
+                return Place(source: source, generation: generation, ticket: ticket)
+            }
+            // Concurrent reads share a reservation, or each would void that of the one before.
+            ticket = place.ticket
+            return nil
         }
+        return ticket
+    }
+
+    /// Keeps the answer to a read, if its place is still reserved.
+    func keep(_ answer: CacheAnswer, forKey key: Span<UInt8>, _ ticket: Ticket) {
+        let hash = Self.hash(of: key)
+        guard case .found(let entry) = answer, entry.kind == nil,
+            entry.value.count + key.count <= places.maximumValueByteCount
+        else { return removeCopy(of: hash) }
+        let copy = Copy(key: [UInt8](copying: key), entry: entry)
+        places.put(hash, byteCount: copy.byteCount) { place in
+            guard var place, place.ticket == ticket, place.copy == nil else { return nil }
+            place.copy = copy
+            return place
+        }
+    }
+
+    // MARK: Removing
+
+    /// The key may have changed.
+    @inline(__always)
+    func removeCopy(ofKey key: Span<UInt8>) {
+        if isEnabled { removeCopy(of: Self.hash(of: key)) }
+    }
+
+    func removeCopy(of hash: UInt64) {
+        guard !PlantedDefect.keptReservation.isPlanted || places.use(hash, { $0.copy }) != nil else { return }
+        places.remove(hash)
+    }
+
+    /// Gives the memory of all copies back, or of those in one segment that were not read since the last such call.
+    func removeAll(unusedInSegment index: Int? = nil) {
+        for segment in index.map({ $0..<$0 + 1 }) ?? 0..<BoundedTable<Place>.segmentCount {
+            places.removeAll(inSegment: segment, keepingUsed: index != nil)
+        }
+    }
+
+    func followMemoryLimit() {
+        places.setLimit(
+            min(settings.limitInBytes ?? store.memoryLimitInBytes / 32, store.memoryLimitInBytes / 8))
     }
 }

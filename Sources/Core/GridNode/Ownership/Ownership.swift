@@ -21,6 +21,8 @@ package final class Ownership: Sendable {
     let capabilities: [Capabilities]
     /// What each member of the table has yet to be told; `nil` for this node.
     package let outboxes: [Outbox?]
+    /// Each member of the table as a source of near copies.
+    let copySources: [CopySource]
     /// The slots that this node owns.
     package let localSlots: SlotSet
     /// When the slots were placed so, on the hybrid clock of this node.
@@ -52,6 +54,7 @@ package final class Ownership: Sendable {
         self.localIndex = localIndex
         self.addresses = addresses
         self.outboxes = outboxes
+        copySources = addresses.map { _ in CopySource() }
         self.former = (former, former.indexes(in: table))
         self.placedAt = placedAt
         localSlots = localIndex.map(table.slots(ownedBy:)) ?? SlotSet()

@@ -23,8 +23,8 @@ struct ReadCoordinator: ~Copyable {
         var floor: Version?
         /// Whether people want to know what one owner holds, deletions included.
         var isInspection = false
-        /// The ``RecentWrites/revision(of:)`` of the slot, if a near copy is kept and the owner is to tell when the key changes.
-        var copyRevision: UInt64?
+        /// Whether the owner is to tell when the key changes.
+        var wantsNews = false
         var trace: TraceContext?
     }
 
@@ -101,7 +101,7 @@ struct ReadCoordinator: ~Copyable {
     mutating func begin(degraded order: Order, over rpc: inout PeerRPC, at now: Moment) {
         guard case .user(let id) = order.client else { return }
         let query = Query(
-            id: id, key: order.decision.key, copyRevision: order.copyRevision, trace: order.trace)
+            id: id, key: order.decision.key, wantsNews: order.terms.wantsNews, trace: order.trace)
         let ownership = replica.ownership
         let primary = ownership.table.primary(of: order.slot).map { ownership.addresses[Int($0)] }
         let avoidsPrimary = primary.map { rpc.isSilent($0, at: now) } ?? false
@@ -225,7 +225,7 @@ struct ReadCoordinator: ~Copyable {
                     tracedBy: query.trace, at: now
                 ) { writer in
                     writer.writeCountedBytes(query.key.span)
-                    writer.write(UInt8(query.copyRevision == nil ? 0 : 1))
+                    writer.write(UInt8(query.wantsNews ? 1 : 0))
                 }
                 if let request {
                     _ = reads.update(key) { $0.requests.append(request) }
@@ -275,9 +275,6 @@ struct ReadCoordinator: ~Copyable {
                 query.isInspection
                 ? inspectionAnswer(from: form, ofKey: query.key.span, at: now.wall)
                 : replica.answer(from: form, ofKey: query.key.span, at: now.wall)
-            if let revision = query.copyRevision {
-                replica.keepCopy(of: answer, forKey: query.key, readAsOf: revision, at: now.wall)
-            }
         case .nothing:
             answer = .missing
         case .outdated:

@@ -13,7 +13,9 @@ struct ReadRouter {
     enum Route {
         case answered(CacheAnswer)
         /// The primary is asked when no other owner is sure to have what this node's users have written.
-        case remote(ReadSource, copyRevision: UInt64?)
+        ///
+        /// The answer is kept under the ticket, if there is one; with `copies` this node needs a lease from the primary.
+        case remote(ReadSource, HotCache.Ticket, copies: Bool)
     }
 
     let replica: Replica
@@ -27,14 +29,15 @@ struct ReadRouter {
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
         // Whoever wants more than one answer, or a certain version, wants no near copy either.
         let (slot, isPlain) = (fingerprint.slot, level == .one && floor == nil)
-        var copyRevision: UInt64?
-        if !ownership.owns(slot) {
-            let mayCopy = isPlain && replica.hotCache.isEnabled
-            if mayCopy, let entry = replica.nearCopy(ofKey: key, at: wall) { return .answered(.found(entry)) }
-            if replica.changeWatch.isWatching || mayCopy && replica.hotCache.noteRead(of: key) {
-                copyRevision = replica.recentWrites.revision(of: slot)
+        let copies = isPlain && replica.hotCache.isEnabled && !ownership.owns(slot)
+        var ticket: HotCache.Ticket = 0
+        if copies {
+            if let entry = replica.nearCopy(ofKey: key, at: wall) { return .answered(.found(entry)) }
+            // Reserved before the recent writes are looked at: a write is noted there before it removes the reservation.
+            if part == .whole, let primary = ownership.table.primary(of: slot) {
+                ticket = replica.hotCache.reserve(key, from: ownership.copySources[Int(primary)], at: wall)
             }
-        } else if level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 {
+        } else if ownership.owns(slot), level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 {
             switch replica.localAnswer(forKey: key, fingerprint, part: part, at: wall) {
             case .found(let entry) where floor.map { $0 <= entry.version } ?? true:
                 return .answered(.found(entry))
@@ -43,7 +46,7 @@ struct ReadRouter {
             }
         }
         let needsPrimary = isPlain && (replica.readsFromPrimary || wall < replica.recentWrites.end(of: slot))
-        return .remote(needsPrimary ? .primary : .owners(level), copyRevision: copyRevision)
+        return .remote(needsPrimary ? .primary : .owners(level), ticket, copies: copies)
     }
 
     /// Tells a peer what this node holds of a key.
@@ -55,7 +58,7 @@ struct ReadRouter {
         if reader.remainingByteCount > 0, try reader.readUInt8() == 1,
             let holder = rpc.outbox(behind: message.link, in: replica.ownership)
         {
-            replica.willBeCopied(key, by: holder, at: now.wall)
+            replica.willBeCopied(key, by: holder)
         }
         let slot = KeySlot(of: key)
         // Looked up before the store: who ceases to be an owner in between may miss the newest write.

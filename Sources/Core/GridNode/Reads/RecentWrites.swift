@@ -9,24 +9,20 @@ final class RecentWrites: Sendable {
     /// How long replication takes at most while members reach each other.
     private static let lifetime = Duration.seconds(10)
 
-    /// Each place has the millisecond until which its slots count, and in the lowest 16 bits a count of its changes.
+    /// Each place has the millisecond until which its slots count.
     private let places = InlineArray<1_024, Atomic<UInt64>> { _ in Atomic(0) }
     private let unorderedEnd = Atomic<UInt64>(0)
     private let overdueEnd = Atomic<UInt64>(0)
     private let removals = Atomic<UInt64>(0)
 
     /// Until when the slot counts as changed.
-    func end(of slot: KeySlot) -> WallTime { WallTime(milliseconds: revision(of: slot) >> 16) }
-
-    /// Differs after every change of the slot.
-    func revision(of slot: KeySlot) -> UInt64 {
-        places[Int(slot.index) % places.count].load(ordering: .sequentiallyConsistent)
+    func end(of slot: KeySlot) -> WallTime {
+        WallTime(milliseconds: places[Int(slot.index) % places.count].load(ordering: .sequentiallyConsistent))
     }
 
     func note(_ slot: KeySlot, at wall: WallTime) {
-        let index = Int(slot.index) % places.count
-        places[index].wrappingAdd(1, ordering: .sequentiallyConsistent)
-        places[index].max((wall + Self.lifetime).milliseconds << 16, ordering: .sequentiallyConsistent)
+        places[Int(slot.index) % places.count].max(
+            (wall + Self.lifetime).milliseconds, ordering: .sequentiallyConsistent)
     }
 
     /// A write of a user has ended, and may have been applied; unless it `isHeldHere` only the primary is sure to show it.

@@ -4,7 +4,7 @@ private import Synchronization
 
 /// Tells any number of subscribers which keys change, as far as this node hears of it.
 ///
-/// It hears of every change of a key that it owns. Of a key that it has read from an owner it hears for some seconds, unless that
+/// It hears of every change of a key that it owns. Of a key that it has read from an owner it hears of the next change, unless that
 /// news is lost on the way; see ``CopyHolders``.
 package final class ChangeWatch: Sendable {
     package enum Change: Hashable, Sendable {

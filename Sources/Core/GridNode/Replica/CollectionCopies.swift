@@ -18,11 +18,11 @@ struct CollectionCopies {
         guard let version = replica.store.metadata(forKey: key, in: slot)?.version else { return }
         _ = replica.observe(version.timestamp, at: wall)
         let ownership = replica.ownership
+        replica.copyHolders.noteChange(ofKey: key, to: version)
         replica.collections.wakeLater(
-            replica.tellCopyHolders(ofKey: key, version: version)
-                + ownership.table.owners(of: slot).compactMap { ownership.outboxes[Int($0)] }.filter {
-                    $0.enqueue(key, in: slot, version: version, isRepetition: true) == .wakesFlusher
-                })
+            ownership.table.owners(of: slot).compactMap { ownership.outboxes[Int($0)] }.filter {
+                $0.enqueue(key, in: slot, version: version, isRepetition: true) == .wakesFlusher
+            })
     }
 }
 

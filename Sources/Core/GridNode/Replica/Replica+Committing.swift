@@ -47,7 +47,10 @@ extension Replica {
             }
         }
         guard let version = decision.written else { preconditionFailure("a blind write was not made") }
-        if carried != nil { commit(version, ofKey: key.span, in: slot, as: decision.effect) }
+        if carried != nil {
+            hotCache.removeCopy(ofKey: key.span)
+            commit(version, ofKey: key.span, in: slot, as: decision.effect)
+        }
         return acceptedWrite(ofKey: key.span, version: version, in: slot, carried: carried)
     }
 
@@ -84,7 +87,6 @@ extension Replica {
     private func tellAudience(
         of version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, _ effect: ChangeEffect
     ) {
-        hotCache.hearNews(ofKey: key, version)
         if effect.isVisible {
             noteChange(ofKey: key, in: slot, to: version)
         } else {
@@ -111,8 +113,9 @@ extension Replica {
         let latest = ownership
         if carried == nil, !latest.owns(slot) { slots.noteStray(in: slot) }
         // Only who owns a key knows of copies.
-        let news =
-            carried == nil && copyHolders.mayHaveAny ? tellCopyHolders(ofKey: key, version: version) : []
+        if carried == nil { copyHolders.noteChange(ofKey: key, to: version) }
+        var news: [Outbox] = []
+        sendNews(waking: &news)
         return AcceptedWrite(
             slot: slot, version: version, ownership: latest, owners: latest.table.owners(of: slot),
             isHeldLocally: carried == nil, carried: carried, wokenByNews: news)

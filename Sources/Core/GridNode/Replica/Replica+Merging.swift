@@ -30,7 +30,7 @@ extension Replica {
     func raise(_ fences: FlushFences, at wall: WallTime) -> Bool {
         guard observe(fences.latest, at: wall) else { return false }
         guard store.raise(fences) else { return true }
-        hotCache.removeOldCopies(at: .maximum)
+        hotCache.removeAll()
         changeWatch.note(.everything)
         changeLog.noteGap()
         waits.wakeAll(because: .change)
@@ -64,6 +64,7 @@ extension Replica {
                     CollectionCopies(self).spreadJoin(ofKey: key, in: slot, at: wall)
                 }
                 counters.count(.applied)
+                copyHolders.noteChange(ofKey: key, to: metadata.version)
                 noteChange(ofKey: key, in: slot, to: metadata.version)
             }
             return .merged

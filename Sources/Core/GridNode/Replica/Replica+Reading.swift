@@ -3,6 +3,7 @@ package import GridDeterminism
 package import GridIdentity
 package import GridReplication
 package import GridStore
+package import GridVersioning
 
 /// Reads of this node's own memory, on the thread of whoever asks.
 extension Replica {
@@ -42,14 +43,38 @@ extension Replica {
         }
     }
 
-    /// The same, fastest for an entry with a label.
-    package func visitLocalLabelledValue(
-        forKey key: Span<UInt8>, hasPassed: (WallTime) -> Bool, _ body: (Span<UInt8>) -> Void
-    ) -> LocalVisit {
-        let fingerprint = store.fingerprint(of: key)
-        return visit(key, in: fingerprint.slot, hasPassed) {
-            LabelledEntries(of: store).visitValue(forKey: key, fingerprint, hasPassed: hasPassed, body)
+    /// The same for the store or the near cache, fastest for an entry with a label.
+    ///
+    /// `body` is not called unless the caller `needsValue` of the version that is found. `hasExpired` judges the entry's expiry.
+    package func visitNearestValue(
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, hasPassed: (WallTime) -> Bool,
+        hasExpired: (WallTime) -> Bool, needsValue: (Version) -> Bool, _ body: (Span<UInt8>) -> Void
+    ) -> Bool {
+        let local = visit(key, in: fingerprint.slot, hasPassed) {
+            LabelledEntries(of: store).visitValue(
+                forKey: key, fingerprint, hasPassed: hasExpired, needsValue: needsValue, body)
         }
+        guard local == .elsewhere else { return local == .visited }
+        guard let copy = servingCopy(ofKey: key, hasPassed), copy.entry.expiry.map(hasExpired) != true else {
+            return false
+        }
+        hotCache.countHit(of: copy)
+        guard needsValue(copy.entry.version) else { return true }
+        let value = copy.entry.value
+        body(value.span)
+        return true
+    }
+
+    /// The version under which this node holds exactly this value, in its store or near cache; it does not count as a read.
+    package func version(holding value: [UInt8], forKey key: Span<UInt8>, at wall: WallTime) -> Version? {
+        let slot = KeySlot(of: key)
+        var entry = servingCopy(ofKey: key) { $0 <= wall }?.entry
+        if owns(slot), let form = answer(forKey: key, in: slot).form,
+            case .found(let held) = answer(from: form, ofKey: key, at: wall)
+        {
+            entry = held
+        }
+        return entry?.value == value ? entry?.version : nil
     }
 
     /// The same for a part of the value, with what else is known of the entry.
@@ -122,19 +147,14 @@ extension Replica {
 
     /// The near copy of a key, if there is one that may still serve.
     package func nearCopy(ofKey key: Span<UInt8>, at wall: WallTime) -> FoundEntry? {
-        hotCache.entry(forKey: key, at: wall).flatMap {
-            // A copy can be kept just after another thread has removed all for a flush.
-            $0.parsedLabel.map(tags.fences.covers) == true || store.isFlushed($0.version, ofKey: key)
-                ? nil : $0
-        }
+        guard let copy = servingCopy(ofKey: key, { $0 <= wall }) else { return nil }
+        hotCache.countHit(of: copy)
+        return copy.entry
     }
 
-    /// Keeps a near copy of what a read found, unless the slot was written here since it had `revision`.
-    func keepCopy(of answer: CacheAnswer, forKey key: [UInt8], readAsOf revision: UInt64, at wall: WallTime) {
-        guard case .found(let entry) = answer, entry.kind == nil,
-            recentWrites.revision(of: KeySlot(of: key.span)) == revision
-        else { return }
-        hotCache.keep(entry, forKey: key, at: wall, within: store.memoryLimitInBytes / 8)
+    @inline(__always)
+    private func servingCopy(ofKey key: Span<UInt8>, _ hasPassed: (WallTime) -> Bool) -> HotCache.Copy? {
+        acceptsRequests ? hotCache.copy(ofKey: key, hasPassed: hasPassed) : nil
     }
 
     /// What this node answers a peer, or itself, about a key.

@@ -10,18 +10,15 @@ private import Synchronization
 /// How others learn what was accepted here.
 extension Replica {
     /// A member that is no owner reads a key of this node, and will keep a copy.
-    func willBeCopied(_ key: Span<UInt8>, by holder: Outbox, at wall: WallTime) {
-        copyHolders.add(holder, of: HotCache.hash(of: key), at: wall)
+    func willBeCopied(_ key: Span<UInt8>, by holder: Outbox) {
+        copyHolders.add(holder, ofKey: key, in: store)
     }
 
-    /// A key has come to a version: tells whoever keeps a copy of it.
-    ///
-    /// - Returns: the outboxes whose flusher must be woken, or they never send anything again.
-    func tellCopyHolders(ofKey key: Span<UInt8>, version: Version) -> [Outbox] {
-        let (hash, holders) = copyHolders.take(of: key)
-        guard !holders.isEmpty else { return [] }
-        let news = ChangeNews(keyHash: hash, version: version)
-        return holders.filter { $0.enqueue(news) == .wakesFlusher }
+    /// Puts the news for those who keep copies into their outboxes; no shard may be locked.
+    @inline(__always)
+    func sendNews(waking woken: inout [Outbox]) {
+        guard _slowPath(copyHolders.hasNews) else { return }
+        woken += copyHolders.send(to: ownership.outboxes) { nextVersion(at: clock.latest.wall) }
     }
 
     /// Puts a write that was stored here into the outboxes of all other owners.
@@ -102,6 +99,7 @@ extension Replica {
             _ = try store.merge(
                 form.bytes.span, forKey: key.span, in: KeySlot(of: key.span), metadata: form.metadata,
                 at: form.metadata.version.timestamp.wall)
+            copyHolders.noteChange(ofKey: key.span, to: form.metadata.version)
         } catch {
             if error == .outOfMemory { shortage.noteRefusal(in: KeySlot(of: key.span), of: self) }
             counters.count(.entryRefused)

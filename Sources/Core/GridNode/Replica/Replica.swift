@@ -22,7 +22,8 @@ package final class Replica: Sendable {
 
     /// Copies of what others own.
     package let hotCache: HotCache
-    let copyHolders = CopyHolders()
+    package let decodedValues: DecodedValues
+    let copyHolders: CopyHolders
     /// What changes, for those who keep copies outside of the cluster.
     package let changeWatch: ChangeWatch
     package let waits: KeyWaits
@@ -53,10 +54,12 @@ package final class Replica: Sendable {
     private let steadyClock = Locked(SteadyWallClock())
     private let placementDue = Atomic(false)
     private let offersEnd = Atomic<UInt64>(0)
+    private let agingTurn = Atomic<UInt64>(0)
     private let entryObservers = Locked<[EntryEvent.Observer]>([])
 
     package init(
-        node: NodeID, store: ShardedStore, clock: HybridLogicalClock, hotCache: HotCache = HotCache(),
+        node: NodeID, store: ShardedStore, clock: HybridLogicalClock,
+        nearCache: NearCacheSettings = NearCacheSettings(),
         readsFromPrimary: Bool = false
     ) {
         self.node = node
@@ -64,7 +67,9 @@ package final class Replica: Sendable {
         self.clock = clock
         clusterTime = ClusterTime(maximumOffset: clock.maximumOffset)
         stalls = StallWatch(primacy, clock)
-        self.hotCache = hotCache
+        hotCache = HotCache(nearCache, beside: store)
+        decodedValues = DecodedValues(limitInBytes: nearCache.decodedLimitInBytes, beside: store)
+        copyHolders = CopyHolders(beside: store)
         self.readsFromPrimary = readsFromPrimary
         readable = readsFromPrimary ? primacy.confirmed : slots.owned
         origin = OriginTag(of: node)
@@ -75,7 +80,6 @@ package final class Replica: Sendable {
             for: audience, clock: clock, origin: origin, memoryLimitInBytes: store.memoryLimitInBytes)
         snapshots = SnapshotDesk(store: store)
         kinship = Kinship(gracePeriod: store.configuration.tombstoneGracePeriod)
-        if hotCache.isEnabled { audience.join() }
     }
 
     /// The ownership that was published last.
@@ -118,19 +122,32 @@ package final class Replica: Sendable {
         noteWhetherSoleCopy(under: ownership)
         let result = store.sweep(budget: budget, at: wall)
         if result.didCompleteRound {
-            hotCache.removeOldCopies(at: now.wall)
+            maintainCopies(at: now.instant)
             watchedAbsences.expire(at: wall)
             copyHolders.expireWaiters(at: now.wall)
             changeLog.expire(at: now.wall)
             let outboxes = ownership.outboxes.compactMap { $0 }
             for outbox in outboxes { outbox.expireCarried(at: wall) }
             let tables =
-                hotCache.byteCount + changeLog.byteCount
+                hotCache.byteCount + decodedValues.byteCount + copyHolders.byteCount + changeLog.byteCount
                 + min(tags.fences.byteCount, store.memoryLimitInBytes / 8)
             store.setAside(byteCount: outboxes.reduce(tables) { $0 + $1.byteCount }, at: wall)
             shortage.review(of: self, at: now.instant)
         }
         return result
+    }
+
+    /// Follows the memory limit, and frees the copies and decoded values that were not read for five to ten minutes.
+    private func maintainCopies(at now: Instant) {
+        hotCache.followMemoryLimit()
+        decodedValues.followMemoryLimit()
+        copyHolders.follow(memoryLimitInBytes: store.memoryLimitInBytes)
+        // One segment every 20 seconds.
+        let turn = now.nanoseconds / 20_000_000_000
+        guard agingTurn.exchange(turn, ordering: .relaxed) != turn else { return }
+        let segment = Int(turn) % BoundedTable<Never>.segmentCount
+        hotCache.removeAll(unusedInSegment: segment)
+        decodedValues.removeAll(unusedInSegment: segment)
     }
 
     /// Keeps tombstones five times as long until `end`: former owners have yet to offer what they hold, and may not know of them.
@@ -164,14 +181,15 @@ package final class Replica: Sendable {
     func publish(_ ownership: Ownership) {
         let old = self.ownership
         // What this node has written there, the new owners may not have yet.
-        for slot in old.localSlots.subtracting(ownership.localSlots).sorted {
-            recentWrites.note(slot, at: clock.latest.wall)
-        }
+        let lost = old.localSlots.subtracting(ownership.localSlots).sorted
+        for slot in lost { recentWrites.note(slot, at: clock.latest.wall) }
+        for source in old.copySources { source.close() }
         primacy.replace(old, by: ownership)
         watchedAbsences.keep(where: ownership.isPrimary)
         CollectionEntries(of: store).note(hasPeers: ownership.table.members.count > 1)
         noteWhetherSoleCopy(under: ownership)
         slots.publish(ownership)
+        if !lost.isEmpty { copyHolders.interrupt() }
         completeness.keep(ownership.localSlots)
         changeWatch.note(.everything)
         changeLog.ownershipChanged(to: ownership)

@@ -31,7 +31,9 @@ struct DeltaMerger {
         }
         guard isSuperseded || outcome == .applied else { return false }
         replica.counters.count(isSuperseded ? .superseded : .applied)
-        if !isSuperseded { replica.noteChange(ofKey: key, in: fingerprint.slot, to: version) }
+        guard !isSuperseded else { return true }
+        replica.copyHolders.noteChange(ofKey: key, to: version)
+        replica.noteChange(ofKey: key, in: fingerprint.slot, to: version)
         return true
     }
 }

@@ -66,11 +66,7 @@ struct ReplicationReceiver: ~Copyable {
             if case .lacksBase = outcome { return missing.append(Self.refusal(of: key, at: replica)) }
             if outcome.rawValue > receipt.rawValue { receipt = outcome }
             if metadata.version.timestamp.wall < lateBound, replica.isSettled(slot) { late.append(slot) }
-            guard case .merged = outcome else { return }
-            if replica.copyHolders.mayHaveAny {
-                relayed += replica.tellCopyHolders(ofKey: key, version: metadata.version)
-            }
-            guard isRelayed else { return }
+            guard case .merged = outcome, isRelayed else { return }
             if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
             if metadata.version.timestamp.wall < lateBound {
                 if slotStart == nil { slotStart = WireReader.firstSlotEntry(inBatch: entries) }
@@ -144,7 +140,6 @@ struct ReplicationReceiver: ~Copyable {
                 else {
                     return missing.append(Self.refusal(of: key, at: replica))
                 }
-                woken += replica.tellCopyHolders(ofKey: key, version: metadata.version)
                 guard isRelayed, held.map({ $0 < metadata.version }) ?? true else { return }
                 if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
                 woken += relay.passOn(key, metadata.version, as: delta, isNews: true)
@@ -205,15 +200,6 @@ struct ReplicationReceiver: ~Copyable {
             receipt: ReplicationReceipt(rawValue: try reader.readUInt8()) ?? .refusedEntries,
             isOwner: try reader.readOwnerMark() || replica.isLeaving, pause: try reader.readPause(),
             missing: try reader.readRefusedDeltas())
-    }
-
-    /// Keys have changed of which this node keeps copies.
-    func serveNews(_ reader: inout WireReader) throws(WireError) {
-        for news in try reader.readChangeNews() {
-            replica.hotCache.hearNews(of: news.keyHash, news.version)
-            replica.waits.noteChange(of: news.keyHash)
-            replica.changeWatch.note(.copiedKey(hash: news.keyHash, news.version))
-        }
     }
 }
 

@@ -204,10 +204,9 @@ struct ReplicationSender: ~Copyable {
         guard pausedUntil <= now.instant else {
             return schedule(index, after: pausedUntil.elapsed(since: now.instant), at: now)
         }
-        // When the member cannot be reached, its copies of hot keys grow old.
-        let news = outbox.takeNews()
-        if !news.isEmpty {
-            rpc.tell(outbox.address, kind: DataKind.news, at: now) { $0.write(news) }
+        for message in outbox.takeNews() {
+            rpc.tell(outbox.address, kind: DataKind.news, at: now) { $0.write(message) }
+            if !message.news.isEmpty { flushes[index].sentAt = now.instant }
         }
         if let delay = flushes[index].repair.advance(over: &rpc, at: now) {
             schedule(index, after: delay, at: now)

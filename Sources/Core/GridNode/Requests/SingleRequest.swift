@@ -5,17 +5,20 @@ import GridVersioning
 
 /// A request of a user for one key that goes on its own: it does not fit into a ``RequestBatch``, or has failed in one.
 struct SingleRequest {
-    /// What only some requests ask for; none of it can be said in a batch.
+    /// What only some requests ask for.
     struct Options {
         /// Nothing older will do.
         var floor: Version?
         var trace: TraceContext?
         /// See ``OrderTerms/watches``.
         var watches = false
-        /// See ``ReadCoordinator/Query/copyRevision``.
-        var copyRevision: UInt64?
+        /// See ``OrderTerms/wantsNews``.
+        var wantsNews = false
 
-        var isEmpty: Bool { floor == nil && trace == nil && !watches && copyRevision == nil }
+        /// A batch asks for news only of a key that has a reservation in the near cache.
+        func fitIntoBatch(withTicket hasTicket: Bool) -> Bool {
+            floor == nil && trace == nil && !watches && (hasTicket || !wantsNews)
+        }
     }
 
     let id: OperationID
@@ -35,7 +38,7 @@ struct SingleRequest {
             return try writes.begin(order(configuration), over: &rpc, at: now)
         }
         let query = ReadCoordinator.Query(
-            id: id, key: key, level: level, floor: options.floor, copyRevision: options.copyRevision,
+            id: id, key: key, level: level, floor: options.floor, wantsNews: options.wantsNews,
             trace: options.trace)
         let end = beganAt + configuration.readTimeout
         reads.begin(
@@ -60,8 +63,7 @@ struct SingleRequest {
             decision, concern, for: .user(id), tracedBy: options.trace,
             timeout: decision.isPlainRead ? configuration.readTimeout : configuration.writeTimeout,
             at: beganAt)
-        (order.copyRevision, order.terms.watches) = (options.copyRevision, options.watches)
-        order.terms.wantsNews = options.copyRevision != nil
+        (order.terms.wantsNews, order.terms.watches) = (options.wantsNews, options.watches)
         return order
     }
 }

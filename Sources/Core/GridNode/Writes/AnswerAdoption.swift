@@ -52,9 +52,7 @@ struct AnswerAdoption {
         }
         // A blocked client must not be woken by its own attempt that has found nothing.
         if wakesWaiters, !answer.leavesCollectionUnchanged { replica.waits.noteChange(ofKey: key) }
-        guard case .updated(let result) = answer else { return }
-        guard let version = result.version else { return replica.hotCache.removeCopy(ofKey: key) }
-        replica.hotCache.hearNews(ofKey: key, version)
+        guard case .updated(let result) = answer, let version = result.version else { return }
         if !isMerged { replica.changeWatch.noteChange(ofKey: key, to: version) }
     }
 
@@ -68,6 +66,9 @@ struct AnswerAdoption {
         replica.recentWrites.noteWrite(
             in: order.slot, isHeldHere: decision.isPlainRead || isDecidedHere && replica.owns(order.slot),
             mayRemove: decision.mayRemove, at: wall)
+        if replica.hotCache.isEnabled, !decision.isPlainRead {
+            for key in decision.keys { replica.hotCache.removeCopy(ofKey: key.span) }
+        }
         switch answer {
         case .decided(let decided, let copies):
             guard !isDecidedHere, decision.isUpdate else { return decided }
@@ -88,12 +89,7 @@ struct AnswerAdoption {
                 keep(form, ofKey: key.span, in: order.slot, at: wall)
             }
             if order.terms.watches { return watched(form?.metadata, absentSince: absentSince) }
-            guard let form else { return .missing }
-            let found = replica.answer(from: form, ofKey: key.span, at: wall)
-            if let revision = order.copyRevision {
-                replica.keepCopy(of: found, forKey: key, readAsOf: revision, at: wall)
-            }
-            return found
+            return form.map { replica.answer(from: $0, ofKey: key.span, at: wall) } ?? .missing
         case .unsettled, .again, .notPrimary, .inDoubt:
             return nil
         }

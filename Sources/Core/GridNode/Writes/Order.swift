@@ -25,8 +25,6 @@ struct Order: Sendable {
     var history = OrderForwarder.History()
     /// Its name among the ``LockWaits``, if it has waited there.
     var lockTicket: UInt64?
-    /// The ``RecentWrites/revision(of:)`` of the slot when a read began of which a near copy is kept.
-    var copyRevision: UInt64?
     /// Entries of other owners that a full store holds beyond its limit until the order ends.
     var borrowed: [(key: [UInt8], version: Version)] = []
 

@@ -12,6 +12,9 @@ import GridWire
 ///
 /// An owner that does not confirm gets the write through its outbox. Members that do not take themselves for owners are asked again,
 /// under the new placement if there is one.
+///
+/// With `all`, a read at any member is to show the write. So the members that may keep near copies are asked to drop them. One that
+/// does not answer soon does not fail the write: its copies end with its lease.
 struct WriteConfirmer: ~Copyable {
     typealias Key = GenerationalTable<Confirmation>.Key
 
@@ -28,10 +31,17 @@ struct WriteConfirmer: ~Copyable {
         /// What is told when enough copies are held; `nil` once the client has an answer, while further owners are waited for.
         var answer: OrderAnswer?
         var parts: [Part]
+        /// Both count the parts, and the recalls that are under way.
         var unacknowledgedCount: Int
         var unfinishedCount: Int
         /// What ends when every owner has confirmed the writes or has them in its outbox.
         let directWrite: UInt64
+
+        /// Counts a part or a recall as done; returns the answer if it was the last one.
+        mutating func acknowledge() -> OrderStep? {
+            unacknowledgedCount -= 1
+            return unacknowledgedCount == 0 ? answer.take().map { .pace(order, $0) } : nil
+        }
     }
 
     private enum Task: Sendable {
@@ -73,6 +83,7 @@ struct WriteConfirmer: ~Copyable {
                 unfinishedCount: parts.count,
                 directWrite: replica.directWrites.begin()))
         timetable.add(.expire(key), at: order.endsAt)
+        recallCopies(of: parts, for: key, order, over: &rpc, at: now)
         var step: OrderStep?
         for index in parts.indices {
             rpc.effects.wokenOutboxes += parts[index].write.wokenByNews
@@ -115,6 +126,18 @@ struct WriteConfirmer: ~Copyable {
         }
     }
 
+    /// A member has dropped its near copies, or is not waited for any longer.
+    mutating func endRecall(for key: Key, over rpc: inout PeerRPC) -> OrderStep? {
+        var step: OrderStep?
+        let isFinished = confirmations.update(key) { confirmation in
+            step = confirmation.acknowledge()
+            confirmation.unfinishedCount -= 1
+            return confirmation.unfinishedCount == 0
+        }
+        if isFinished == true { finish(key, over: &rpc) }
+        return step
+    }
+
     /// Does one thing that is due; returns `false` when there is none.
     mutating func takeDue(into step: inout OrderStep?, over rpc: inout PeerRPC, at now: Moment) -> Bool {
         guard let task = timetable.takeDue(at: now.instant) else { return false }
@@ -127,6 +150,25 @@ struct WriteConfirmer: ~Copyable {
     }
 
     // MARK: Private
+
+    private mutating func recallCopies(
+        of parts: [Part], for key: Key, _ order: borrowing Order, over rpc: inout PeerRPC, at now: Moment
+    ) {
+        let end = now.instant + min(configuration.patience, order.endsAt.elapsed(since: now.instant) / 2)
+        for holder in replica.copyHolders(toRecallFor: order.concern, at: now.wall) {
+            let request = rpc.ask(
+                holder.address, kind: DataKind.recall, purpose: .write(.recall(key)), at: now
+            ) {
+                for part in parts { $0.write(HotCache.hash(of: part.key.span)) }
+            }
+            guard let request else { continue }
+            rpc.set(.request(request), at: end)
+            _ = confirmations.update(key) {
+                $0.unacknowledgedCount += 1
+                $0.unfinishedCount += 1
+            }
+        }
+    }
 
     private mutating func send(
         _ index: Int, of key: Key, to nodes: [UInt16], over rpc: inout PeerRPC, at now: Moment
@@ -179,12 +221,7 @@ struct WriteConfirmer: ~Copyable {
             let wasComplete = confirmation.parts[index].copies.isComplete
             switch event(&confirmation.parts[index].copies) {
             case .wait: break
-            case .acknowledged:
-                confirmation.unacknowledgedCount -= 1
-                guard confirmation.unacknowledgedCount == 0, let answer = confirmation.answer.take() else {
-                    break
-                }
-                step = .pace(confirmation.order, answer)
+            case .acknowledged: step = confirmation.acknowledge()
             case .failed(let failure):
                 guard let answer = confirmation.answer.take() else { break }
                 step = .answer(confirmation.order, answer.failing(confirmation.parts[index].failure(failure)))
@@ -256,6 +293,14 @@ struct WriteConfirmer: ~Copyable {
             // The replica has counted the copies that are abandoned.
             effects.wokenOutboxes += replica.ownership.tellOfGap(in: write.slot)
         }
+    }
+}
+
+extension Replica {
+    /// The members that have to drop their near copies before a write of this concern is acknowledged.
+    func copyHolders(toRecallFor concern: WriteConcern, at wall: WallTime) -> [Outbox] {
+        guard concern == .all, copyHolders.mayHaveAny else { return [] }
+        return ownership.outboxes.compactMap { $0 }.filter { wall - clock.maximumOffset < $0.copyLeaseEnd }
     }
 }
 

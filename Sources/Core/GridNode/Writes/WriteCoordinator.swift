@@ -24,6 +24,7 @@ struct WriteCoordinator: ~Copyable {
         case order(OrderForwarder.Key)
         case inquiry(WitnessPoll.Key, node: UInt16, index: Int)
         case confirmation(WriteConfirmer.Key, node: UInt16, index: Int)
+        case recall(WriteConfirmer.Key)
     }
 
     private typealias Paced = (order: Order, answer: OrderAnswer)
@@ -123,7 +124,7 @@ struct WriteCoordinator: ~Copyable {
             rpc.effects.report(trace, TracedRequest.Kind(sent.decision), from: rpc.links.peer(of: link))
         }
         if sent.terms.wantsNews, let holder = rpc.outbox(behind: link, in: replica.ownership) {
-            for key in sent.decision.keys { replica.willBeCopied(key.span, by: holder, at: now.wall) }
+            for key in sent.decision.keys { replica.willBeCopied(key.span, by: holder) }
         }
         if sent.terms.awaitsChange, let holder = rpc.outbox(behind: link, in: replica.ownership) {
             replica.copyHolders.addWaiter(
@@ -188,7 +189,9 @@ struct WriteCoordinator: ~Copyable {
             step = confirmer.receive(
                 receipt, isOwner: isOwner, missing: missing.first, from: node, about: index, for: key,
                 over: &rpc, at: now)
-        case (.order, _), (.inquiry, _), (.confirmation, _):
+        case (.recall(let key), DataKind.recallAnswer):
+            step = confirmer.endRecall(for: key, over: &rpc)
+        case (.order, _), (.inquiry, _), (.confirmation, _), (.recall, _):
             return false
         }
         proceed(step, over: &rpc, at: now)
@@ -222,6 +225,8 @@ struct WriteCoordinator: ~Copyable {
                 poll.receive(nil, from: node, about: index, for: key, over: &rpc, at: now)
             case .confirmation(let key, let node, let index):
                 confirmer.receive(nil, from: node, about: index, for: key, over: &rpc, at: now)
+            case .recall(let key):
+                confirmer.endRecall(for: key, over: &rpc)
             }
         proceed(step, over: &rpc, at: now)
     }
@@ -315,7 +320,9 @@ struct WriteCoordinator: ~Copyable {
                         made.key.span, in: made.write.slot, version: made.write.version,
                         delta: made.write.delta))
             }
-            if made.write.needsConfirmation(for: order.concern) {
+            if made.write.needsConfirmation(for: order.concern)
+                || !replica.copyHolders(toRecallFor: order.concern, at: now.wall).isEmpty
+            {
                 unconfirmed.append(made)
             } else {
                 try replica.replicate(

@@ -1,3 +1,4 @@
+package import GridDeterminism
 package import GridVersioning
 package import GridWire
 
@@ -8,7 +9,7 @@ package struct ChangeNews: Hashable, Sendable {
     /// What the key has come to.
     package let version: Version
 
-    /// How many pieces of news one message may bring, and how many wait at most.
+    /// How many pieces of news one message may bring.
     package static let maximumCount = 1_024
 
     package init(keyHash: UInt64, version: Version) {
@@ -17,23 +18,61 @@ package struct ChangeNews: Hashable, Sendable {
     }
 }
 
+/// A message of the kind `news`.
+///
+///     ┌───────┬─────────────────────────┬────────┬────────┬───────────┐
+///     │ count │ for each: hash, version │ stream │ number │ lease end │
+///     └───────┴─────────────────────────┴────────┴────────┴───────────┘
+///
+/// Members without ``GridIdentity/Capabilities/copyLeases`` neither write nor read the last three fields.
+package struct NewsMessage: Hashable, Sendable {
+    /// Where a message stands among those from one member to another.
+    package struct Position: Hashable, Sendable {
+        /// The number of the sender's outbox.
+        package let stream: UInt32
+        /// One more than that of the message before, unless news is missing in between.
+        package let number: UInt64
+
+        package init(stream: UInt32, number: UInt64) {
+            self.stream = stream
+            self.number = number
+        }
+
+        package func follows(_ other: Position) -> Bool {
+            stream == other.stream && number == other.number &+ 1
+        }
+    }
+
+    package let news: [ChangeNews]
+    package let position: Position?
+    /// What the receiver has asked for in a renewal; all news from before that renewal is in this message or earlier ones.
+    package let leaseEnd: WallTime?
+}
+
 extension WireWriter {
-    package mutating func write(_ news: [ChangeNews]) {
-        writeCount(news.count)
-        for piece in news {
+    package mutating func write(_ message: NewsMessage) {
+        writeCount(message.news.count)
+        for piece in message.news {
             write(piece.keyHash)
             write(piece.version)
         }
+        guard let position = message.position else { return }
+        write(position.stream)
+        write(position.number, message.leaseEnd?.milliseconds ?? 0)
     }
 }
 
 extension WireReader {
     @_lifetime(self: copy self)
-    package mutating func readChangeNews() throws(WireError) -> [ChangeNews] {
+    package mutating func readNewsMessage() throws(WireError) -> NewsMessage {
         var news: [ChangeNews] = []
         for _ in 0..<(try readCount(of: "news of changes", maximum: ChangeNews.maximumCount)) {
             news.append(ChangeNews(keyHash: try readUInt64(), version: try readVersion()))
         }
-        return news
+        guard remainingByteCount > 0 else { return NewsMessage(news: news, position: nil, leaseEnd: nil) }
+        let position = NewsMessage.Position(stream: try readUInt32(), number: try readUInt64())
+        let end = try readUInt64()
+        return NewsMessage(
+            news: news, position: position, leaseEnd: end == 0 ? nil : WallTime(milliseconds: end))
     }
 }

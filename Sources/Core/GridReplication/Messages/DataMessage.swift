@@ -28,7 +28,7 @@ package enum DataKind {
     ///
     /// They come as batches, not as an answer.
     package static let request: UInt8 = 42
-    /// Keys that have changed, of which the receiver keeps copies: a list of ``ChangeNews``.
+    /// Keys that have changed, of which the receiver keeps copies: a ``NewsMessage``.
     package static let news: UInt8 = 43
     /// Up to when the sender has everything that the receiver accepted for it.
     package static let watermark: UInt8 = 44
@@ -94,6 +94,12 @@ package enum DataKind {
     package static let changesAnswer: UInt8 = 75
     /// The sender has changes for the receiver's next question; it has no content, and nobody answers.
     package static let nudge: UInt8 = 76
+    /// Until when the sender wants to serve its near copies of the receiver's keys; the next ``news`` repeats it.
+    package static let renewal: UInt8 = 78
+    /// The hashes of keys whose near copies the receiver is to drop.
+    package static let recall: UInt8 = 80
+    /// The answer to that, without content.
+    package static let recallAnswer: UInt8 = 81
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
@@ -101,7 +107,7 @@ package enum DataKind {
     /// Whether a kind is an answer that this version knows.
     package static func isAnswer(_ kind: UInt8) -> Bool {
         !isRequest(kind) && (replicated...changesAnswer).contains(kind) && kind != replicateWithDeltas + 1
-            && kind != news && kind != replicateIndirectly && kind != trace
+            && kind != news && kind != replicateIndirectly && kind != trace || kind == recallAnswer
     }
 }
 

@@ -106,16 +106,28 @@ package final class Outbox: Sendable {
         state.withLock { $0.enqueue(selection, of: slot) }
     }
 
+    // MARK: News for a member that keeps copies
+
     /// Remembers that a key has changed of which the member keeps a copy, although it is no owner.
-    ///
-    /// When too much waits, the member finds out by itself that its copy is old.
-    package func enqueue(_ news: ChangeNews) -> Admission {
-        state.withLock { $0.enqueue(news) }
-    }
+    package func enqueue(_ news: ChangeNews) -> Admission { changeNews { $0.append(news) } }
+
+    /// Makes the member drop all its copies of this node's keys.
+    package func interruptNews() -> Admission { changeNews { $0.interrupt() } }
+
+    /// The member wants to serve its copies until `end`, and may once it has all news up to now.
+    package func renewCopyLease(until end: WallTime) -> Admission { changeNews { $0.renew(until: end) } }
+
+    /// Until when the member may serve copies, by its own clock.
+    package var copyLeaseEnd: WallTime { state.withLock { $0.news.leaseEnd } }
 
     /// Removes and returns the news that waits.
-    package func takeNews() -> [ChangeNews] {
-        state.withLock { $0.takeNews() }
+    package func takeNews() -> [NewsMessage] { state.withLock { $0.news.takeMessages(stream: number) } }
+
+    private func changeNews(_ change: (inout NewsQueue) -> Void) -> Admission {
+        state.withLock { state in
+            change(&state.news)
+            return state.wake()
+        }
     }
 
     // MARK: Comparing slots

@@ -64,7 +64,7 @@ struct OutboxState: Sendable {
     /// When the owner last confirmed a batch.
     private(set) var confirmedAt = WallTime(milliseconds: 0)
     /// What has changed of the keys that the member copied.
-    private var news: [ChangeNews] = []
+    var news = NewsQueue()
     /// The slot that was sent in part.
     private var scan: OutboxItem? { didSet { isScanning = scan != nil } }
     /// Every write asks, and to compare the item would copy it.
@@ -247,18 +247,6 @@ struct OutboxState: Sendable {
             deliveries.append(SlotDelivery(slot: slot, selection: selection, isHandOver: false))
         }
         return wake()
-    }
-
-    mutating func enqueue(_ news: ChangeNews) -> Outbox.Admission {
-        guard self.news.count < ChangeNews.maximumCount else { return .full }
-        self.news.append(news)
-        return wake()
-    }
-
-    mutating func takeNews() -> [ChangeNews] {
-        guard !news.isEmpty else { return [] }
-        defer { news.removeAll() }
-        return news
     }
 
     /// Gives up remembering keys one by one: the slot of the new key will be compared.

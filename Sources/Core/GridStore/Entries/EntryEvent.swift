@@ -14,6 +14,18 @@ package enum EntryEvent: Hashable, Sendable {
 }
 
 extension ShardedStore {
+    /// Invalidates the copies of a key that other members keep, and returns whether there were any.
+    ///
+    /// It is called within the lock of a shard, so it must be brief and must not call the store.
+    package typealias CopyRecall = @Sendable (_ key: Span<UInt8>) -> Bool
+
+    /// From now on `recall` is called for every entry that leaves the store, and before one is evicted for lack of use.
+    ///
+    /// Reads of a copy do not reach the store. So an entry that had copies stays for another round, in which its readers come back.
+    package func recallCopies(by recall: @escaping CopyRecall) {
+        for shard in shards { shard.withLock { $0.table.copyRecall = recall } }
+    }
+
     /// From now on `observer` hears of events, in place of whoever did before.
     package func observeEntries(_ observer: @escaping EntryEvent.Observer) {
         for shard in shards { shard.withLock { $0.table.observer = observer } }
@@ -26,6 +38,13 @@ extension ShardedStore {
 }
 
 extension EntryTable {
+    /// Returns whether there were copies.
+    @discardableResult
+    func recallCopies(of entry: Entry) -> Bool {
+        // The key stays in place while the shard is locked.
+        copyRecall?(unsafe entry.keyBytes.span) ?? false
+    }
+
     func tell(_ event: EntryEvent, of entry: Entry) {
         guard !entry.isValueless else { return }
         // The key stays in place while the shard is locked.

@@ -333,6 +333,7 @@ struct Evictor {
             return false
         }
         guard pressure == .extreme || !isReprieved(entry, table) else { return false }
+        if pressure == .gentle, table.recallCopies(of: entry) { return false }
         counts.evictionCount += 1
         return true
     }

@@ -43,6 +43,7 @@ struct EntryTable: ~Copyable {
     var digests: DigestLedger
     var observer: EntryEvent.Observer?
     var endObserver: LabelledEntries.EndObserver?
+    var copyRecall: ShardedStore.CopyRecall?
     /// Whether an invalidated entry may lie where the ``InvalidationSweep`` has passed.
     var hasNewInvalidEntries = false
     private(set) var settings: ShardSettings
@@ -182,6 +183,7 @@ struct EntryTable: ~Copyable {
         index.remove(at: location)
         // Before the place is given up: when it can be used again, nobody looks at merged buckets any more either.
         for _ in 0..<2 where index.isSparse && index.canMerge { index.mergeLast() }
+        recallCopies(of: location.entry)
         uncount(location.entry, at: reference)
         retire(location.entry, at: reference)
     }

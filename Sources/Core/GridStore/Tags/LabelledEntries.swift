@@ -22,16 +22,26 @@ package struct LabelledEntries {
     }
 
     /// Reads as ``ShardedStore/visitValue(forKey:_:hasPassed:_:)`` does, but is fastest for an entry with a label.
+    ///
+    /// `body` is not called, and nothing is expanded, unless the caller `needsValue` of the version that is found.
     package func visitValue(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, hasPassed: (WallTime) -> Bool,
-        _ body: (Span<UInt8>) -> Void
+        needsValue: (Version) -> Bool, _ body: (Span<UInt8>) -> Void
     ) -> ValueVisit {
         let isFound = store.reader.visitLikelyEntry(of: key, fingerprint, expectsLabel: true, hasPassed) {
+            guard needsValue($0.version) else { return }
             // The entry stays in place during the visit.
             let value = unsafe $0.label.rawValue
             body(unsafe value.span)
         }
-        return isFound ? .found : store.visitValue(forKey: key, fingerprint, hasPassed: hasPassed, body)
+        guard !isFound else { return .found }
+        var visit = ValueVisit.missing
+        _ = store.reader.visitEntry(of: key, fingerprint, hasPassed) { entry, dictionary in
+            visit = entry.isCollection ? .collection : .found
+            guard !entry.isCollection, needsValue(entry.version) else { return }
+            entry.withStoredEntry(dictionary) { $0.withValue(body) }
+        }
+        return visit
     }
 
     /// Changes an entry as ``ShardedStore/update(forKey:_:at:newValue:readsValue:compresses:within:decide:)`` does.

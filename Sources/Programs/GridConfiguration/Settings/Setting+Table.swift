@@ -120,14 +120,14 @@ extension Setting {
             .count(in: 0...1_000_000),
             "Maximum read repairs per second per I/O thread; 0 leaves all repair to anti-entropy."),
         Setting(
-            "hot_cache_size", \.member.hotCacheCapacity, .count(in: 0...1_000_000),
+            "hot_cache_size", \.member.nearCache.capacity, .count(in: 0...NearCacheSettings.maximumCapacity),
             "Maximum number of entries in the near cache, which holds hot keys of other members; 0 "
                 + "disables it."),
         Setting(
-            "hot_read_cache_ttl", \.member.hotCacheLifetime,
+            "hot_read_cache_ttl", \.member.nearCache.lifetime,
             .duration(in: .milliseconds(1)...(.seconds(10))),
-            "Maximum age of a near cache entry; the owner normally invalidates it as soon as the key "
-                + "changes."),
+            "How long near cache entries are served after their owner has last shown that its "
+                + "invalidations arrive."),
     ]
 
     private static let operations = [

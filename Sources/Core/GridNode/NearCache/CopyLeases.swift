@@ -1,0 +1,97 @@
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+
+/// The messages about near copies on one data plane: it renews leases, grants those of others, and applies news.
+struct CopyLeases: ~Copyable {
+    private struct Renewal: Sendable {
+        let source: CopySource
+        let address: NodeAddress
+        var usedAt: Instant
+    }
+
+    /// After how long without a read a lease is left to end.
+    private static let idleTime = Duration.seconds(300)
+
+    private(set) var nextDeadline = Instant.distantFuture
+
+    private let replica: Replica
+    private var renewals: [Renewal] = []
+
+    init(replica: Replica) { self.replica = replica }
+
+    /// One renewal may be lost or late without a lapse.
+    private var interval: Duration { max(replica.hotCache.settings.lifetime / 3, .milliseconds(10)) }
+
+    // MARK: As the holder of copies
+
+    /// Takes up the renewals with a member, which this plane has claimed.
+    mutating func begin(with node: UInt16, in ownership: Ownership, over rpc: inout PeerRPC, at now: Moment) {
+        guard rpc.member(node, of: ownership, supports: .copyLeases) else { return }
+        let renewal = Renewal(
+            source: ownership.copySources[Int(node)], address: ownership.addresses[Int(node)],
+            usedAt: now.instant)
+        renewals.append(renewal)
+        nextDeadline = min(nextDeadline, now.instant + interval)
+        send(renewal, over: &rpc, at: now)
+    }
+
+    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
+        guard nextDeadline <= now.instant else { return }
+        for var renewal in exchange(&renewals, with: []) where !renewal.source.isClosed {
+            if renewal.source.takeUse() { renewal.usedAt = now.instant }
+            guard now.instant < renewal.usedAt + Self.idleTime else {
+                renewal.source.endLease(beyond: WallTime(milliseconds: 0))
+                renewal.source.resignRenewal()
+                continue
+            }
+            renewals.append(renewal)
+            send(renewal, over: &rpc, at: now)
+        }
+        nextDeadline = renewals.isEmpty ? .distantFuture : now.instant + interval
+    }
+
+    private func send(_ renewal: Renewal, over rpc: inout PeerRPC, at now: Moment) {
+        let end = now.wall + replica.hotCache.settings.lifetime
+        renewal.source.endLease(beyond: end)
+        rpc.tell(renewal.address, kind: DataKind.renewal, at: now) { $0.write(end.milliseconds) }
+    }
+
+    /// Keys have changed of which this node keeps copies, or for which somebody here waits.
+    func serveNews(_ reader: inout WireReader, from sender: NodeID?) throws(WireError) {
+        let message = try reader.readNewsMessage()
+        for news in message.news {
+            replica.hotCache.removeCopy(of: news.keyHash)
+            replica.waits.noteChange(of: news.keyHash)
+            replica.changeWatch.note(.copiedKey(hash: news.keyHash, news.version))
+        }
+        let ownership = replica.ownership
+        guard let index = sender.flatMap({ ownership.table.index(of: $0) }) else { return }
+        ownership.copySources[Int(index)].receive(message)
+    }
+
+    /// A write of concern `all` waits until no copy of its keys serves here.
+    func serveRecall(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
+    )
+        throws(WireError)
+    {
+        while reader.remainingByteCount > 0 { replica.hotCache.removeCopy(of: try reader.readUInt64()) }
+        rpc.reply(kind: DataKind.recallAnswer, to: message.header.request, on: message.link, at: now) { _ in }
+    }
+
+    // MARK: As an owner
+
+    func serveRenewal(_ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC)
+        throws(WireError)
+    {
+        let end = WallTime(milliseconds: try reader.readUInt64())
+        guard let outbox = rpc.outbox(behind: message.link, in: replica.ownership) else { return }
+        replica.sendNews(waking: &rpc.effects.wokenOutboxes)
+        rpc.effects.wake(outbox, after: outbox.renewCopyLease(until: end))
+    }
+}

@@ -1,0 +1,78 @@
+import GridCollections
+import GridDeterminism
+import GridReplication
+import Synchronization
+
+/// One other member as the source of near copies, under one ownership: whether its news demonstrably arrives.
+///
+/// This node asks the member to renew a lease, and the member's next message of news repeats the lease's end. If no message is missing
+/// before it, every change from before the request has been told, and copies serve until that end. A missing message begins a new
+/// generation, in which no earlier copy serves.
+final class CopySource: Sendable {
+    private struct State: Sendable {
+        var position: NewsMessage.Position?
+        var isClosed = false
+    }
+
+    private let state = Locked(State())
+    private let leaseEnd = Atomic<UInt64>(0)
+    private let generationNumber = Atomic<UInt32>(0)
+    private let isUsed = Atomic(false)
+    private let isRenewed = Atomic(false)
+
+    /// The generation of the copies that serve now; `nil` while none does.
+    @inline(__always)
+    func generation(_ hasPassed: (WallTime) -> Bool) -> UInt32? {
+        if !isUsed.load(ordering: .relaxed) { isUsed.store(true, ordering: .relaxed) }
+        // The end first: a gap is noted before the end that comes with it.
+        let end = WallTime(milliseconds: leaseEnd.load(ordering: .acquiring))
+        guard !hasPassed(end) || PlantedDefect.endlessCopyLease.isPlanted && end.milliseconds > 0 else {
+            return nil
+        }
+        return generationNumber.load(ordering: .acquiring)
+    }
+
+    /// Takes a message whose news has been applied.
+    func receive(_ message: NewsMessage) {
+        guard let position = message.position else { return }
+        state.withLock { state in
+            guard !state.isClosed else { return }
+            let former = exchange(&state.position, with: position)
+            if former.map(position.follows) != true, !PlantedDefect.ignoredNewsGap.isPlanted {
+                generationNumber.wrappingAdd(1, ordering: .releasing)
+            }
+            if let end = message.leaseEnd { leaseEnd.store(end.milliseconds, ordering: .releasing) }
+        }
+    }
+
+    /// Ends a lease that reaches beyond `bound`, as it does when the clock was set back.
+    func endLease(beyond bound: WallTime) {
+        state.withLock { _ in
+            if leaseEnd.load(ordering: .relaxed) > bound.milliseconds {
+                leaseEnd.store(0, ordering: .releasing)
+            }
+        }
+    }
+
+    /// No copy serves any more, because the slots are placed anew.
+    func close() {
+        state.withLock { state in
+            state.isClosed = true
+            leaseEnd.store(0, ordering: .releasing)
+        }
+    }
+
+    var isClosed: Bool { state.withLock { $0.isClosed } }
+
+    // MARK: Renewing
+
+    /// Returns `true` to the one data plane that is to renew the lease.
+    func claimRenewal() -> Bool {
+        !isRenewed.load(ordering: .relaxed) && !isRenewed.exchange(true, ordering: .relaxed)
+    }
+
+    func resignRenewal() { isRenewed.store(false, ordering: .relaxed) }
+
+    /// Whether a read has wanted a copy since the last call.
+    func takeUse() -> Bool { isUsed.exchange(false, ordering: .relaxed) }
+}

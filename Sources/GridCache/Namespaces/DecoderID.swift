@@ -1,0 +1,27 @@
+private import Synchronization
+
+/// Names one way to decode bytes into one type; equal names mean the same type.
+@usableFromInline
+struct DecoderID: Sendable {
+    /// The built-in codecs, which are the same however often they are made.
+    @usableFromInline
+    enum Format: UInt64, Sendable {
+        case json = 1
+        case bytes, text, decimal
+    }
+
+    private static let customCount = Atomic<UInt64>(0)
+
+    let rawValue: UInt64
+    /// A shorter value is decoded faster than it is looked up.
+    let minimumKeptByteCount: Int
+
+    /// Without a `format`, each call makes a new name.
+    init(_ format: Format?, of type: Any.Type) {
+        // The address of a type is a multiple of eight.
+        rawValue =
+            format.map { UInt64(UInt(bitPattern: ObjectIdentifier(type))) | $0.rawValue }
+            ?? Self.customCount.add(8, ordering: .relaxed).newValue
+        minimumKeptByteCount = format == nil || format == .json ? 0 : 512
+    }
+}

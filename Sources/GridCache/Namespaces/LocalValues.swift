@@ -1,0 +1,124 @@
+internal import GridCollections
+internal import GridDeterminism
+internal import GridDriver
+internal import GridNode
+internal import GridStore
+internal import GridVersioning
+private import Synchronization
+
+/// A decoded value on the heap.
+@usableFromInline
+final class Decoded<Value: Sendable>: Sendable {
+    @usableFromInline let value: Value
+
+    init(_ value: Value) { self.value = value }
+}
+
+/// What a member can answer from its own memory.
+@usableFromInline
+enum LocalValue {
+    /// A ``Decoded`` of the namespace's type.
+    case decoded(any AnyObject & Sendable)
+    case bytes([UInt8])
+    case nothing
+}
+
+/// The hits of one namespace handle: its entries in the store and the near cache, and the values that were decoded from them.
+struct LocalValues: ~Copyable, Sendable {
+    private let cache: GridCache
+    private let replica: Replica
+    private let isClockReal: Bool
+    /// From how long before its expiry on a value needs more than to be read, in milliseconds.
+    private let lead: UInt64
+    private let decoder: DecoderID
+    private let sharing: DecodedValueSharing
+    /// Whether decoded values are worth looking for.
+    private let mayHaveDecoded: Atomic<Bool>
+    /// Once one value has held an instance of a class, the others are not searched.
+    private let hasMetClass = Atomic(false)
+    private let isTypeExamined = Atomic(false)
+    private let isTypeShareable = Atomic(false)
+
+    init(of cache: GridCache, lead: Duration, decoder: DecoderID, sharing: DecodedValueSharing) {
+        self.cache = cache
+        replica = cache.replica
+        isClockReal = if case .system = cache.clock { true } else { false }
+        self.lead = lead.wholeMilliseconds
+        self.decoder = decoder
+        self.sharing =
+            cache.replica.decodedValues.isEnabled && cache.options.readLevel == .one ? sharing : .never
+        mayHaveDecoded = Atomic(self.sharing != .never && decoder.minimumKeptByteCount == 0)
+    }
+
+    /// The value under a name, if this member holds one that needs nothing but to be read.
+    @inline(__always)
+    func value(named name: Span<UInt8>) -> LocalValue {
+        let fingerprint = replica.fingerprint(of: name)
+        let kept =
+            mayHaveDecoded.load(ordering: .relaxed) ? replica.decodedValues.value(of: fingerprint) : nil
+        let keptVersion = kept?.decoder == decoder.rawValue ? kept?.version : nil
+        let wall = isClockReal ? nil : cache.wall
+        func hasPassed(_ time: WallTime) -> Bool { wall.map { time <= $0 } ?? replica.hasPassed(time) }
+        var bytes: [UInt8]?
+        var isDue = false
+        let isFound = replica.visitNearestValue(forKey: name, fingerprint, hasPassed: hasPassed) { expiry in
+            guard hasPassed(WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead)))
+            else {
+                return false
+            }
+            // The store removes what has expired, so it must not be told that of a value which is only due for renewal.
+            isDue = true
+            return hasPassed(expiry)
+        } needsValue: {
+            $0 != keptVersion
+        } _: {
+            // The bytes are copied while the entry stays in place.
+            bytes = unsafe $0.withUnsafeBufferPointer { unsafe [UInt8]($0) }
+        }
+        guard isFound, !isDue else { return .nothing }
+        return bytes.take().map { .bytes($0) } ?? kept.map { .decoded($0.object) } ?? .nothing
+    }
+
+    /// Whether values of this length are kept at all.
+    func keeps(byteCount: Int) -> Bool {
+        byteCount >= decoder.minimumKeptByteCount && sharing != .never
+            && !hasMetClass.load(ordering: .relaxed)
+    }
+
+    /// The value of `bytes`, which are or were under the name; it is kept, or has been, if those are what this member holds.
+    func value<Value: Sendable>(
+        of bytes: [UInt8], named name: Span<UInt8>, decode: ([UInt8]) throws -> Value
+    ) rethrows -> Value {
+        let (values, fingerprint) = (replica.decodedValues, replica.fingerprint(of: name))
+        // What a value holds on the heap cannot be measured, so its encoded length stands in.
+        let byteCount = 32 + MemoryLayout<Value>.stride + bytes.count * 3 / 2
+        guard keeps(byteCount: bytes.count), values.admits(fingerprint, byteCount: byteCount),
+            let version = replica.version(holding: bytes, forKey: name, at: cache.wall)
+        else { return try decode(bytes) }
+        // Callers that have missed together decode once.
+        if let kept = values.value(of: fingerprint), kept.version == version,
+            kept.decoder == decoder.rawValue,
+            let decoded = kept.object as? Decoded<Value>
+        {
+            return decoded.value
+        }
+        let value = try decode(bytes)
+        guard mayShare(value) else { return value }
+        values.keep(
+            DecodedValues.Value(Decoded(value), version: version, decoder: decoder.rawValue), of: fingerprint,
+            byteCount: byteCount)
+        if !mayHaveDecoded.load(ordering: .relaxed) { mayHaveDecoded.store(true, ordering: .relaxed) }
+        return value
+    }
+
+    private func mayShare<Value>(_ value: Value) -> Bool {
+        if sharing == .always || isTypeShareable.load(ordering: .relaxed) { return true }
+        if !isTypeExamined.exchange(true, ordering: .relaxed), ValueSemantics.holds(forAllOf: Value.self) {
+            isTypeShareable.store(true, ordering: .relaxed)
+            return true
+        }
+        if ValueSemantics.holds(for: value) { return true }
+        hasMetClass.store(true, ordering: .relaxed)
+        return false
+    }
+}

@@ -1,0 +1,88 @@
+#if canImport(FoundationEssentials)
+    private import FoundationEssentials
+#else
+    private import Foundation
+#endif
+#if os(Linux)
+    @_spi(Reflection) private import Swift
+#endif
+
+/// Finds out whether callers that each get a copy of a value could see each other's changes: whether it holds an instance of a
+/// class, or a closure. What reflection cannot look into counts as an instance.
+struct ValueSemantics {
+    private static let maximumDepth = 64
+
+    /// Whether no value of the type holds an instance; if that cannot be told, each value has to be looked at.
+    static func holds<Value>(forAllOf type: Value.Type) -> Bool { holds(forAllOf: type, within: []) }
+
+    /// The same for one value; it takes about as long as decoding the value from JSON.
+    static func holds<Value>(for value: Value, depth: Int = 0) -> Bool {
+        if isPlain(Value.self) { return true }
+        guard depth < maximumDepth, !(Value.self is AnyClass) else { return false }
+        let mirror = Mirror(reflecting: value)
+        let isContainer = [.collection, .dictionary, .set, .optional].contains(mirror.displayStyle)
+        guard mirror.displayStyle != .class, mirror.displayStyle != nil,
+            isContainer || !(value is any CustomReflectable)
+        else { return false }
+        func check(_ child: some Any) -> Bool { holds(for: child, depth: depth + 1) }
+        // Opened, so that the check sees the child's own type.
+        return mirror.children.allSatisfy { _openExistential($0.value, do: check) }
+    }
+
+    /// `outer`: the types whose fields are being looked at; a recursive type holds if its other fields do.
+    private static func holds<Value>(forAllOf type: Value.Type, within outer: [Any.Type]) -> Bool {
+        if isPlain(type) || outer.contains(where: { $0 == type }) { return true }
+        guard outer.count < maximumDepth else { return false }
+        let parts = (type as? any Container.Type)?.elementTypes ?? fieldTypes(of: type)
+        func check<Part>(_ part: Part.Type) -> Bool { holds(forAllOf: part, within: outer + [type]) }
+        for part in parts {
+            let isShareable = _openExistential(part, do: check)
+            guard isShareable else { return false }
+        }
+        return !parts.isEmpty
+    }
+
+    /// Those of a struct or tuple; none of any other type, and where the standard library does not tell them.
+    private static func fieldTypes<Value>(of type: Value.Type) -> [Any.Type] {
+        var types: [Any.Type] = []
+        #if os(Linux)
+            // The runtime crashes when it is asked for the fields of an existential. It tells the kind of a type only for a field.
+            let isAggregate = unsafe _forEachField(of: (Value, Int).self) { _, _, _, kind in
+                kind == .struct || kind == .tuple
+            }
+            guard isAggregate else { return [] }
+            // The name of the field is not used.
+            _ = unsafe _forEachField(of: type) { _, _, field, _ in
+                types.append(field)
+                return true
+            }
+        #endif
+        return types
+    }
+
+    private static func isPlain<Value>(_ type: Value.Type) -> Bool {
+        _isPOD(type) || type == String.self || type == Data.self || type == URL.self || type == Substring.self
+            || type == Character.self
+    }
+}
+
+/// A standard container, which shares its storage only until it is changed.
+private protocol Container {
+    static var elementTypes: [Any.Type] { get }
+}
+
+extension Optional: Container {
+    fileprivate static var elementTypes: [Any.Type] { [Wrapped.self] }
+}
+
+extension Array: Container {
+    fileprivate static var elementTypes: [Any.Type] { [Element.self] }
+}
+
+extension Set: Container {
+    fileprivate static var elementTypes: [Any.Type] { [Element.self] }
+}
+
+extension Dictionary: Container {
+    fileprivate static var elementTypes: [Any.Type] { [Key.self, Value.self] }
+}
