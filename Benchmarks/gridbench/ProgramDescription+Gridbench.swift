@@ -71,6 +71,16 @@ extension ProgramDescription {
         CommandDescription(
             "embedded", [], "Time the calls of the library for keys that its own member holds."),
         CommandDescription(
+            "app",
+            [
+                CommandOption("--only", "NAME", "Measure only one, eight, processes, peer or overfull."),
+                CommandOption(
+                    "--peer", "FILE",
+                    "The server to compare with (default: valkey-server in PATH, else redis-server)."),
+            ],
+            "Measure an app's loader calls with default options, beside a locked dictionary and a Valkey client."
+        ),
+        CommandDescription(
             "loading",
             [
                 CommandOption("--only", "NAME", "Only 'plain get' or 'loader hit'."),

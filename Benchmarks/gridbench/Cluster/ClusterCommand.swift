@@ -27,7 +27,10 @@ struct ClusterCommand {
 
     func run() async throws(CommandProblem) {
         for measure in measures {
-            let cluster = try await LoopbackCluster.start(3, replicaCount: measure == .reads ? 1 : 3)
+            let cluster = try await LoopbackCluster.start(3, replicaCount: measure == .reads ? 1 : 3) {
+                // Every read is to be remote.
+                $0.hotCacheCapacity = 0
+            }
             switch measure {
             case .rest:
                 print("what three members take of one processor while nobody asks them anything")

@@ -48,7 +48,7 @@ struct ComparisonOptions {
         }
     }
 
-    private static func findPeer() throws(CommandProblem) -> String {
+    static func findPeer() throws(CommandProblem) -> String {
         let folders = ProcessInfo.processInfo.environment["PATH"]?.split(separator: ":") ?? []
         let paths = peerNames.flatMap { name in folders.map { "\($0)/\(name)" } }
         guard let path = paths.first(where: FileManager.default.isExecutableFile) else {
