@@ -62,6 +62,14 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case ignoredLock = "ignored-lock"
     /// A lock lasts until it is released.
     case endlessLock = "endless-lock"
+    /// News leaves a reservation in the near cache, so an answer that it has overtaken is kept.
+    case keptReservation = "kept-reservation"
+    /// Near copies go on serving after news was lost.
+    case ignoredNewsGap = "ignored-news-gap"
+    /// Near copies go on serving when their owner is not heard any more.
+    case endlessCopyLease = "endless-copy-lease"
+    /// An owner evicts an entry, and does not tell those who keep copies.
+    case unrecalledCopy = "unrecalled-copy"
 
     #if GRID_PLANTED_DEFECTS
         /// The defect of this task and its children.
