@@ -33,7 +33,7 @@ struct AppCommand {
     private static let keyCount = 100_000
 
     private let measures: [Measure]
-    private let peerPath: Result<String, CommandProblem>
+    private let peerPath: String?
     private let workload = AppWorkload(keyCount: keyCount)
     /// CPU for a read of the dictionary, in microseconds.
     private var floor = 1.0
@@ -44,9 +44,7 @@ struct AppCommand {
         guard names.allSatisfy({ Measure(rawValue: $0) != nil }) else {
             throw .misuse("--only must be one of \(Measure.allCases.map(\.rawValue).joined(separator: ", "))")
         }
-        peerPath = Result { () throws(CommandProblem) in
-            try arguments["--peer"] ?? ComparisonOptions.findPeer()
-        }
+        peerPath = arguments["--peer"]
     }
 
     func run() async throws(CommandProblem) {
@@ -129,7 +127,7 @@ struct AppCommand {
 
     /// A blocking client on one connection, which decodes each reply.
     private func measurePeer() async throws {
-        let group = try ServerGroup(peerWithCopies: 1, path: peerPath.get())
+        let group = try ServerGroup(peerWithCopies: 1, path: peerPath ?? ComparisonOptions.findPeer())
         let connection = try Connection(port: group.entryPort)
         var buffer = [UInt8](repeating: 0, count: 1_024)
         for id in 0..<Self.keyCount {

@@ -1,6 +1,7 @@
 import GridCollections
 import GridDeterminism
 import GridIdentity
+import GridLink
 import GridReplication
 import GridStore
 import GridVersioning
