@@ -103,7 +103,8 @@ read_repair_rate_limit_per_sec: 1000
 # Allowed: an integer from 0 to 1000000.
 hot_cache_size: 0
 
-# How long near cache entries are served after their owner has last shown that its invalidations arrive.
+# How long near cache entries are served after their owner has last shown that its invalidations
+# arrive.
 # Allowed: a duration from 1ms to 10s.
 hot_read_cache_ttl: 1s
 
