@@ -124,21 +124,17 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     /// A value that does not decode is left to the slow path, which counts it.
     @inlinable
     func localValue(of key: some CacheKey) -> Value? {
+        let value: Value?
         switch key.withKeyBytes({ entries.localValue(forKey: $0) }) {
-        case .nothing:
-            return nil
-        case .decoded(let object):
-            entries.countHit()
-            // It was kept under the name of this codec's decoder, which stands for one type.
-            return unsafe unsafeDowncast(object, to: Decoded<Value>.self).value
-        case .bytes(let bytes):
-            let value =
-                entries.keepsDecoded(byteCount: bytes.count)
-                ? try? entries.value(of: bytes, named: name(of: key), decode: codec.decode)
-                : try? codec.decode(bytes)
-            if value != nil { entries.countHit() }
-            return value
+        case .nothing: return nil
+        // It was kept under the name of this codec's decoder, which stands for one type.
+        case .decoded(let object): value = unsafe unsafeDowncast(object, to: Decoded<Value>.self).value
+        case .bytes(let bytes): value = try? codec.decode(bytes)
+        case .bytesToKeep(let bytes):
+            value = try? entries.value(of: bytes, named: name(of: key), decode: codec.decode)
         }
+        if value != nil { entries.countHit() }
+        return value
     }
 
     /// Returns the other keys, each once.

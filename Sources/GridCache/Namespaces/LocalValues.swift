@@ -20,6 +20,8 @@ enum LocalValue {
     /// A ``Decoded`` of the namespace's type.
     case decoded(any AnyObject & Sendable)
     case bytes([UInt8])
+    /// The same, where what they decode to may be kept.
+    case bytesToKeep([UInt8])
     case nothing
 }
 
@@ -27,6 +29,7 @@ enum LocalValue {
 struct LocalValues: ~Copyable, Sendable {
     private let cache: GridCache
     private let replica: Replica
+    private let store: ShardedStore
     private let isClockReal: Bool
     /// From how long before its expiry on a value needs more than to be read, in milliseconds.
     private let lead: UInt64
@@ -41,7 +44,7 @@ struct LocalValues: ~Copyable, Sendable {
 
     init(of cache: GridCache, lead: Duration, decoder: DecoderID, sharing: DecodedValueSharing) {
         self.cache = cache
-        replica = cache.replica
+        (replica, store) = (cache.replica, cache.replica.store)
         isClockReal = if case .system = cache.clock { true } else { false }
         self.lead = lead.wholeMilliseconds
         self.decoder = decoder
@@ -53,34 +56,44 @@ struct LocalValues: ~Copyable, Sendable {
     /// The value under a name, if this member holds one that needs nothing but to be read.
     @inline(__always)
     func value(named name: Span<UInt8>) -> LocalValue {
-        let fingerprint = replica.fingerprint(of: name)
-        let kept =
-            mayHaveDecoded.load(ordering: .relaxed) ? replica.decodedValues.value(of: fingerprint) : nil
-        let keptVersion = kept?.decoder == decoder.rawValue ? kept?.version : nil
+        let fingerprint = store.fingerprint(of: name)
+        var bytes: [UInt8]?
+        if mayHaveDecoded.load(ordering: .relaxed), let kept = replica.decodedValues.value(of: fingerprint),
+            kept.decoder == decoder.rawValue
+        {
+            guard copyValue(named: name, fingerprint, unless: kept.version, into: &bytes) else {
+                return .nothing
+            }
+            if bytes == nil { return .decoded(kept.object) }
+        } else if !copyValue(named: name, fingerprint, unless: nil, into: &bytes) {
+            return .nothing
+        }
+        guard let bytes = bytes.take() else { return .nothing }
+        return keeps(byteCount: bytes.count) ? .bytesToKeep(bytes) : .bytes(bytes)
+    }
+
+    @inline(__always)
+    private func copyValue(
+        named name: Span<UInt8>, _ fingerprint: KeyFingerprint, unless known: Version?,
+        into bytes: inout [UInt8]?
+    ) -> Bool {
         let wall = isClockReal ? nil : cache.wall
         func hasPassed(_ time: WallTime) -> Bool { wall.map { time <= $0 } ?? replica.hasPassed(time) }
-        var bytes: [UInt8]?
         var isDue = false
-        let isFound = replica.visitNearestValue(forKey: name, fingerprint, hasPassed: hasPassed) { expiry in
-            guard hasPassed(WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead)))
-            else {
-                return false
-            }
+        let isFound = replica.copyNearestValue(
+            forKey: name, fingerprint, unless: known, into: &bytes, hasPassed: hasPassed
+        ) { expiry in
+            let time = WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead))
+            guard hasPassed(time) else { return false }
             // The store removes what has expired, so it must not be told that of a value which is only due for renewal.
             isDue = true
             return hasPassed(expiry)
-        } needsValue: {
-            $0 != keptVersion
-        } _: {
-            // The bytes are copied while the entry stays in place.
-            bytes = unsafe $0.withUnsafeBufferPointer { unsafe [UInt8]($0) }
         }
-        guard isFound, !isDue else { return .nothing }
-        return bytes.take().map { .bytes($0) } ?? kept.map { .decoded($0.object) } ?? .nothing
+        return isFound && !isDue
     }
 
     /// Whether values of this length are kept at all.
-    func keeps(byteCount: Int) -> Bool {
+    private func keeps(byteCount: Int) -> Bool {
         byteCount >= decoder.minimumKeptByteCount && sharing != .never
             && !hasMetClass.load(ordering: .relaxed)
     }

@@ -102,10 +102,6 @@ final class NamespaceEntries: Sendable {
         }
     }
 
-    /// Whether a value that was decoded from so many bytes may be kept for later hits.
-    @usableFromInline
-    func keepsDecoded(byteCount: Int) -> Bool { localValues.keeps(byteCount: byteCount) }
-
     /// Decodes what was found under a name, unless that has been done; the value is kept for later hits.
     @usableFromInline
     func value<Value: Sendable>(of bytes: [UInt8], named name: [UInt8], decode: ([UInt8]) throws -> Value)

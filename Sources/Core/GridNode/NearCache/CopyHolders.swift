@@ -123,11 +123,12 @@ final class CopyHolders: Sendable {
     /// Puts what has been noted into outboxes; `stamp` gives the version for a key that has not changed.
     ///
     /// - Returns: the outboxes whose flusher must be woken, or they never send anything again.
-    func send(to outboxes: [Outbox?], stamp: () -> Version) -> [Outbox] {
+    func send(to outboxes: @autoclosure () -> [Outbox?], stamp: () -> Version) -> [Outbox] {
         hasNotices.store(false, ordering: .sequentiallyConsistent)
         let taken = notices.withLock { exchange(&$0, with: Notices()) }
         var woken: [Outbox] = []
-        for case let outbox? in outboxes {
+        // Looked up only now, so that every member of a notice is among them.
+        for case let outbox? in outboxes() {
             var isWoken = taken.isInterrupted && outbox.interruptNews() == .wakesFlusher
             for notice in taken.waiting where notice.members.contains(Members(outbox)) {
                 let news = ChangeNews(keyHash: notice.hash, version: notice.version ?? stamp())

@@ -20,6 +20,11 @@ package final class HotCache: Sendable {
             self.entry = entry
         }
 
+        func hasKey(_ other: Span<UInt8>) -> Bool {
+            let key = key
+            return hasEqualBytes(key.span, other)
+        }
+
         /// The object and each of its three arrays take about 48 bytes beside their contents.
         var byteCount: Int { key.count + entry.value.count + (entry.label?.count ?? 0) + 256 }
     }
@@ -76,7 +81,7 @@ package final class HotCache: Sendable {
         let revision = fences.revision &+ store.flushRevision
         return places.use(hash) { place -> Copy? in
             guard let copy = place.copy, place.source.generation(hasPassed) == place.generation,
-                copy.key.count == key.count, key.indices.allSatisfy({ key[$0] == copy.key[$0] }),
+                copy.hasKey(key),
                 copy.entry.expiry.map(hasPassed) != true
             else { return nil }
             guard place.revision != revision else { return copy }

@@ -43,25 +43,24 @@ extension Replica {
         }
     }
 
-    /// The same for the store or the near cache, fastest for an entry with a label.
+    /// Copies the value from the store or the near cache into `bytes`, unless it has the `known` version; returns whether there is one.
     ///
-    /// `body` is not called unless the caller `needsValue` of the version that is found. `hasExpired` judges the entry's expiry.
-    package func visitNearestValue(
-        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, hasPassed: (WallTime) -> Bool,
-        hasExpired: (WallTime) -> Bool, needsValue: (Version) -> Bool, _ body: (Span<UInt8>) -> Void
+    /// It is fastest for an entry with a label. `hasExpired` judges the entry's expiry, and `hasPassed` other times.
+    package func copyNearestValue(
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, unless known: Version?,
+        into bytes: inout [UInt8]?,
+        hasPassed: (WallTime) -> Bool, hasExpired: (WallTime) -> Bool
     ) -> Bool {
         let local = visit(key, in: fingerprint.slot, hasPassed) {
-            LabelledEntries(of: store).visitValue(
-                forKey: key, fingerprint, hasPassed: hasExpired, needsValue: needsValue, body)
+            LabelledEntries.copyValue(
+                forKey: key, fingerprint, from: store, unless: known, hasPassed: hasExpired, into: &bytes)
         }
         guard local == .elsewhere else { return local == .visited }
         guard let copy = servingCopy(ofKey: key, hasPassed), copy.entry.expiry.map(hasExpired) != true else {
             return false
         }
         hotCache.countHit(of: copy)
-        guard needsValue(copy.entry.version) else { return true }
-        let value = copy.entry.value
-        body(value.span)
+        if copy.entry.version != known { bytes = copy.entry.value }
         return true
     }
 
@@ -152,7 +151,7 @@ extension Replica {
         return copy.entry
     }
 
-    @inline(__always)
+    @inline(never)
     private func servingCopy(ofKey key: Span<UInt8>, _ hasPassed: (WallTime) -> Bool) -> HotCache.Copy? {
         acceptsRequests ? hotCache.copy(ofKey: key, hasPassed: hasPassed) : nil
     }

@@ -23,23 +23,23 @@ package struct LabelledEntries {
 
     /// Reads as ``ShardedStore/visitValue(forKey:_:hasPassed:_:)`` does, but is fastest for an entry with a label.
     ///
-    /// `body` is not called, and nothing is expanded, unless the caller `needsValue` of the version that is found.
-    package func visitValue(
-        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, hasPassed: (WallTime) -> Bool,
-        needsValue: (Version) -> Bool, _ body: (Span<UInt8>) -> Void
+    /// The value is copied into `bytes`, unless the entry has the `known` version. It is static for `gridbench loading`: making an
+    /// instance retains the store.
+    package static func copyValue(
+        forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, from store: ShardedStore,
+        unless known: Version?,
+        hasPassed: (WallTime) -> Bool, into bytes: inout [UInt8]?
     ) -> ValueVisit {
         let isFound = store.reader.visitLikelyEntry(of: key, fingerprint, expectsLabel: true, hasPassed) {
-            guard needsValue($0.version) else { return }
+            if let known, $0.version == known { return }
             // The entry stays in place during the visit.
-            let value = unsafe $0.label.rawValue
-            body(unsafe value.span)
+            bytes = unsafe [UInt8]($0.label.rawValue)
         }
         guard !isFound else { return .found }
         var visit = ValueVisit.missing
         _ = store.reader.visitEntry(of: key, fingerprint, hasPassed) { entry, dictionary in
             visit = entry.isCollection ? .collection : .found
-            guard !entry.isCollection, needsValue(entry.version) else { return }
-            entry.withStoredEntry(dictionary) { $0.withValue(body) }
+            if !entry.isCollection, entry.version != known { bytes = entry.valueCopy(dictionary) }
         }
         return visit
     }
