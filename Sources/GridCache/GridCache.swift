@@ -111,7 +111,9 @@ public final class GridCache: Sendable {
     /// - Parameter timeout: the time allowed for the handoff and for notifying the others (default:
     ///   ``Options/leaveTimeout``).
     public func shutdown(timeout: Duration? = nil) async {
-        await host.leave(timeout: min(max(timeout ?? options.leaveTimeout, .zero), .seconds(86_400)))
+        let timeout = min(max(timeout ?? options.leaveTimeout, .zero), .seconds(86_400))
+        await lockQueues.held.shutDown(on: host, within: min(timeout, options.writeTimeout))
+        await host.leave(timeout: timeout)
         namespaceStates.waits.shutDown()
         host.stop()
         eventFeed.finish()

@@ -3,7 +3,7 @@ private import GridCollections
 /// A lock from its grant to its release: runs the body, renews beside it, and cancels it when the lock is lost.
 final class LockHold: Sendable {
     private enum Fate {
-        case held, finished, lost
+        case held, finished, lost, shutDown
     }
 
     private struct State {
@@ -28,11 +28,15 @@ final class LockHold: Sendable {
     func run<Output: Sendable>(_ body: @escaping @Sendable (Int64) async throws -> Output) async throws
         -> Output
     {
+        let held = entry.cache.lockQueues.held
+        held.add(self)
+        defer { held.remove(self) }
         let result = await withThrowingTaskGroup(of: Output.self) { group in
             async let renewal: Void = keepRenewing()
             group.addTask { [self] in
                 defer { end(as: .finished) }
                 try Task.checkCancellation()
+                guard fate != .shutDown else { throw GridCacheError.shutDown }
                 return try await body(grant.fencingToken)
             }
             await ended.wait()
@@ -42,9 +46,13 @@ final class LockHold: Sendable {
         }
         // A lock that cannot be released expires.
         let wasHeld = (try? await entry.release(grant)) ?? true
+        guard fate != .shutDown else { throw GridCacheError.shutDown }
         guard wasHeld, fate == .finished, let result else { throw CacheLockError.lost(name: entry.name) }
         return try result.get()
     }
+
+    /// Cancels the body, because the member is about to stop.
+    func shutDown() { end(as: .shutDown) }
 
     /// Ignores cancellation: a body that does so too still needs its lock.
     private func keepRenewing() async {

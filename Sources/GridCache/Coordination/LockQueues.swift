@@ -4,6 +4,8 @@ private import GridCollections
 ///
 /// Only the first of a lock talks to the cluster, so a release wakes one caller per member. A queue goes with its last caller.
 final class LockQueues: Sendable {
+    let held = HeldLocks()
+
     private let queues = Locked<[[UInt8]: [Alarm]]>([:])
 
     /// `alarm` rings when the caller becomes the first.
