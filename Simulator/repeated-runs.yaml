@@ -3,6 +3,7 @@
 runs:
   - { scenario: back-to-back, seed: 42 }
   - { scenario: bounded-reads, seed: 42 }
+  - { scenario: near-cache, seed: 42 }
   - { scenario: broken-link, seed: 42 }
   - scenario: changing-sides
     seed: 1

@@ -29,6 +29,7 @@ static const unsigned char scenarios[] = {
 #embed "../../configs/simulator/mass-expiry.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/member-churn.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/memory-pressure.yaml" suffix(, '\f', )
+#embed "../../configs/simulator/near-cache.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/one-way-partition.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/recurring-split.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/restart-while-split.yaml" suffix(, '\f', )
