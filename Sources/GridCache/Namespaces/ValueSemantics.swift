@@ -7,8 +7,9 @@
     @_spi(Reflection) private import Swift
 #endif
 
-/// Finds out whether callers that each get a copy of a value could see each other's changes: whether it holds an instance of a
-/// class, or a closure. What reflection cannot look into counts as an instance.
+/// Finds out whether callers that each get a copy of a value could see each other's changes.
+///
+/// They could if it holds an instance of a class, or a closure. What reflection cannot look into counts as an instance.
 struct ValueSemantics {
     private static let maximumDepth = 64
 
