@@ -69,6 +69,12 @@ extension Replica {
         Version(timestamp: clock.stamp(at: wall), origin: origin)
     }
 
+    /// Called before a change looks at the entry; returns `false` when it has to wait for a refill.
+    @inline(__always)
+    func noteAttempt(onKey key: Span<UInt8>) -> Bool {
+        _fastPath(!changedKeys.isRecording) || changedKeys.note(key)
+    }
+
     /// Called within the lock of the shard: a transaction that takes it next must not find the key untouched, even if it is gone again.
     @inline(__always)
     func endAbsence(ofKey key: Span<UInt8>, in slot: KeySlot) {

@@ -45,8 +45,30 @@ extension Replica {
         refillsEvicted: Bool = false, at wall: WallTime
     ) -> ReplicationReceipt {
         guard key.count > 0 else { return .refusedEntries }
-        guard observe(metadata.version.timestamp, at: wall) else { return .clockTooFarAhead }
         let slot = slot ?? KeySlot(of: key)
+        if _slowPath(changedKeys.isRecording) {
+            changedKeys.note(key, stamped: metadata.version.timestamp, isSynced: isSettled(slot))
+        }
+        return admit(key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, at: wall)
+    }
+
+    /// Merges an entry of a snapshot while users are served, unless the key has changed here; returns whether it is held.
+    package func refill(
+        key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata, stored: Span<UInt8>, at wall: WallTime
+    ) -> Bool {
+        var isHeld = false
+        changedKeys.ifUnchanged(key) {
+            isHeld = admit(key, in: slot, metadata, stored, refillsEvicted: true, at: wall) == .merged
+        }
+        return isHeld
+    }
+
+    @inline(__always)
+    private func admit(
+        _ key: Span<UInt8>, in slot: KeySlot, _ metadata: EntryMetadata, _ stored: Span<UInt8>,
+        refillsEvicted: Bool, at wall: WallTime
+    ) -> ReplicationReceipt {
+        guard observe(metadata.version.timestamp, at: wall) else { return .clockTooFarAhead }
         if _slowPath(metadata.isCollection) { collections.noteUse() }
         do throws(StoreError) {
             let outcome =

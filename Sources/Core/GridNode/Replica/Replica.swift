@@ -30,6 +30,7 @@ package final class Replica: Sendable {
     package let tags: TagKeeper
     package let changeLog: ChangeLog
     package let snapshots: SnapshotDesk
+    package let changedKeys = ChangedKeys()
     package let clients = ClientService()
     package let collections = CollectionGate()
     package let locks: KeyLocks
@@ -188,6 +189,7 @@ package final class Replica: Sendable {
         watchedAbsences.keep(where: ownership.isPrimary)
         CollectionEntries(of: store).note(hasPeers: ownership.table.members.count > 1)
         noteWhetherSoleCopy(under: ownership)
+        changedKeys.note(hosts: ownership.nodes(ownership.hosts))
         slots.publish(ownership)
         if !lost.isEmpty { copyHolders.interrupt() }
         completeness.keep(ownership.localSlots)

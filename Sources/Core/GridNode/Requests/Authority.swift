@@ -20,7 +20,7 @@ struct Authority {
 
     /// Why nothing may be decided now; of several, the first one counts.
     enum Obstacle: Comparable, Error {
-        /// The deadline has passed, a flush is under way, or the poll is outdated.
+        /// The deadline has passed, a flush or a refill is under way, or the poll is outdated.
         case again
         /// A transaction over several primaries has locked the key.
         case locked
@@ -68,6 +68,7 @@ struct Authority {
         to access: Access, ofKey key: Span<UInt8>, in slot: KeySlot, held: Version? = nil,
         lacksEntry: Bool = false, at replica: Replica
     ) -> Obstacle? {
+        if access != .read, !replica.noteAttempt(onKey: key), isOrdered { return .again }
         guard isOrdered else { return nil }
         if deadline.packed != .max, access.isWrite, replica.clock.latest >= deadline,
             !PlantedDefect.lateOrder.isPlanted

@@ -202,7 +202,10 @@ package struct Executor: Sendable {
             guard replica.owns(slot) else { return .unsettled }
             authority = .unordered
         case .primary: break
-        case .ordered: isOrdered = true
+        case .ordered:
+            // Whoever reads so decides on a change.
+            guard replica.noteAttempt(onKey: key) else { return .obstructed(.again) }
+            isOrdered = true
         }
         if let obstacle = authority.obstacle(to: .read, ofKey: key, in: slot, at: replica) {
             return .obstructed(obstacle)

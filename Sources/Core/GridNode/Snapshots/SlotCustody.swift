@@ -4,6 +4,7 @@ import GridPlacement
 import GridReplication
 package import GridStore
 package import GridVersioning
+private import Synchronization
 
 /// The members that own slots, as this node sees them at one moment; guests make no difference to it.
 package struct SlotCustody: Sendable {
@@ -35,6 +36,9 @@ package struct SlotCustody: Sendable {
         }
         return hash.value
     }
+
+    /// Whether the slots have not been placed anew since.
+    package var isCurrent: Bool { !ownership.isReplaced.load(ordering: .acquiring) }
 
     package var ownedSlots: SlotSet { ownership.localSlots }
 
