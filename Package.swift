@@ -234,7 +234,7 @@ let programs: [Target] = [
         name: "gridctl",
         dependencies: [
             "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridFolder", "GridHTTPClient", "GridIdentity", "GridRuntime", "GridS3", "GridSnapshot",
+            "GridFolder", "GridHTTPClient", "GridIdentity", "GridNode", "GridRuntime", "GridS3", "GridSnapshot",
             "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridYAML",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),

@@ -98,9 +98,12 @@ final class SnapshotTests: Sendable {
     @Test("A member that serves outdates the clean snapshot of one that ended apart from it")
     func endApart() async throws {
         let survivor = try await start()[0]
-        let loner = try await start { $0.clusterName = "apart" }[0]
+        let apart = folder.appending(path: "apart")
 
-        await loner.shutdown()
+        await stop(try await start { $0.snapshots.url = "file://\(apart.path)" })
+        for name in ["ancestry", "manifests", "clean"] {
+            try FileManager.default.moveItem(at: apart.appending(path: name), to: folder.appending(path: name))
+        }
 
         #expect(try files(in: "manifests").count == 1)
         while try !files(in: "clean").isEmpty { try await Task.sleep(for: .milliseconds(50)) }

@@ -36,6 +36,14 @@ struct RestartModel {
         histories[key].append(Held(value: value, expiresAt: expiry))
     }
 
+    /// Every key is gone; if the flush `isDurable`, no restore may bring back what it has had.
+    mutating func flush(isDurable: Bool, at now: Instant) {
+        for key in histories.indices {
+            if isDurable { histories[key] = [] }
+            change(key, to: nil, expiringAt: .distantFuture, isAcknowledged: true, at: now)
+        }
+    }
+
     /// Returns what is wrong with a read, if anything; from then on the key has what was read.
     mutating func judge(_ found: [UInt8]?, of key: Int, _ expectation: Expectation, at now: Instant)
         -> String?

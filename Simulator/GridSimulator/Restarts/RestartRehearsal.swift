@@ -1,21 +1,20 @@
-import GridCollections
 import GridDeterminism
 import GridNode
-import GridPlacement
-import GridReplication
 import GridSnapshot
 
 /// Lets clusters of changing members follow one another on one disk, and checks what each of them starts with.
 ///
-/// A cluster ends by a shutdown of all members or by a crash of all, and the disk is slow, full, torn or absent at times. The
-/// seed decides everything.
+/// Members stop and start together or one after the other, crash, pause and are partitioned; the disk goes wrong in several ways.
+/// In a third of the runs no member has room for all keys. The seed decides everything.
 package final class RestartRehearsal {
     /// What must hold.
     package enum Rule: String, CaseIterable, Sendable {
         case available = "members serve, whatever the disk does"
         case complete = "after a clean shutdown every key is as it was"
-        case bounded = "after a crash or a failed save, no value is older than snapshot.max_age"
+        case warm = "members that stop and start one after the other keep their keys"
+        case bounded = "after a crash or a failed save, no value is older than snapshot.max_age or a flush"
         case living = "a member that joins a running cluster brings nothing back"
+        case held = "a snapshot that could not be read stays"
         case ending = "members that are told to end do so"
     }
 
@@ -24,16 +23,19 @@ package final class RestartRehearsal {
         package let details: String
     }
 
-    private struct Process {
-        let life: MemberLife
-        let host: SimulatedSnapshotHost
-        let service: SnapshotService
+    /// What the next cluster must find, if it can read the disk.
+    private enum Legacy {
+        case everything
+        /// At least so many keys, each as it was, if the same members start.
+        case most(Int, members: [Int])
+        /// The snapshot may lack the changes from so long before it.
+        case recent(lag: Duration)
+        /// A clean snapshot of a part of the cluster, which lacks the changes since then.
+        case partial(since: Instant)
     }
 
     private static let memberCount = 6
-    private static let keyCount = 40
     private static let clusterCount = 4
-    private static let maximumAge = Duration.seconds(25)
 
     /// How often each rule was checked.
     package private(set) var checkCounts: [Rule: Int] = [:]
@@ -42,23 +44,26 @@ package final class RestartRehearsal {
 
     private let world: World
     private let disk: SimulatedDisk
+    private let cluster: RestartCluster
+    /// Whether it takes three members to hold all keys.
+    private let isTight: Bool
+    private var clients: RestartClients
     private var chance: RandomStream
-    private var model = RestartModel(keyCount: keyCount)
-    private var started: [Process] = []
-    private var writeCount = 0
-
-    private var running: [Process] { started.filter { !$0.life.isOver } }
 
     package init(seed: UInt64) {
+        chance = RandomStream(key: StableHash.mix(seed))
+        isTight = chance.next(below: 3) == 0
         var settings = MemberSettings()
-        (settings.virtualNodeCount, settings.memoryLimitInBytes, settings.maximumValueByteCount) = (
-            16, 16 << 20, 1 << 16
-        )
+        (settings.virtualNodeCount, settings.maximumValueByteCount) = (16, 1 << 16)
+        settings.memoryLimitInBytes = isTight ? 2 << 20 : 16 << 20
         world = World(
             hosting: Array(repeating: (settings, ""), count: Self.memberCount), network: NetworkConditions(),
             seed: seed)
-        chance = RandomStream(key: StableHash.mix(seed))
         disk = SimulatedDisk(chance: RandomStream(key: chance.next()))
+        cluster = RestartCluster(in: world, on: disk)
+        clients = RestartClients(
+            keyCount: isTight ? 400 : 40, valueByteCounts: isTight ? 7_000...7_100 : 0...900, of: cluster,
+            in: world, chance: RandomStream(key: chance.next()))
     }
 
     /// What happened, for people.
@@ -68,16 +73,12 @@ package final class RestartRehearsal {
 
     /// Runs once.
     package func run() throws(Violation) {
-        defer { finish() }
-        var isClean = true
+        defer { cluster.finish() }
+        var legacy = Legacy.everything
         for _ in 0..<Self.clusterCount {
             changeDisk()
-            let oldest =
-                Instant.zero + max(world.now.elapsed(since: .zero) - Self.maximumAge - .seconds(1), .zero)
-            let isExact = isClean && disk.condition != .absent && !disk.wasTorn
-            try startCluster()
-            restoredCount += try check(
-                isExact ? .complete : .bounded, isExact ? .exact : isClean ? .exactOrMiss : .since(oldest))
+            let unread = disk.condition == .absent ? latestFilledManifest : nil
+            try start(after: legacy)
             if disk.condition == .absent {
                 // Until it is back, the disk cannot be told that its snapshot is outdated.
                 disk.condition = .healthy
@@ -85,13 +86,143 @@ package final class RestartRehearsal {
             }
             try serve()
             changeDisk()
-            isClean = chance.next(below: 3) > 0 ? try shutDown() : crash()
+            legacy = try end()
+            if let unread { try require(.held, disk.manifests.contains { $0.name == unread }, "\(unread) is gone") }
             world.advance(
                 by: chance.duration(in: .milliseconds(10) ... .seconds(chance.next(below: 3) == 0 ? 50 : 3)))
         }
     }
 
+    // MARK: Starting
+
+    private func start(after legacy: Legacy) throws(Violation) {
+        let (startedAt, copyCount) = (world.now, isTight ? 1 : 1 + chance.next(below: 3))
+        for index in world.hostedSettings.indices { world.hostedSettings[index].replicaCount = copyCount }
+        // The first member is everybody's seed, and the only one that can be found without the disk.
+        var members = (1..<Self.memberCount).filter { _ in chance.next(below: 5) < (isTight ? 4 : 2) }
+        if !disk.condition.isSound || members.isEmpty || chance.next(below: 2) == 0 { members.insert(0, at: 0) }
+        if case .most(_, let former) = legacy, former.contains(0) || disk.condition.isSound { members = former }
+        // Clients write between the starts only where the model knows what they find.
+        let isOrdered = if case .most = legacy { true } else { false }
+        for member in members {
+            cluster.start(member)
+            if isOrdered || chance.next(below: 8) == 0 { try awaitService() }
+            if isOrdered { clients.write(count: 3, within: .milliseconds(300)) }
+            world.advance(by: chance.duration(in: .zero ... .milliseconds(chance.next(below: 4) == 0 ? 2_500 : 30)))
+        }
+        try awaitService()
+        try check(legacy, ofStartAt: startedAt)
+    }
+
+    private func check(_ legacy: Legacy, ofStartAt start: Instant) throws(Violation) {
+        func before(_ duration: Duration) -> Instant {
+            .zero + max(start.elapsed(since: .zero) - duration - RestartCluster.maximumAge - .seconds(1), .zero)
+        }
+        switch legacy {
+        case .everything:
+            let isExact = !isTight && disk.condition != .absent
+            restoredCount += try check(isExact ? .complete : .bounded, isExact ? .exact : .exactOrMiss)
+        case .most(let least, _):
+            let count = try check(.complete, .exactOrMiss)
+            restoredCount += count
+            if disk.condition.isSound { try require(.warm, count >= least, "\(count) keys are back, not \(least)") }
+        case .recent(let lag): restoredCount += try check(.bounded, .since(before(lag)))
+        case .partial(let since): restoredCount += try check(.bounded, .since(min(since, before(.zero))))
+        }
+    }
+
+    // MARK: Serving
+
+    private func serve() throws(Violation) {
+        if isTight { clients.fill() }
+        for _ in 0..<(1 + chance.next(below: 4)) {
+            clients.write(count: 25, within: .seconds(chance.next(below: 12)))
+            let running = cluster.running
+            let process = running[chance.next(below: running.count)]
+            switch chance.next(below: 8) {
+            case 0, 1:
+                // Nobody would find one that has no seed and no disk.
+                guard running.count > 1, process.life.member != 0,
+                    running.contains(where: { $0.life.member == 0 }) || disk.condition.isSound
+                else { continue }
+                world.advance(by: .seconds(1))
+                cluster.kill(process)
+                cluster.start(process.life.member)
+                try awaitService()
+                try check(.living, .exactOrMiss)
+            case 2, 3:
+                disturb()
+                world.undergo(.heal)
+                try awaitService()
+                world.advance(by: .seconds(30))
+                clients.isDisturbed = false
+                try check(.living, .exactOrMiss)
+            case 4:
+                world.remark("the disk rots")
+                disk.rot()
+            default: break
+            }
+        }
+    }
+
+    /// Partitions the members or pauses one, and writes meanwhile.
+    private func disturb() {
+        let (members, length) = (cluster.running.map(\.life.member), Duration.seconds(1 + chance.next(below: 20)))
+        let cut = chance.next(below: members.count)
+        clients.isDisturbed = true
+        world.undergo(
+            chance.next(below: 2) == 0
+                ? .partition([Array(members[...cut]), Array(members[(cut + 1)...])]) : .pause([members[cut]], length))
+        clients.write(count: 10, within: length)
+    }
+
+    // MARK: Ending
+
+    private func end() throws(Violation) -> Legacy {
+        let (began, members, way) = (world.now, cluster.running.map(\.life.member), chance.next(below: 8))
+        let isDisturbed = !isTight && chance.next(below: 6) == 0
+        if isDisturbed { disturb() }
+        defer {
+            world.undergo(.heal)
+            clients.isDisturbed = false
+        }
+        guard way >= 3 else {
+            if way == 0, !isDisturbed { clients.flush(isDurable: disk.condition.isSound) }
+            _ = cluster.running.first?.service.beginSave()
+            clients.write(count: 3, within: chance.duration(in: .zero ... .milliseconds(300)))
+            cluster.running.forEach(cluster.kill)
+            return .recent(lag: isDisturbed ? world.now.elapsed(since: began) : .zero)
+        }
+        let isOrdered = way >= (isTight ? 4 : 7) && !isDisturbed
+        let count = isOrdered ? try check(.living, .exactOrMiss) : 0
+        try shutDown(inOrder: isOrdered)
+        guard !isDisturbed else { return .partial(since: began) }
+        guard disk.condition.isSound else { return .recent(lag: .zero) }
+        // Clients delete some keys meanwhile, and others expire. Members that are full lose some by their imbalance.
+        return isOrdered && isTight ? .most(count * 4 / 5, members: members) : .everything
+    }
+
+    private func shutDown(inOrder: Bool) throws(Violation) {
+        let spread: Duration = chance.next(below: 3) == 0 ? .seconds(2) : .milliseconds(20)
+        for process in cluster.running.reversed() {
+            cluster.terminate(process)
+            clients.write(count: 3, within: chance.duration(in: .zero...spread))
+            if inOrder { world.live(until: world.now + .seconds(90)) { process.life.isOver } }
+        }
+        clients.write(count: 10, within: .milliseconds(300))
+        try require(
+            .ending, world.live(until: world.now + .seconds(90)) { cluster.running.isEmpty },
+            "a member is still running")
+    }
+
     // MARK: Steps
+
+    /// The name of the latest manifest, if it is sound and has entries.
+    private var latestFilledManifest: String? {
+        disk.manifests.last.flatMap { name, bytes in
+            (try? SnapshotManifest(bytes, named: name).entryCount) ?? 0 > 0 ? name : nil
+        }
+    }
 
     private func changeDisk() {
         let conditions = SimulatedDisk.Condition.allCases
@@ -100,141 +231,19 @@ package final class RestartRehearsal {
         world.remark("the disk is \(disk.condition)")
     }
 
-    private func startCluster() throws(Violation) {
-        let copyCount = 1 + chance.next(below: 3)
-        for index in world.hostedSettings.indices { world.hostedSettings[index].replicaCount = copyCount }
-        // The first member is everybody's seed, and the only one that can be found without the disk.
-        let others = (1..<Self.memberCount).filter { _ in chance.next(below: 5) < 2 }
-        let mayDiscover = disk.condition.isSound && !others.isEmpty && chance.next(below: 2) == 0
-        for member in (mayDiscover ? [] : [0]) + others {
-            start(member)
-            world.advance(
-                by: chance.duration(in: .zero ... .milliseconds(chance.next(below: 4) == 0 ? 2_500 : 30)))
-        }
-        try awaitService()
-    }
-
-    private func serve() throws(Violation) {
-        for _ in 0..<(1 + chance.next(below: 4)) {
-            write(count: 25, within: .seconds(chance.next(below: 12)))
-            guard running.count > 1, chance.next(below: 3) == 0 else { continue }
-            let process = running[chance.next(below: running.count)]
-            world.advance(by: .seconds(1))
-            // Nobody would find one that has no seed and no disk.
-            guard process.life.member != 0,
-                running.contains(where: { $0.life.member == 0 }) || disk.condition.isSound
-            else { continue }
-            end(process)
-            start(process.life.member)
-            try awaitService()
-            try check(.living, .exactOrMiss)
-        }
-    }
-
-    /// Returns whether the snapshot must be complete.
-    private func shutDown() throws(Violation) -> Bool {
-        let spread: Duration = chance.next(below: 3) == 0 ? .seconds(2) : .milliseconds(20)
-        for process in running {
-            let (life, service, world) = (process.life, process.service, world)
-            let isSaved = Outcome()
-            process.host.spawn {
-                let result = await service.close()
-                isSaved.value.withLock { $0 = result }
-            }
-            func look(_: World) {
-                switch isSaved.value.withLock({ $0 }) {
-                case nil: world.queue.schedule(.step(look), at: world.now + .milliseconds(5))
-                case true?: world.stop(life: life.number, of: life.member)
-                case false?: world.undergo(.leave([life.member]))
-                }
-            }
-            look(world)
-            write(count: 3, within: chance.duration(in: .zero...spread))
-        }
-        write(count: 10, within: .milliseconds(300))
-        try require(
-            .ending, world.live(until: world.now + .seconds(90)) { running.isEmpty },
-            "a member is still running")
-        for process in started { process.service.stop() }
-        return disk.condition.isSound
-    }
-
-    private func crash() -> Bool {
-        _ = running.first?.service.beginSave()
-        write(count: 3, within: chance.duration(in: .zero ... .milliseconds(300)))
-        running.forEach(end)
-        return false
-    }
-
-    private func start(_ member: Int) {
-        world.start(world.members[member])
-        guard let life = world.members[member].life else {
-            preconditionFailure("member \(member) has not started")
-        }
-        var configuration = SnapshotConfiguration()
-        (configuration.store, configuration.interval, configuration.maximumAge) = (
-            disk, .seconds(10), Self.maximumAge
-        )
-        let host = SimulatedSnapshotHost(of: life, in: world, disk: disk)
-        let service = SnapshotService(on: host, configuration)
-        started.append(Process(life: life, host: host, service: service))
-        service.start()
-    }
-
-    private func end(_ process: Process) {
-        world.stop(life: process.life.number, of: process.life.member)
-        process.service.stop()
-    }
-
     private func awaitService() throws(Violation) {
-        let processes = running
-        let isServing = world.live(until: world.now + .seconds(60)) {
-            processes.allSatisfy {
-                $0.life.replica.servesUsers
-                    && $0.life.replica.ownership.table.members.count == processes.count
-            }
-        }
-        try require(.available, isServing, "not all members serve together after a minute")
+        try require(.available, cluster.awaitService(), "not all members serve together after 90 s")
         world.advance(by: .milliseconds(100))
-    }
-
-    private func write(count: Int, within duration: Duration) {
-        for _ in 0..<count where !running.isEmpty {
-            let (life, key) = (
-                running[chance.next(below: running.count)].life, chance.next(below: Self.keyCount)
-            )
-            writeCount += 1
-            let value =
-                chance.next(below: 4) == 0
-                ? nil
-                : Array("value \(writeCount) ".utf8) + Array(repeating: 0x2E, count: chance.next(below: 900))
-            let time = chance.next(below: 4) == 0 ? chance.duration(in: .seconds(1) ... .seconds(60)) : nil
-            let expiresAt = time.map { world.now + $0 } ?? .distantFuture
-            let update = EntryUpdate(
-                key: Array("key \(key)".utf8), value: value.map { .store($0) } ?? .delete,
-                expiry: value == nil ? .never : time.map { .at(world.wall(of: life.member) + $0) } ?? .never)
-            let answer = world.request(.update(update, concern: .one), life: life.number, of: life.member)
-            let isAcknowledged = if case .updated = answer { true } else { false }
-            model.change(key, to: value, expiringAt: expiresAt, isAcknowledged: isAcknowledged, at: world.now)
-            world.advance(by: duration / count)
-        }
     }
 
     /// Reads every key; returns how many have a value.
     @discardableResult
     private func check(_ rule: Rule, _ expectation: RestartModel.Expectation) throws(Violation) -> Int {
         var count = 0
-        for key in 0..<Self.keyCount {
-            let life = running[chance.next(below: running.count)].life
-            let answer = world.request(
-                .orderedRead(key: Array("key \(key)".utf8)), life: life.number, of: life.member)
-            if case .failed(let failure) = answer {
-                try require(.available, false, "a read has failed: \(failure)")
-            }
-            let value: [UInt8]? = if case .found(let entry) = answer { entry.value } else { nil }
-            let problem = model.judge(value, of: key, expectation, at: world.now)
+        for key in 0..<clients.keyCount {
+            let (isHit, problem) = clients.read(key, expectation)
             try require(rule, problem == nil, problem ?? "")
-            if value != nil { count += 1 }
+            if isHit { count += 1 }
         }
         world.checkStores()
         return count
@@ -245,15 +254,4 @@ package final class RestartRehearsal {
         checkCounts[rule, default: 0] += 1
         guard holds else { throw Violation(rule: rule, details: details()) }
     }
-
-    /// Lets all tasks end, which would otherwise keep the world.
-    private func finish() {
-        started.forEach(end)
-        world.live(until: world.now + .seconds(120)) { started.allSatisfy { $0.host.taskCount == 0 } }
-    }
-}
-
-/// What a task has found out, for the world.
-private final class Outcome: Sendable {
-    let value = Locked(Bool?.none)
 }

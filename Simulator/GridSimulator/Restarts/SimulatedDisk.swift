@@ -12,16 +12,19 @@ final class SimulatedDisk: ObjectStore {
         /// Some writes are acknowledged although their end is lost, or a bit of them flipped.
         case torn
         case absent
+        /// Some reads fail with the advice to try again.
+        case throttled
+        /// Nothing can be removed.
+        case undeletable
 
-        /// Whether what is written can be read.
-        var isSound: Bool { self == .healthy || self == .slow }
+        /// Whether every save succeeds.
+        var isSound: Bool { self == .healthy || self == .slow || self == .undeletable }
     }
 
     private struct State {
         var objects: [String: [UInt8]] = [:]
         var condition = Condition.healthy
         var chance: RandomStream
-        var tornCount = 0
     }
 
     private let state: Locked<State>
@@ -35,8 +38,21 @@ final class SimulatedDisk: ObjectStore {
         set { state.withLock { $0.condition = newValue } }
     }
 
-    /// Whether anything that was ever written may be damaged.
-    var wasTorn: Bool { state.withLock { $0.tornCount > 0 } }
+    /// The contents of the manifests by their names, whatever the condition.
+    var manifests: [(name: String, bytes: [UInt8])] {
+        state.withLock { $0.objects }.filter { $0.key.hasPrefix("manifests/") }.sorted { $0.key < $1.key }
+            .map { ($0.key, $0.value) }
+    }
+
+    /// Flips a bit in some parts.
+    func rot() {
+        state.withLock { state in
+            for name in state.objects.keys.sorted() where name.hasPrefix("parts/") && state.chance.next(below: 4) == 0 {
+                let offset = state.chance.next(below: state.objects[name]?.count ?? 1)
+                state.objects[name]?[offset] ^= 4
+            }
+        }
+    }
 
     /// How long the next piece of work takes.
     func nextDelay() -> Duration {
@@ -58,7 +74,6 @@ final class SimulatedDisk: ObjectStore {
                 } else {
                     bytes[offset] ^= 4
                 }
-                state.tornCount += 1
             }
             state.objects[name] = bytes
         }
@@ -66,6 +81,10 @@ final class SimulatedDisk: ObjectStore {
 
     func read(_ name: String, in range: Range<Int>?) throws(SnapshotError) -> [UInt8]? {
         try requirePresence()
+        // Members that miss each other in the directory found clusters of their own, as they do when the disk is absent.
+        if condition == .throttled, !name.hasPrefix("members/"), state.withLock({ $0.chance.next(below: 8) == 0 }) {
+            throw SnapshotError(.unavailable, "the disk is busy", isTransient: true)
+        }
         return state.withLock { $0.objects[name] }.map {
             Array($0[(range ?? $0.indices).clamped(to: $0.indices)])
         }
@@ -81,6 +100,7 @@ final class SimulatedDisk: ObjectStore {
 
     func remove(_ name: String) throws(SnapshotError) {
         try requirePresence()
+        guard condition != .undeletable else { throw SnapshotError(.unavailable, "the disk denies removals") }
         state.withLock { $0.objects[name] = nil }
     }
 

@@ -30,8 +30,13 @@ final class SimulatedSnapshotHost: SnapshotHost, TaskExecutor, @unchecked Sendab
     func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
         // The event keeps the executor alive, and runs the job once.
-        world.queue.schedule(
-            .step { _ in unsafe job.runSynchronously(on: self.asUnownedTaskExecutor()) }, at: world.now)
+        func run(_: World) {
+            if !life.isOver, let end = world.members[life.member].pausedUntil, world.now < end {
+                return world.queue.schedule(.step(run), at: end + .nanoseconds(1))
+            }
+            unsafe job.runSynchronously(on: asUnownedTaskExecutor())
+        }
+        world.queue.schedule(.step(run), at: world.now)
     }
 
     func sleep(for duration: Duration) async {

@@ -70,6 +70,16 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case endlessCopyLease = "endless-copy-lease"
     /// An owner evicts an entry, and does not tell those who keep copies.
     case unrecalledCopy = "unrecalled-copy"
+    /// A save does not read its parts back, and so keeps damaged ones.
+    case uncheckedPart = "unchecked-part"
+    /// A save removes snapshots that it does not descend from.
+    case displacedSnapshot = "displaced-snapshot"
+    /// Flushes reach the disk only with the next snapshot.
+    case unsavedFence = "unsaved-fence"
+    /// An earlier snapshot supplies keys that have changed since.
+    case refilledChange = "refilled-change"
+    /// A cluster serves, and leaves its snapshot marked as clean.
+    case foreverClean = "forever-clean"
 
     #if GRID_PLANTED_DEFECTS
         /// The defect of this task and its children.

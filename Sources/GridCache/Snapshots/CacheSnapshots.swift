@@ -23,10 +23,15 @@ public struct CacheSnapshots: Sendable {
     /// The latest snapshot that is known to be complete.
     public var latestID: String? { service?.statistics.latestID?.description }
 
+    /// How many snapshots are held because no later one has their entries, as of the latest save.
+    public var heldCount: Int { service?.statistics.heldCount ?? 0 }
+
     /// Why the latest save or use of the folder or bucket has failed; `nil` when all is well.
     public var problem: String? { service?.statistics.problem }
 
     /// Saves a snapshot of the whole cluster, which goes on serving, and returns when it is complete.
+    ///
+    /// Callers that wait at the same time, at whichever members, share one snapshot.
     ///
     /// - Throws: ``GridCacheError/snapshotFailed(_:)``.
     @discardableResult

@@ -25,7 +25,8 @@ extension CommandSpecification {
             + others
     }
 
-    private static let ofSnapshot = [SnapshotCommand.idOption] + SnapshotCommand.accessOptions
+    private static let ofSnapshot = SnapshotCommand.choiceOptions + SnapshotCommand.accessOptions
+    private static let ofNamedSnapshot = [SnapshotCommand.requiredIDOption] + SnapshotCommand.accessOptions
     private static let cluster = Option("--cluster", "NAME", "The nodes' cluster_name.")
     private static let dayCount = Option("--days", "COUNT", "Validity of the certificate in days.")
 
@@ -169,6 +170,14 @@ extension CommandSpecification {
             "snapshot export", followedBy: SnapshotCommand.operand, ofSnapshot,
             "Prints the live entries of a snapshot as JSON Lines. It needs no node."
         ) { arguments throws(CommandProblem) in try SnapshotCommand(arguments).export() },
+        CommandSpecification(
+            "snapshot restore", followedBy: SnapshotCommand.operand, ofNamedSnapshot,
+            "Makes a snapshot the one that its cluster restores at the next start. Stop all nodes first."
+        ) { arguments throws(CommandProblem) in try SnapshotCommand(arguments).restore() },
+        CommandSpecification(
+            "snapshot remove", followedBy: SnapshotCommand.operand, ofNamedSnapshot,
+            "Removes a snapshot, and the parts that no other one needs. It needs no node."
+        ) { arguments throws(CommandProblem) in try SnapshotCommand(arguments).remove() },
     ]
 
     private static let certificates = [

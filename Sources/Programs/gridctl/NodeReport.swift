@@ -43,6 +43,7 @@ enum NodeReport {
             Restore   \(restored.isEmpty ? "none" : "\(restored), \(progress), \(state["restored_entries"].count) entries")
             Damaged   \(state["damaged_objects"].count) objects skipped
             Latest    \(latest.isEmpty ? "none" : "\(latest) of \(time)")
+            Held      \(state["held"].count) snapshots
             Saving    \(state["is_saving"].text == "true" ? "yes" : "no")
             Problem   \(problem)
             """

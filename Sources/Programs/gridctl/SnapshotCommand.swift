@@ -3,6 +3,7 @@ import GridDeterminism
 import GridDocument
 import GridFolder
 import GridIdentity
+import GridNode
 import GridRuntime
 import GridS3
 import GridSnapshot
@@ -20,7 +21,11 @@ struct SnapshotCommand {
             "--credentials-file", "FILE", "S3 credentials (default: the AWS environment variables).",
             completedBy: .file),
     ]
-    static let idOption = CommandOption("--id", "ID", "The snapshot (default: the latest).")
+    static let choiceOptions = [
+        CommandOption("--id", "ID", "The snapshot (default: the one that a restore would choose)."),
+        CommandOption("--cluster", "NAME", "The cluster, if the place has snapshots of several."),
+    ]
+    static let requiredIDOption = CommandOption("--id", "ID", "The snapshot, as 'gridctl snapshot list' shows it.")
 
     private let shelf: SnapshotShelf
     private let arguments: CommandArguments
@@ -48,44 +53,16 @@ struct SnapshotCommand {
     }
 
     func list() throws(CommandProblem) -> CommandResult {
-        let (ids, clean) = try Self.attempt { () throws(SnapshotError) in
-            (try shelf.ids(), try shelf.cleanIDs())
-        }
-        var (table, documents) = (
-            TextTable("ID", "Time", "State", "Members", "Entries", "Bytes"), [DocumentValue]()
-        )
-        for id in ids {
-            do throws(SnapshotError) {
-                let manifest = try shelf.manifest(id)
-                let state = Self.state(of: manifest, clean)
-                table.append(
-                    "\(id)", id.time.timestamp, state, "\(manifest.memberCount)", "\(manifest.entryCount)",
-                    "\(manifest.byteCount)")
-                documents.append(.map(Self.fields(of: manifest, state: state)))
-            } catch {
-                guard error.kind != .unavailable else { throw CommandProblem(message: error.description) }
-                let state = error.kind == .newerFormat ? "newer-format" : "damaged"
-                table.append("\(id)", id.time.timestamp, state, "-", "-", "-")
-                documents.append(
-                    .map([
-                        .init("id", .text("\(id)")), .init("state", .text(state)),
-                        .init("problem", .text(error.description)),
-                    ]))
-            }
-        }
-        if try arguments.wantsJSON { return CommandResult(text: DocumentValue.list(documents).jsonLine) }
-        return CommandResult(text: ids.isEmpty ? "there is no snapshot in \(shelf.store)" : table.text())
+        let listing = try listing()
+        return CommandResult(text: try arguments.wantsJSON ? listing.document.jsonLine : listing.text)
     }
 
     func inspect() throws(CommandProblem) -> CommandResult {
-        let manifest = try chosen()
-        let clean = try Self.attempt { () throws(SnapshotError) in try shelf.cleanIDs() }
-        let parts = manifest.parts
+        let (snapshot, problems) = try chosen()
+        Self.warn(of: problems)
+        let parts = snapshot.layers.flatMap(\.parts)
         let fields =
-            Self.fields(of: manifest, state: Self.state(of: manifest, clean)) + [
-                .init("cluster", .text(manifest.clusterName)),
-                .init("tag_fences", .number(manifest.tagFences.count)),
-            ]
+            try listing().fields(of: snapshot) + [.init("tag_fences", .number(snapshot.manifest.tagFences.count))]
         guard try !arguments.wantsJSON else {
             let listed = parts.map {
                 DocumentValue.map([
@@ -101,24 +78,30 @@ struct SnapshotCommand {
             text: fields.map { "\($0.key): \($0.value.jsonLine)\n" }.joined() + "\n" + table.text())
     }
 
-    /// Reads every part; it is no success when one is damaged.
+    /// Reads every part; it is no success when a restore would skip anything.
     func verify() throws(CommandProblem) -> CommandResult {
-        let manifest = try chosen()
-        let problems = try visit(manifest) { _, _, _ in }
+        let (snapshot, skipped) = try chosen()
+        let (problems, parts) = (try visit(snapshot) { _, _, _ in }, snapshot.layers.flatMap(\.parts))
         let verdict =
             problems.isEmpty
-            ? "is sound: \(manifest.entryCount) entries in" : "is damaged: \(problems.count) of"
+            ? "is sound: \(parts.reduce(0) { $0 + $1.entryCount }) entries in" : "is damaged: \(problems.count) of"
         return CommandResult(
-            text: (problems + ["snapshot \(manifest.id) \(verdict) \(manifest.parts.count) parts"]).joined(
-                separator: "\n"), isSuccess: problems.isEmpty)
+            text: (skipped + problems + ["snapshot \(snapshot.id) \(verdict) \(parts.count) parts"]).joined(
+                separator: "\n"), isSuccess: (skipped + problems).isEmpty)
     }
 
     /// Prints what a restore would load now, one JSON object a line.
     func export() throws(CommandProblem) -> CommandResult {
-        let manifest = try chosen()
-        let lines = ExportedLines(of: manifest, at: arguments.now)
-        var output = ""
-        let problems = try visit(manifest) { key, metadata, stored in
+        let (snapshot, skipped) = try chosen()
+        Self.warn(of: skipped)
+        let lines = ExportedLines(of: snapshot.manifest, at: arguments.now)
+        var (output, printed) = ("", Set<UInt64>())
+        let problems = try visit(snapshot) { key, metadata, stored in
+            if !snapshot.ancestry.layers.isEmpty {
+                var hash = StableHash()
+                hash.combine(key)
+                guard printed.insert(hash.value).inserted else { return }
+            }
             output += lines.line(forKey: key, metadata, stored) ?? ""
             if output.utf8.count >= 64 << 10 { StandardStream.output.write(exchange(&output, with: "")) }
         }
@@ -129,46 +112,94 @@ struct SnapshotCommand {
         return CommandResult(text: "")
     }
 
-    private func chosen() throws(CommandProblem) -> SnapshotManifest {
-        let named = arguments["--id"].map { SnapshotID($0) }
-        guard named != .some(nil) else {
-            throw .misuse("--id takes the 16 hexadecimal digits that 'gridctl snapshot list' shows")
-        }
+    func restore() throws(CommandProblem) -> CommandResult {
+        let id = try requiredID()
         return try Self.attempt { () throws(SnapshotError) in
-            let latest = named == nil ? try shelf.ids().first : nil
-            guard let id = named ?? latest else {
-                throw SnapshotError(.refused, "there is no snapshot in \(shelf.store)")
-            }
-            return try shelf.manifest(id)
+            let manifest = try shelf.manifest(id)
+            let copy = try shelf.promote(manifest, at: arguments.now)
+            return CommandResult(
+                text: "snapshot \(id) is saved again as \(copy), which cluster \(manifest.clusterName) restores at its next start")
         }
     }
 
-    /// Returns what is wrong, a sentence for each part.
-    private func visit(_ manifest: SnapshotManifest, _ body: EntryBlock.Visitor) throws(CommandProblem)
-        -> [String]
-    {
+    func remove() throws(CommandProblem) -> CommandResult {
+        let id = try requiredID()
+        return try Self.attempt { () throws(SnapshotError) in
+            var retention = try Retention(of: "", on: shelf)
+            guard try shelf.ids().contains(id) else {
+                throw SnapshotError(.refused, "there is no snapshot \(id) in \(shelf.store)")
+            }
+            try retention.remove(id)
+            return CommandResult(text: "snapshot \(id) is removed")
+        }
+    }
+
+    private func listing() throws(CommandProblem) -> SnapshotListing {
+        try Self.attempt { () throws(SnapshotError) in try SnapshotListing(shelf) }
+    }
+
+    private func requiredID() throws(CommandProblem) -> SnapshotID {
+        guard let id = arguments["--id"].flatMap({ SnapshotID($0) }) else {
+            throw .misuse("--id takes the 16 hexadecimal digits that 'gridctl snapshot list' shows")
+        }
+        return id
+    }
+
+    /// The named snapshot or the one that a restore would choose, and what a restore would skip on its way there.
+    private func chosen() throws(CommandProblem) -> (Snapshot, skipped: [String]) {
+        let named = arguments["--id"] == nil ? nil : try requiredID()
+        let cluster = named == nil ? try cluster() : ""
+        var skipped: [String] = []
+        let snapshot = try Self.attempt { () throws(SnapshotError) in
+            let found: SnapshotManifest? =
+                if let named {
+                    try shelf.manifest(named)
+                } else {
+                    try shelf.latest { $0 == cluster } skip: { id, error in
+                        if cluster.isEmpty || id.mayBelong(to: cluster) { skipped.append(error.description) }
+                    }
+                }
+            guard let found else {
+                let absence = "there is no snapshot\(cluster.isEmpty ? "" : " of cluster \(cluster)") in \(shelf.store)"
+                throw SnapshotError(.refused, skipped.first ?? absence)
+            }
+            // An earlier snapshot is shown as 'gridctl snapshot restore' would bring it back.
+            let isLatest = try shelf.latest { $0 == found.clusterName }?.id == found.id
+            return try isLatest
+                ? shelf.restorable(found) { skipped.append($0.description) }
+                : shelf.snapshot(of: found) { skipped.append($0.description) }
+        }
+        return (snapshot, skipped)
+    }
+
+    /// Empty when there is no sound snapshot.
+    private func cluster() throws(CommandProblem) -> String {
+        if let name = arguments["--cluster"] { return name }
+        let clusters = try listing().clusters
+        guard clusters.count < 2 else {
+            throw .misuse("there are snapshots of several clusters (\(clusters.joined(separator: ", "))); use --cluster or --id")
+        }
+        return clusters.first ?? ""
+    }
+
+    /// Gives `body` the entries that count; returns what is wrong, a sentence for each part.
+    private func visit(_ snapshot: Snapshot, _ body: EntryBlock.Visitor) throws(CommandProblem) -> [String] {
         var problems: [String] = []
-        for part in manifest.parts {
-            do {
-                if let problem = try shelf.visit(part, body) { problems.append(problem.description) }
-            } catch {
-                throw CommandProblem(message: error.description)
+        for layer in snapshot.layers {
+            for part in layer.parts {
+                do {
+                    let problem = try shelf.visit(part) { if !layer.changed.mayContain($0) { body($0, $1, $2) } }
+                    if let problem { problems.append(problem.description) }
+                } catch {
+                    throw CommandProblem(message: error.description)
+                }
             }
         }
         return problems
     }
 
-    private static func state(of manifest: SnapshotManifest, _ clean: [SnapshotID]) -> String {
-        !manifest.isFinal ? "online" : clean.contains(manifest.id) ? "clean" : "outdated"
-    }
-
-    private static func fields(of manifest: SnapshotManifest, state: String) -> [DocumentValue.Field] {
-        [
-            .init("id", .text("\(manifest.id)")), .init("time", .text(manifest.id.time.timestamp)),
-            .init("state", .text(state)),
-            .init("members", .number(manifest.memberCount)), .init("entries", .number(manifest.entryCount)),
-            .init("bytes", .number(manifest.byteCount)),
-        ]
+    private static func warn(of problems: [String]) {
+        for problem in problems { StandardStream.error.write("warning: \(problem)\n") }
     }
 
     private static func attempt<Output>(_ body: () throws(SnapshotError) -> Output) throws(CommandProblem)

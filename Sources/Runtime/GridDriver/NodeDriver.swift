@@ -239,8 +239,10 @@ package final class NodeDriver: Sendable {
     /// If all members leave and keep snapshots, they save one instead.
     package func leave(timeout: Duration) async {
         let isRunning = life.withLock { if case .running = $0 { true } else { false } }
-        guard isRunning, await snapshots?.close() != true else { return }
-        await control.leave(timeout: timeout)
+        guard isRunning, case .handOff(let extraTime) = await snapshots?.close() ?? .handOff(extraTime: .zero)
+        else { return }
+        await control.leave(timeout: timeout + extraTime)
+        await snapshots?.noteDeparture()
     }
 
     /// Ends all loops.

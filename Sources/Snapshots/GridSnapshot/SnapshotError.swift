@@ -13,11 +13,16 @@ package struct SnapshotError: Error, Hashable, Sendable, CustomStringConvertible
 
     package let kind: Kind
     package let description: String
+    /// Whether the server has answered that it is overloaded, or the like, so that waiting is likely to help.
+    package let isTransient: Bool
 
-    package init(_ kind: Kind, _ description: String) {
+    package init(_ kind: Kind, _ description: String, isTransient: Bool = false) {
         self.kind = kind
+        self.isTransient = isTransient
         self.description = description
     }
+
+    static func missing(_ name: String) -> SnapshotError { SnapshotError(.damaged, "\(name) is missing") }
 
     static func damaged(_ name: String, _ reason: String) -> SnapshotError {
         SnapshotError(.damaged, "\(name) is damaged: \(reason)")

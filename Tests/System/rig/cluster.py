@@ -15,13 +15,14 @@ SMALL_MEMORY = ("--storage-max-memory-mb", "16", "--storage-max-value-mb", "1")
 
 
 class Cluster:
-    def __init__(self, copies: int, flags: Sequence[str] = ()) -> None:
+    def __init__(self, copies: int, flags: Sequence[str] = (), name: str | None = None) -> None:
         # The nodes that take clients. The list is replaced, never changed, so any thread may read it.
         self.nodes: list[Node] = []
         # Every process that was started, ended ones included.
         self.started: list[Node] = []
         self._copies = copies
-        self._flags = ["--cluster-name", f"check-{os.getpid()}", "--replica-count", str(copies), *flags]
+        name = name or f"check-{os.getpid()}"
+        self._flags = ["--cluster-name", name, "--replica-count", str(copies), *flags]
         self._logs = tempfile.TemporaryDirectory(prefix="gridcache-")
 
     def __enter__(self) -> Self:

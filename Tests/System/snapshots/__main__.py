@@ -11,7 +11,7 @@ from pathlib import Path
 from Tests.System.rig import program
 from Tests.System.rig.node import LOOPBACK, wait_for
 from Tests.System.rig.resp import CheckError
-from Tests.System.snapshots import bucket
+from Tests.System.snapshots import bucket, mishaps, pods
 from Tests.System.snapshots.site import Site, require, save
 
 KILL_COUNT = 100
@@ -215,7 +215,8 @@ def main() -> list[str]:
     parser.add_argument("cases", nargs="*", help="the names of the cases (default: all)")
     options = parser.parse_args()
     findings = []
-    for case in (resize, rejoin, kill, damage, shrink, full_disk, through_s3(options.weed)):
+    basic = (resize, rejoin, kill, damage, shrink, full_disk, through_s3(options.weed))
+    for case in (*basic, *mishaps.CASES, *pods.CASES):
         if options.cases and case.__name__ not in options.cases:
             continue
         with tempfile.TemporaryDirectory(prefix="gridcache-") as folder:

@@ -1,5 +1,6 @@
 """Clusters that follow one another at one snapshot URL."""
 
+import json
 import random
 import subprocess
 import threading
@@ -7,6 +8,7 @@ import time
 from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
+from typing import Any
 
 from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.node import ANY_PORT, LOOPBACK, Node, wait_for
@@ -31,9 +33,11 @@ class Site:
         self.place = ["--snapshot-url", url, *(word.replace("--", "--snapshot-", 1) for word in access)]
         self.chance = random.Random(seed)
         self.expected: dict[str, bytes | None] = {}
+        self.cluster_name: str | None = None
 
     def cluster(self, copies: int, *flags: str) -> Cluster:
-        return Cluster(copies, ["--http-drain-delay", "0s", *flags])
+        drain = [] if "--http-drain-delay" in flags else ["--http-drain-delay", "0s"]
+        return Cluster(copies, [*drain, *flags], self.cluster_name)
 
     def start(self, cluster: Cluster, names: str) -> list[Node]:
         """Starts a node for each letter, all at once and without seeds."""
@@ -94,6 +98,9 @@ class Site:
     def control(self, command: str, *options: str) -> subprocess.CompletedProcess[str]:
         words = [str(self.binaries / "gridctl"), "snapshot", command, self.url, *self.access, *options]
         return subprocess.run(words, capture_output=True, text=True, check=False, env={}, timeout=600)
+
+    def listing(self) -> list[dict[str, Any]]:
+        return list(json.loads(self.control("list", "-o", "json").stdout))
 
     def stop_under_load(self, cluster: Cluster) -> None:
         """Stops all nodes together, while a client of each writes; what was acknowledged is expected."""

@@ -72,6 +72,15 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="GridCacheSnapshotsFailing", alertstate="firing"})
         eval_time: 5m
         exp_samples: [{labels: '{instance="a"}', value: 1}]
+  - name: A snapshot that is held for half an hour fires the alert
+    interval: 1m
+    input_series:
+      - {series: 'gridcache_snapshot_held{instance="a"}', values: "2x45"}
+      - {series: 'gridcache_snapshot_held{instance="b"}', values: "2 0x45"}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="GridCacheSnapshotHeld", alertstate="firing"})
+        eval_time: 40m
+        exp_samples: [{labels: '{instance="a"}', value: 1}]
   - name: A certificate with 13 days left fires the alert, and one with 15 does not
     interval: 1m
     input_series:

@@ -129,6 +129,16 @@ groups:
             The cache serves, but may start cold. The log event snapshot.failed and 'gridctl snapshot status'
             give the reason, such as a full disk or an unreachable bucket.
 
+      - alert: GridCacheSnapshotHeld
+        expr: gridcache_snapshot_held > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster of {{ $labels.instance }} runs without the entries of a snapshot"
+          description: >-
+            It has started cold, restored a part or lost members, so the snapshot is held. Find it with
+            'gridctl snapshot list', and restore or remove it.
+
       - alert: GridCacheCertificateExpiring
         expr: gridcache_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}

@@ -7,6 +7,9 @@ extension LogEvent {
     init?(_ event: SnapshotEvent) {
         switch event {
         case .opened: return nil
+        case .waiting(let memberCount):
+            self = LogEvent(.info, "snapshot.waiting").with("members", memberCount)
+                .with("reason", "all members are stopping, and will save a snapshot for this node to restore")
         case .restoring(let id, let percentage):
             self = LogEvent(.info, "snapshot.restoring").with("id", id).with("percent", percentage)
         case .restored(let summary):
@@ -23,6 +26,13 @@ extension LogEvent {
         case .saved(let summary, let writtenByteCount, let isFinal):
             self = LogEvent(.info, "snapshot.saved").with(summary).with("written_bytes", writtenByteCount)
                 .with("clean", isFinal)
+        case .held(let ids):
+            self = LogEvent(.warn, "snapshot.held").with("ids", ids.map(\.description).joined(separator: ","))
+                .with(
+                    "reason",
+                    "no later snapshot has their entries; use 'gridctl snapshot restore' or 'gridctl snapshot remove'")
+        case .notRemoved(let error):
+            self = LogEvent(.warn, "snapshot.not_removed").with("reason", error)
         case .failed(let error):
             self = LogEvent(.error, "snapshot.failed").with("reason", error)
         }

@@ -47,9 +47,15 @@ extension Metric {
         },
         Metric(
             .counter, "gridcache_snapshot_damaged_objects_total",
-            "Damaged or missing parts and manifests that a restore has skipped."
+            "Damaged or missing parts and manifests that a restore has skipped or a save has found."
         ) {
             .count($0.snapshots.damagedCount)
+        },
+        Metric(
+            .gauge, "gridcache_snapshot_held",
+            "Snapshots that are held because no later one has their entries, as of the latest save."
+        ) {
+            .count($0.snapshots.heldCount)
         },
     ]
 }

@@ -19,6 +19,7 @@ struct SnapshotRoute {
             .init("restored_id", text(statistics.restoredID?.description)),
             .init("restored_entries", .number(statistics.restoredEntryCount)),
             .init("damaged_objects", .number(statistics.damagedCount)),
+            .init("held", .number(statistics.heldCount)),
             .init("is_saving", .boolean(statistics.isSaving)),
             .init("saves", .number(statistics.savedCount)),
             .init("failures", .number(statistics.failureCount)),

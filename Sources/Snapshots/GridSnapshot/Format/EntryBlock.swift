@@ -85,7 +85,7 @@ package struct EntryBlock: Hashable, Sendable {
 extension SnapshotPart.Stretch {
     /// Gives `body` the entries of the sound blocks among the bytes of this stretch; returns what is wrong with the others.
     package func visit(_ bytes: [UInt8]?, _ body: EntryBlock.Visitor) -> SnapshotError? {
-        guard let bytes else { return SnapshotError(.damaged, "\(name) is missing") }
+        guard let bytes else { return .missing(name) }
         var (offset, problem) = (0, String?.none)
         for block in blocks {
             let found = block.visit(

@@ -16,6 +16,10 @@ enum Envelope: UInt8 {
     /// A manifest of the slots of one member.
     case share = 3
     case presence = 4
+    case ancestry = 5
+    /// A manifest without entries.
+    case fences = 6
+    case changes = 7
 
     static let version: UInt16 = 1
     static let headerByteCount = 11

@@ -1,7 +1,14 @@
 package import GridDeterminism
-package import GridVersioning
+private import GridVersioning
 
-/// Names a snapshot by the hybrid timestamp at which it was begun, so later ones sort later.
+/// Names a snapshot by the time at which it was begun, so later ones sort later.
+///
+///     ┌──────────────┬──────────────────┬──────────────────┐
+///     │ milliseconds │ cluster, not 0   │ writer           │
+///     │ 48           │ 8                │ 8                │
+///     └──────────────┴──────────────────┴──────────────────┘
+///
+/// The hashes keep apart the objects of clusters that share a place. Release 0.2.0 has a counter there, which is mostly below 256.
 package struct SnapshotID: Hashable, Comparable, Sendable, CustomStringConvertible {
     private static let digitCount = 16
 
@@ -9,7 +16,11 @@ package struct SnapshotID: Hashable, Comparable, Sendable, CustomStringConvertib
 
     package init(rawValue: UInt64) { self.rawValue = rawValue }
 
-    package init(_ stamp: HybridTimestamp) { rawValue = stamp.packed }
+    /// An ID that is later than `latest`.
+    init(after latest: SnapshotID?, at wall: WallTime, ofCluster cluster: String, writer: UInt64) {
+        let milliseconds = max(wall.milliseconds, latest.map { $0.time.milliseconds + 1 } ?? 0)
+        rawValue = min(milliseconds, UInt64.max >> 16) << 16 | Self.mark(of: cluster) << 8 | writer & 0xFF
+    }
 
     /// Reads sixteen lower-case hexadecimal digits.
     package init?(_ text: some StringProtocol) {
@@ -21,7 +32,10 @@ package struct SnapshotID: Hashable, Comparable, Sendable, CustomStringConvertib
     /// The snapshot that an object was written for, whose name begins with it.
     init?(beginning name: String) { self.init(name.prefix(Self.digitCount)) }
 
-    var following: SnapshotID { SnapshotID(rawValue: rawValue == .max ? .max : rawValue + 1) }
+    /// Whether the cluster may have made it, for objects that no manifest explains.
+    package func mayBelong(to cluster: String) -> Bool {
+        [0, Self.mark(of: cluster)].contains(rawValue >> 8 & 0xFF)
+    }
 
     package var time: WallTime { HybridTimestamp(packed: rawValue).wall }
 
@@ -31,4 +45,10 @@ package struct SnapshotID: Hashable, Comparable, Sendable, CustomStringConvertib
     }
 
     package static func < (left: SnapshotID, right: SnapshotID) -> Bool { left.rawValue < right.rawValue }
+
+    private static func mark(of cluster: String) -> UInt64 {
+        var hash = StableHash()
+        hash.combine(cluster)
+        return 1 + hash.value % 255
+    }
 }

@@ -17,10 +17,12 @@ package struct SnapshotManifest: Hashable, Sendable {
     /// More of anything fit into no memory.
     static let maximumCount = 1 << 32
 
-    package let id: SnapshotID
+    package var id: SnapshotID
     package let clusterName: String
     /// Whether it was written when all members had stopped taking writes.
     package var isFinal = false
+    /// Whether a ``SnapshotAncestry`` belongs to it.
+    var hasAncestry = false
     /// No entry or fence has a later stamp.
     package var end = HybridTimestamp.zero
     package var memberCount = 1
@@ -40,7 +42,7 @@ package struct SnapshotManifest: Hashable, Sendable {
     func sealed(as kind: Envelope) -> [UInt8] {
         kind.sealing { writer in
             writer.write(id.rawValue, end.packed)
-            writer.write(UInt8(isFinal ? 1 : 0))
+            writer.write(UInt8((isFinal ? 1 : 0) | (hasAncestry ? 2 : 0)))
             writer.writeText(clusterName)
             writer.writeCount(memberCount)
             for stamp in flushFences.stamps { writer.write(stamp.packed) }
@@ -75,7 +77,8 @@ extension SnapshotManifest {
     private init(from reader: inout WireReader) throws(WireError) {
         id = SnapshotID(rawValue: try reader.readUInt64())
         end = HybridTimestamp(packed: try reader.readUInt64())
-        isFinal = try reader.readUInt8() & 1 != 0
+        let flags = try reader.readUInt8()
+        (isFinal, hasAncestry) = (flags & 1 != 0, flags & 2 != 0)
         clusterName = try reader.readText("cluster", maximumByteCount: 255)
         memberCount = try reader.readCount(of: "members", maximum: Int(UInt16.max))
         var stamps: [HybridTimestamp] = []

@@ -20,7 +20,10 @@ package struct SnapshotPart: Hashable, Sendable {
     let fileName: String
     var blocks: [EntryBlock] = []
 
-    package var name: String { SnapshotShelf.partFolder + fileName }
+    package var name: String { SnapshotShelf.Folder.parts.name(fileName) }
+
+    /// How a listing of that folder shows it.
+    var listing: ListedObject { ListedObject(name: fileName, byteCount: byteCount) }
 
     package var byteCount: Int { blocks.reduce(Envelope.headerByteCount) { $0 + $1.byteCount } }
 

@@ -1,4 +1,5 @@
 import GridDeterminism
+private import GridIdentity
 import GridNode
 private import GridStore
 
@@ -12,6 +13,8 @@ struct Closing {
     private static let answerTime = Duration.milliseconds(100)
     /// How long a handoff or a replication that is under way is waited for, at most.
     private static let patience = Duration.seconds(4)
+    /// The members that stay are taken to have room for this share of their memory limits.
+    private static let usablePercentage = 80
 
     private let shelf: SnapshotShelf
     private let board: SnapshotBoard
@@ -34,22 +37,25 @@ struct Closing {
         deadline = beganAt + board.configuration.shutdownTimeout
     }
 
-    /// Returns `false` when the member has to hand its slots over, because others stay.
-    func carryOut() async -> Bool {
+    func carryOut() async -> SnapshotService.Ending {
+        var isPrepared = false
         while host.now.instant < deadline, !board.current.isStopped, let round = await board.poll() {
             let phase = board.current.phase
             if phase == .resigned, let id = agreedID(in: round) {
-                await save(id, under: round.custody)
-                return true
+                await save(id, after: round)
+                return .saved
             }
             if !round.outsiders.isEmpty
                 || round.answered.contains(where: {
                     $0.phase <= .serving || phase == .resigned && $0.phase == .leaving
                 })
             {
-                guard phase == .closing, round.outsiders.isEmpty,
-                    host.now.instant < since + Self.gatheringTime
-                else { return handOver() }
+                guard phase == .closing, round.outsiders.isEmpty else { return handOver() }
+                if host.now.instant >= since + Self.gatheringTime {
+                    guard !exchange(&isPrepared, with: true) else { return handOver(isUnhurried: Self.isSuccession(round)) }
+                    await prepareHandoff(after: round)
+                    continue
+                }
             } else if await advance(from: phase, after: round) {
                 continue
             }
@@ -60,10 +66,36 @@ struct Closing {
         return handOver()
     }
 
-    private func handOver() -> Bool {
+    private func handOver(isUnhurried: Bool = false) -> SnapshotService.Ending {
         board.update { $0.phase = .leaving }
         host.replica.snapshots.hold = .none
-        return false
+        let now = host.now.instant
+        return .handOff(extraTime: isUnhurried && now < deadline ? deadline.elapsed(since: now) : .zero)
+    }
+
+    /// Lets successors finish joining, and saves a base if the members that stay have no room for all entries.
+    private func prepareHandoff(after round: SnapshotBoard.Round) async {
+        let end = beganAt + board.configuration.shutdownTimeout / 4
+        var round = round
+        while Self.isSuccession(round), !round.isUnanimous({ $0.phase >= .serving && $0.isSettled }) {
+            await host.sleep(for: SnapshotBoard.pollInterval)
+            guard host.now.instant < end, let next = await board.poll() else { return }
+            round = next
+        }
+        let standings = round.reports.compactMap(\.?.standing)
+        let room = round.answered.filter { $0.phase <= .serving }.reduce(0) { $0 + ($1.standing?.limitInBytes ?? 0) }
+        // The others of a cluster in which each member owns everything get nothing new.
+        guard standings.count == round.reports.count, round.base == nil, round.custody.ownedSlots != .all,
+            standings.reduce(0, { $0 + $1.usedByteCount }) > room / 100 * Self.usablePercentage,
+            board.current.statistics.problem == nil
+        else { return }
+        do { try await SaveTurn(shelf: shelf, board: board).saveBase(until: end) } catch { board.fail(error) }
+    }
+
+    /// Whether all members answer and at least half of them end, so that an unfinished handoff would lose much.
+    private static func isSuccession(_ round: SnapshotBoard.Round) -> Bool {
+        round.answered.count == round.reports.count
+            && 2 * round.answered.count { $0.phase > .serving } >= round.reports.count
     }
 
     private func advance(from phase: SnapshotReport.Phase, after round: SnapshotBoard.Round) async -> Bool {
@@ -90,13 +122,13 @@ struct Closing {
             ? round.answered.map(\.proposal).max() : nil
     }
 
-    private func save(_ id: SnapshotID, under custody: SlotCustody) async {
+    private func save(_ id: SnapshotID, after round: SnapshotBoard.Round) async {
+        let custody = round.custody
         board.update { ($0.phase, $0.share) = (.saving, SnapshotReport.Share(id: id)) }
         await ShareWriter(id, under: custody, finalUntil: deadline, on: shelf, board).carryOut()
         if custody.position == 0 {
             do {
-                _ = try await SaveCoordinator(shelf: shelf, board: board).complete(
-                    id, under: custody, asking: .nothing, until: deadline)
+                try await SaveCoordinator(on: shelf, board, after: round, until: deadline).saveFinal(id)
             } catch {
                 board.fail(error)
             }

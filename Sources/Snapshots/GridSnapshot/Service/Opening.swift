@@ -60,7 +60,7 @@ struct Opening {
         {
             if restore == nil { desk.provenance = reports.lazy.compactMap(\.provenance).first }
             if !hasChosen { host.report(.notRestored(reason: Self.reason(forIgnoring: round))) }
-            return open(ifPlacedAs: nil)
+            return join(round)
         }
         // A cluster that is saving will be gone soon.
         if reports.contains(where: { $0.phase == .restoring || $0.phase > .closing }) { progressedAt = now }
@@ -70,13 +70,14 @@ struct Opening {
                 host.report(
                     .notRestored(reason: "the members do not all answer, or disagree on who takes part"))
             }
-            return open(ifPlacedAs: nil)
+            return join(round)
         }
         guard await isAgreed(in: reports) else { return false }
         let missing = round.custody.ownedSlots.subtracting(restored)
         guard let restore, !missing.isEmpty else {
+            board.descent.descend(from: restore?.parent, mayLack: restore?.hasLackedRoom ?? false, among: [])
             board.update { ($0.phase, $0.restoredUnder) = (.restored, round.custody.fingerprint) }
-            return round.isUnanimous { $0.phase == .restored } && open(ifPlacedAs: round.custody.fingerprint)
+            return round.isUnanimous { $0.phase == .restored } && found(round)
         }
         guard mayBegin(restore, in: round, at: now) else { return false }
         if restored.isEmpty, !begin(restore, among: round.custody.hosts) { return false }
@@ -97,7 +98,7 @@ struct Opening {
             return reports.allSatisfy(\.hasChosen)
         }
         restore = await SnapshotChoice(board).restore(preferring: favourite)
-        board.update { [id = restore?.manifest.id] in ($0.hasChosen, $0.choice) = (true, id) }
+        board.update { [id = restore?.snapshot.id] in ($0.hasChosen, $0.choice) = (true, id) }
         return false
     }
 
@@ -105,13 +106,13 @@ struct Opening {
     private func mayBegin(_ restore: Restore, in round: SnapshotBoard.Round, at now: Instant) -> Bool {
         guard restored.isEmpty, round.answered.allSatisfy({ $0.phase == .starting }) else { return true }
         let isGathered =
-            round.custody.hosts.count >= restore.manifest.memberCount
+            round.custody.hosts.count >= restore.snapshot.memberCount
             || now.elapsed(since: placement?.since ?? now) >= Self.gatheringTime
         return isGathered && round.custody.memberCount >= board.configuration.minimumMemberCount
     }
 
     private mutating func begin(_ restore: Restore, among hosts: [NodeID]) -> Bool {
-        let manifest = restore.manifest
+        let manifest = restore.snapshot.manifest
         guard
             host.replica.adopt(
                 manifest.flushFences, manifest.tagFences, endingAt: manifest.end, at: host.now.wall)
@@ -127,16 +128,45 @@ struct Opening {
         let first = WallTime(milliseconds: hosts.map(\.epoch).min() ?? 0)
         let bound = min(first, max(first - Self.startWindow, manifest.endTime))
         desk.provenance = SnapshotDesk.Provenance(end: manifest.endTime, firstEpoch: bound.milliseconds)
+        host.replica.changedKeys.record(since: manifest.end)
         return true
     }
 
+    /// Serves with the members that do so already, or without any.
+    private func join(_ round: SnapshotBoard.Round) -> Bool {
+        let serving = round.answered.filter { $0.phase >= .serving }
+        return open(ifPlacedAs: nil) {
+            let mayLack = serving.contains { $0.standing?.mayLack == true }
+            board.descent.descend(from: serving.compactMap(\.parent).max(), mayLack: mayLack, among: round.custody.hosts)
+            board.descent.adopt(serving.compactMap(\.standing?.base).max { $0.id < $1.id })
+        }
+    }
+
+    /// Serves as one of the first members, all of which have restored.
+    private func found(_ round: SnapshotBoard.Round) -> Bool {
+        let (custody, mayLack) = (round.custody, round.answered.contains { $0.standing?.mayLack == true })
+        let whole = restore.flatMap { restore in
+            round.isUnanimous { $0.parent == restore.snapshot.id } ? restore.snapshot : nil
+        }
+        return open(ifPlacedAs: custody.fingerprint) {
+            board.descent.descend(from: whole?.id, mayLack: mayLack, among: custody.hosts)
+            guard let whole, mayLack, custody.hosts.count < whole.memberCount else { return board.descent.adopt(nil) }
+            board.descent.note(.filledReplicas, under: custody)
+            board.descent.adopt(
+                SnapshotStanding.Base(
+                    id: whole.id, memberCount: whole.memberCount, since: whole.manifest.end,
+                    endsAt: host.now.wall + SnapshotStanding.Base.lifetime, isSaved: true, needsRefill: true))
+        }
+    }
+
     /// A member that has joined since may have been told that this one does not serve yet.
-    private func open(ifPlacedAs fingerprint: UInt64?) -> Bool {
+    private func open(ifPlacedAs fingerprint: UInt64?, settlingDescent: () -> Void) -> Bool {
         let replica = host.replica
         return board.update { state in
             guard fingerprint == nil || SlotCustody(of: replica)?.fingerprint == fingerprint else {
                 return false
             }
+            settlingDescent()
             // Nobody has anything to hand over that this member has not read itself.
             if state.phase == .restored, state.choice != nil,
                 state.restoredUnder == SlotCustody(of: replica)?.fingerprint

@@ -1,64 +1,83 @@
 private import GridCollections
 import GridDeterminism
 import GridIdentity
-private import GridNode
+import GridNode
 private import GridStore
 private import GridVersioning
 
 /// Reads the entries of some slots from one snapshot into the store.
 final class Restore: Sendable {
+    /// Stores an entry of a slot, if that is wanted; returns whether it counts as restored.
+    private typealias Merge =
+        @Sendable (_ key: Span<UInt8>, KeySlot, EntryMetadata, _ stored: Span<UInt8>, WallTime) -> Bool
+
     private struct State {
         var beganAt: Instant?
         var reportedAt = Instant.zero
         var damaged: Set<String> = []
+        var hasFailed = false
     }
 
     private static let reportInterval = Duration.seconds(2)
 
-    let manifest: SnapshotManifest
+    let snapshot: Snapshot
 
     private let shelf: SnapshotShelf
     private let board: SnapshotBoard
     private let state = Locked(State())
+    private let hasRefused = Locked(false)
 
     private var host: any SnapshotHost { board.host }
 
-    init(of manifest: SnapshotManifest, on shelf: SnapshotShelf, _ board: SnapshotBoard) {
-        self.manifest = manifest
+    init(of snapshot: Snapshot, on shelf: SnapshotShelf, _ board: SnapshotBoard) {
+        self.snapshot = snapshot
         self.shelf = shelf
         self.board = board
     }
 
+    /// The snapshot, if it is this cluster's and all that was wanted of it could be read.
+    var parent: SnapshotID? {
+        let isOwn =
+            snapshot.manifest.clusterName == board.cluster && shelf.store.description == board.shelf?.store.description
+        return isOwn && state.withLock({ !$0.hasFailed && $0.damaged.isEmpty }) ? snapshot.id : nil
+    }
+
+    var hasLackedRoom: Bool { hasRefused.withLock { $0 } || host.replica.store.statistics.evictionCount > 0 }
+
     /// Returns the slots that need not be read again: those that the member has owned throughout, or all if the store fails.
     func read(_ slots: SlotSet) async -> SlotSet {
-        let stretches = manifest.parts.flatMap { $0.stretches(with: slots) }
-        board.update { state in
-            state.statistics.restoredID = manifest.id
-            state.statistics.restoreByteCount += stretches.reduce(0) { $0 + $1.range.count }
-        }
-        reportProgress()
-        let wanted = SharedSlots(slots)
+        let (wanted, replica) = (SharedSlots(slots), host.replica)
         do {
-            try await host.forEach(stretches, width: host.workerCount) {
-                [self] (stretch) throws(SnapshotError) in
-                guard board.current.closingSince == nil, host.replica.snapshots.survivor == nil else {
-                    return
+            try await read(slots) {
+                wanted.keep(SlotCustody(of: replica)?.ownedSlots ?? SlotSet())
+            } merge: { [self, store = replica.store] key, slot, metadata, stored, wall in
+                do throws(StoreError) {
+                    let outcome = try store.merge(
+                        stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: false, at: wall)
+                    return outcome == .applied || outcome == .alreadyHeld
+                } catch {
+                    // What exceeds a limit of this member is a miss.
+                    if error == .outOfMemory { hasRefused.withLock { $0 = true } }
+                    return false
                 }
-                let owned = wanted.keep(SlotCustody(of: host.replica)?.ownedSlots ?? SlotSet())
-                let count = try await host.attempt { () throws(SnapshotError) in
-                    try self.merge(stretch, of: owned)
-                }
-                board.update { state in
-                    state.statistics.restoredEntryCount += count
-                    state.statistics.restoredByteCount += stretch.range.count
-                }
-                reportProgress()
             }
         } catch {
+            state.withLock { $0.hasFailed = true }
             board.fail(error)
             return .all
         }
         return wanted.keep(.all)
+    }
+
+    /// Reads the keys that have not changed into a member that serves, for as long as the placement lasts.
+    func refill(_ slots: SlotSet, except changed: KeyFilter, under custody: SlotCustody) async throws(SnapshotError) {
+        let replica = host.replica
+        try await read(slots) {
+            custody.isCurrent ? slots : SlotSet()
+        } merge: { key, slot, metadata, stored, wall in
+            custody.isCurrent && !changed.mayContain(key) && replica.store.metadata(forKey: key, in: slot) == nil
+                && replica.refill(key: key, in: slot, metadata: metadata, stored: stored, at: wall)
+        }
     }
 
     /// Tells what was restored, if anything was read.
@@ -68,25 +87,51 @@ final class Restore: Sendable {
         host.report(
             .restored(
                 SnapshotEvent.Summary(
-                    id: manifest.id, entryCount: statistics.restoredEntryCount,
+                    id: snapshot.id, entryCount: statistics.restoredEntryCount,
                     byteCount: statistics.restoredByteCount,
                     duration: host.now.instant.elapsed(since: beganAt))))
     }
 
+    private func read(
+        _ slots: SlotSet, stillWanted: @escaping @Sendable () -> SlotSet, merge: @escaping Merge
+    ) async throws(SnapshotError) {
+        let pieces = snapshot.layers.enumerated().flatMap { index, layer in
+            layer.parts.flatMap { $0.stretches(with: slots) }.map { ($0, index == 0 ? nil : layer.changed) }
+        }
+        board.update { state in
+            state.statistics.restoredID = snapshot.id
+            state.statistics.restoreByteCount += pieces.reduce(0) { $0 + $1.0.range.count }
+        }
+        reportProgress()
+        try await host.forEach(pieces, width: host.workerCount) { [self] (piece) throws(SnapshotError) in
+            let ((stretch, changed), wanted) = (piece, stillWanted())
+            var count = 0
+            if board.current.closingSince == nil, host.replica.snapshots.survivor == nil, !wanted.isEmpty {
+                count = try await board.insist { () throws(SnapshotError) in
+                    try self.read(stretch, of: wanted, inheritedExcept: changed, merge)
+                }
+            }
+            board.update { state in
+                state.statistics.restoredEntryCount += count
+                state.statistics.restoredByteCount += stretch.range.count
+            }
+            reportProgress()
+        }
+    }
+
     /// Returns how many entries were stored.
-    private func merge(_ stretch: SnapshotPart.Stretch, of slots: SlotSet) throws(SnapshotError) -> Int {
+    private func read(
+        _ stretch: SnapshotPart.Stretch, of slots: SlotSet, inheritedExcept changed: KeyFilter?, _ merge: Merge
+    ) throws(SnapshotError) -> Int {
         let bytes = try shelf.store.read(stretch.name, in: stretch.range)
-        let (replica, wall, end) = (host.replica, host.now.wall, manifest.end)
-        let store = replica.store
+        let (replica, wall, end) = (host.replica, host.now.wall, snapshot.manifest.end)
         var count = 0
         let problem = stretch.visit(bytes) { key, metadata, stored in
             let slot = KeySlot(of: key)
             guard slots.contains(slot), metadata.isOfUse(stored, at: wall), metadata.version.timestamp <= end
             else { return }
-            // What exceeds a limit of this member is a miss.
-            let outcome = try? store.merge(
-                stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: false, at: wall)
-            if outcome == .applied || outcome == .alreadyHeld { count += 1 }
+            if let changed, changed.mayContain(key) || replica.store.metadata(forKey: key, in: slot) != nil { return }
+            if merge(key, slot, metadata, stored, wall) { count += 1 }
         }
         if replica.snapshots.survivor != nil { replica.snapshots.discardRestored() }
         if let problem, state.withLock({ $0.damaged.insert(stretch.name).inserted }) {
@@ -105,7 +150,7 @@ final class Restore: Sendable {
             return true
         }
         if isDue {
-            host.report(.restoring(manifest.id, percentage: board.current.statistics.restorePercentage))
+            host.report(.restoring(snapshot.id, percentage: board.current.statistics.restorePercentage))
         }
     }
 }

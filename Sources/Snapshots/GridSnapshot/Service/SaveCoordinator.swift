@@ -1,110 +1,136 @@
 import GridDeterminism
-import GridIdentity
-private import GridLink
-import GridNode
-private import GridStore
+private import GridIdentity
+private import GridNode
 private import GridVersioning
 
 /// Has every host write its share of a snapshot, and then writes the manifest.
 struct SaveCoordinator: Sendable {
-    /// How long a save waits for a handoff, or for a member that does not answer.
+    /// How long a save waits for a member that does not answer.
     private static let patience = Duration.seconds(20)
-    private static let longestPollInterval = Duration.milliseconds(500)
+    private static let longestPollInterval = Duration.milliseconds(100)
+    /// How long a member that has just left may take to write its last changes.
+    private static let recordTime = Duration.seconds(2)
 
-    let shelf: SnapshotShelf
-    let board: SnapshotBoard
+    private let shelf: SnapshotShelf
+    private let board: SnapshotBoard
+    /// The hosts and their standing before the save.
+    private let round: SnapshotBoard.Round
+    /// A save at a shutdown has one.
+    private let deadline: Instant?
 
     private var host: any SnapshotHost { board.host }
+    private var hosts: [NodeID] { round.custody.hosts }
 
-    /// Saves while the cluster serves.
-    func save() async throws(SnapshotError) -> SnapshotEvent.Summary {
-        let round = try await awaitQuiet()
-        let (shelf, keptCount) = (shelf, board.configuration.keptCount)
-        let latest = try await host.attempt { () throws(SnapshotError) in try shelf.checkFormat() }
-        let id =
-            (round.answered.map(\.proposal) + [latest?.following].compactMap { $0 }).max()
-            ?? board.report.proposal
+    init(on shelf: SnapshotShelf, _ board: SnapshotBoard, after round: SnapshotBoard.Round, until deadline: Instant?) {
+        self.shelf = shelf
+        self.board = board
+        self.round = round
+        self.deadline = deadline
+    }
+
+    /// Saves while the cluster serves, a base if there is a deadline; `nil` when a later save has taken its place.
+    func save() async throws(SnapshotError) -> SnapshotEvent.Summary? {
+        let (shelf, cluster, isBase) = (shelf, board.cluster, deadline != nil)
+        board.note(latest: try await host.attempt { () throws(SnapshotError) in try shelf.latest { $0 == cluster }?.id })
+        let id = round.answered.map(\.proposal).reduce(board.nextID, max)
         do {
-            return try await complete(
-                id, under: round.custody, asking: .write(id, placement: round.custody.fingerprint), until: nil
-            )
+            let request = SnapshotRequest.write(id, placement: round.custody.fingerprint, isBase: isBase)
+            guard let writtenByteCount = try await awaitShares(id, asking: request) else { return nil }
+            return try await complete(id, isFinal: false, writtenByteCount: writtenByteCount)
         } catch {
             // What failed attempts leave behind would keep a full disk full.
-            _ = try? await host.attempt { () throws(SnapshotError) in
-                try shelf.keepLatest(keptCount, removingLeftoversBefore: id.following)
+            _ = try? await host.attempt { [base = round.base?.id] () throws(SnapshotError) in
+                try Retention(of: cluster, on: shelf).sweep(upTo: id, sparing: base)
             }
             throw error
         }
     }
 
-    /// Waits for the shares, and writes the manifest; with a `deadline` it is that of a clean shutdown.
-    func complete(
-        _ id: SnapshotID, under custody: SlotCustody, asking request: SnapshotRequest,
-        until deadline: Instant?
-    ) async throws(SnapshotError) -> SnapshotEvent.Summary {
-        let writtenByteCount = try await awaitShares(id, under: custody, asking: request, until: deadline)
-        let (replica, shelf, keptCount) = (host.replica, shelf, board.configuration.keptCount)
-        var draft = SnapshotManifest(id: id, clusterName: host.identity.cluster.rawValue)
-        (draft.isFinal, draft.memberCount) = (deadline != nil, custody.hosts.count)
-        let manifest = try await host.attempt { [draft, host] () throws(SnapshotError) in
-            var manifest = draft
+    /// Completes the snapshot of a clean shutdown, whose shares the members write by themselves.
+    func saveFinal(_ id: SnapshotID) async throws(SnapshotError) {
+        let writtenByteCount = try await awaitShares(id, asking: .nothing) ?? 0
+        _ = try await complete(id, isFinal: true, writtenByteCount: writtenByteCount)
+    }
+
+    private func complete(_ id: SnapshotID, isFinal: Bool, writtenByteCount: Int) async throws(SnapshotError)
+        -> SnapshotEvent.Summary
+    {
+        let inherited = try await inheritance(for: id)
+        let parents = Set(round.answered.compactMap(\.parent)).sorted()
+        let mayLack = round.answered.contains { $0.standing?.mayLack == true }
+        let manifest = try await host.attempt { [self] () throws(SnapshotError) in
+            var snapshot = Snapshot(manifest: SnapshotManifest(id: id, clusterName: board.cluster))
+            (snapshot.manifest.isFinal, snapshot.manifest.memberCount) = (isFinal, hosts.count)
             // They are read last, so that they cover what was flushed or invalidated during the save.
-            manifest.flushFences = replica.store.flushFences
-            manifest.tagFences = (0..<TagFences.segmentCount).flatMap(replica.tags.fences.fences)
-            manifest.end = replica.clock.stamp(at: host.now.wall)
-            try shelf.complete(&manifest, members: custody.hosts)
-            return manifest
-        }
-        let summary = SnapshotEvent.Summary(
-            id: id, entryCount: manifest.entryCount, byteCount: manifest.byteCount,
-            duration: host.now.wall.elapsed(since: id.time))
-        host.report(.saved(summary, writtenByteCount: writtenByteCount, isFinal: manifest.isFinal))
-        if deadline == nil { _ = await board.poll(.note(id)) }
-        do {
-            try await host.attempt { () throws(SnapshotError) in
-                try shelf.keepLatest(keptCount, removingLeftoversBefore: id.following)
+            snapshot.manifest.takeFences(of: host.replica)
+            snapshot.manifest.end = host.replica.clock.stamp(at: host.now.wall)
+            try shelf.addShares(of: hosts, to: &snapshot.manifest)
+            if let (base, changed) = inherited { snapshot.inherit(from: base, changed: changed) }
+            for parent in parents {
+                if let parent = try shelf.snapshot(parent) { snapshot.descend(from: parent, mayLack: mayLack) }
             }
-        } catch {
-            board.fail(error)
+            try shelf.publish(snapshot)
+            return snapshot.manifest
         }
+        let summary = SnapshotEvent.Summary(of: manifest, at: host.now.wall)
+        host.report(.saved(summary, writtenByteCount: writtenByteCount, isFinal: isFinal))
+        if !isFinal { _ = await board.poll(.note(id, keepsBase: inherited != nil)) }
+        await removeReplaced(by: id, sparing: isFinal ? nil : inherited?.base.id)
         return summary
     }
 
-    /// Waits until every host has all that it owns, and none is saving.
-    private func awaitQuiet() async throws(SnapshotError) -> SnapshotBoard.Round {
-        var end = host.now.instant + Self.patience
-        while host.now.instant < end, !board.current.isStopped, let round = await board.poll() {
-            if let outsider = round.outsiders.first {
-                throw SnapshotError(
-                    .refused,
-                    "\(outsider.name) takes no part in snapshots; upgrade it, and give it the snapshot URL")
+    /// The base and the changes since, if the present members lack some of its entries and all changes are known.
+    private func inheritance(for id: SnapshotID) async throws(SnapshotError) -> (base: Snapshot, changed: KeyFilter)? {
+        guard let base = round.base, base.needsRefill || hosts.count < base.memberCount else { return nil }
+        let (shelf, hosts, end) = (shelf, hosts, host.now.instant + Self.recordTime)
+        while true {
+            let changed = try await host.attempt { () throws(SnapshotError) in
+                try ChangeRecords(shelf: shelf, base: base.id).read(of: hosts, after: id)
             }
-            if round.answered.contains(where: { $0.share?.stage == .writing }) {
-                end = host.now.instant + Self.patience
-            } else if round.isUnanimous({ $0.phase == .serving && $0.isSettled }) {
-                return round
+            if let changed {
+                return try await host.attempt { () throws(SnapshotError) in
+                    try shelf.snapshot(base.id).map { ($0, changed) }
+                }
             }
-            await host.sleep(for: SnapshotBoard.pollInterval * 5)
+            guard host.now.instant < end else { return nil }
+            await host.sleep(for: SnapshotBoard.tick)
         }
-        throw SnapshotError(
-            .refused, "members are starting, stopping, silent or handing off; try again later")
     }
 
-    /// Returns how much was written.
-    private func awaitShares(
-        _ id: SnapshotID, under custody: SlotCustody, asking request: SnapshotRequest,
-        until deadline: Instant?
-    ) async throws(SnapshotError) -> Int {
+    private func removeReplaced(by id: SnapshotID, sparing base: SnapshotID?) async {
+        do {
+            let held = try await host.attempt { [shelf, board] () throws(SnapshotError) in
+                // Where removals are denied, there are too many manifests to read in vain.
+                try shelf.store.remove(SnapshotShelf.Folder.shares.name("\(id)-0"))
+                var retention = try Retention(of: board.cluster, on: shelf)
+                try retention.apply(after: id, board.configuration, sparing: base)
+                return retention.held(besides: id)
+            }
+            await board.note(held: held)
+        } catch {
+            if !board.update({ exchange(&$0.isRemovalFailureTold, with: true) }) { host.report(.notRemoved(error)) }
+        }
+    }
+
+    /// Returns how much was written; `nil` when a member has begun a later snapshot.
+    private func awaitShares(_ id: SnapshotID, asking request: SnapshotRequest) async throws(SnapshotError) -> Int? {
         var (written, heardAt, interval) = (
-            [Int?](repeating: nil, count: custody.hosts.count), host.now.instant, SnapshotBoard.pollInterval
+            [Int?](repeating: nil, count: hosts.count), host.now.instant, SnapshotBoard.pollInterval
         )
         while !board.current.isStopped, let round = await board.poll(request) {
             var absentee: NodeID?
-            for (position, member) in custody.hosts.enumerated() where written[position] == nil {
+            for (position, member) in hosts.enumerated() where written[position] == nil {
                 let index = round.custody.hosts.firstIndex(of: member)
-                guard let share = index.flatMap({ round.reports[$0]?.share }), share.id == id else {
+                let report = index.flatMap { round.reports[$0] }
+                if let report, request != .nothing {
+                    guard report.phase.mayWriteShare || report.share?.id == id else {
+                        throw SnapshotError(.refused, "\(member.name) is shutting down")
+                    }
+                    if let share = report.share, share.id > id { return nil }
+                }
+                guard let share = report?.share, share.id == id else {
                     // A member may end as soon as all have written.
-                    if deadline != nil,
+                    if request == .nothing,
                         try await host.attempt({ [shelf] () throws(SnapshotError) in
                             try shelf.hasShare(id, of: position)
                         })
@@ -128,12 +154,9 @@ struct SaveCoordinator: Sendable {
             if let absentee, now.elapsed(since: heardAt) >= Self.patience {
                 throw SnapshotError(.refused, "\(absentee.name) does not write its share")
             }
-            if let deadline, deadline <= now {
-                throw SnapshotError(
-                    .unavailable, "the snapshot was not written within snapshot.shutdown_timeout")
-            }
+            if let deadline, deadline <= now { throw .overdue }
             await host.sleep(for: interval)
-            if deadline == nil { interval = min(interval * 5 / 4, Self.longestPollInterval) }
+            if deadline == nil { interval = min(interval * 9 / 8, Self.longestPollInterval) }
         }
         throw .stopped
     }

@@ -1,17 +1,22 @@
 private import GridCollections
 import GridDeterminism
 import GridIdentity
-import GridLink
 import GridNode
 private import GridStore
 private import GridVersioning
 
 /// Writes one member's share of a snapshot: the slots of which it is the primary.
+///
+/// Every part of the share is read back: new ones are compared, and reused ones checked, so a save mends damage.
 final class ShareWriter: Sendable {
+    /// How far the stamps of peers may lag.
+    private static let clockMargin = Duration.seconds(1)
+
     private let id: SnapshotID
     private let custody: SlotCustody
-    /// After which a final share is given up; one without it is paced, and ends when the placement changes.
+    /// After which a final share is given up; any other ends when the placement changes.
     private let deadline: Instant?
+    private let isPaced: Bool
     private let shelf: SnapshotShelf
     private let board: SnapshotBoard
     private let groups = Locked<[(number: Int, group: SnapshotManifest.Group)]>([])
@@ -25,33 +30,53 @@ final class ShareWriter: Sendable {
         self.id = id
         self.custody = custody
         self.deadline = deadline
+        isPaced = deadline == nil && board.descent.base?.id != id && board.configuration.bytesPerSecond < .max
         self.shelf = shelf
         self.board = board
+    }
+
+    /// Begins the share that a coordinator asks for, unless this member has begun that or a later one.
+    static func begin(_ id: SnapshotID, placedAs placement: UInt64, isBase: Bool, _ board: SnapshotBoard) {
+        let isNew = board.update { state in
+            guard state.share.map({ $0.id < id }) ?? true, state.phase.mayWriteShare else { return false }
+            state.share = SnapshotReport.Share(id: id)
+            return true
+        }
+        guard isNew else { return }
+        guard let shelf = board.shelf, let custody = SlotCustody(of: board.host.replica),
+            custody.fingerprint == placement
+        else {
+            let problem = board.shelf == nil ? "it has no snapshot URL" : "a member has joined or left"
+            return board.update { $0.share = SnapshotReport.Share(id: id, stage: .failed, problem: problem) }
+        }
+        if isBase {
+            board.descent.begin(
+                SnapshotStanding.Base(
+                    id: id, memberCount: custody.hosts.count,
+                    since: HybridTimestamp(wall: id.time - clockMargin, counter: 0),
+                    endsAt: id.time + SnapshotStanding.Base.lifetime, isSaved: false, needsRefill: false))
+        }
+        board.host.spawn { await ShareWriter(id, under: custody, finalUntil: nil, on: shelf, board).carryOut() }
     }
 
     /// Tells the outcome through the board, where the share must have been begun.
     func carryOut() async {
         do {
-            let former = try await host.attempt { [shelf] () throws(SnapshotError) in
-                try shelf.reusableGroups()
+            let former = try await step { [shelf, board] (_) throws(SnapshotError) in
+                try shelf.latest { $0 == board.cluster }?.groups ?? []
             }
-            // A part that was found damaged has the right name and length.
-            let reusable =
-                board.current.statistics.damagedCount > 0 ? former.filter(isWrittenSinceStart) : former
-            try await host.forEach(
-                GroupWriter.groups(of: custody.primarySlots), width: deadline == nil ? 1 : host.workerCount
-            ) {
+            try await host.forEach(GroupWriter.groups(of: custody.primarySlots), width: isPaced ? 1 : host.workerCount) {
                 [self] (range) throws(SnapshotError) in
                 let group = try await write(
-                    range.slots, numbered: range.number,
-                    unlessLike: reusable.first { $0.slots == range.slots })
+                    range.slots, numbered: range.number, unlessLike: former.first { $0.slots == range.slots })
                 groups.withLock { $0.append((range.number, group)) }
             }
-            try checkIsWanted()
-            var share = SnapshotManifest(id: id, clusterName: host.identity.cluster.rawValue)
+            // Without this record the snapshot inherits nothing.
+            if let base = board.descent.base, base.id != id { try? await board.publishChanges(since: base) }
+            var share = SnapshotManifest(id: id, clusterName: board.cluster)
             share.groups = groups.withLock { $0 }.sorted { $0.number < $1.number }.map(\.group)
             share.end = host.replica.clock.stamp(at: host.now.wall)
-            try await host.attempt { [share, shelf, custody] () throws(SnapshotError) in
+            try await step { [share, shelf, custody] (_) throws(SnapshotError) in
                 try shelf.write(share: share, of: custody.position)
             }
             change { $0.stage = .written }
@@ -61,17 +86,14 @@ final class ShareWriter: Sendable {
         }
     }
 
-    private func isWrittenSinceStart(_ group: SnapshotManifest.Group) -> Bool {
-        let restored = board.current.statistics.restoredID ?? SnapshotID(rawValue: 0)
-        return group.parts.allSatisfy { SnapshotID(beginning: $0.fileName).map { $0 > restored } ?? false }
-    }
-
     private func write(_ slots: SlotSet, numbered number: Int, unlessLike former: SnapshotManifest.Group?)
         async throws(SnapshotError) -> SnapshotManifest.Group
     {
         var writer = GroupWriter(
             of: slots, in: host.replica.store, namePrefix: "\(id)-\(custody.position)-\(number)")
-        if let former, try await step({ [writer] in writer.holdsTheSame(as: former, at: $0) }) {
+        if let former, try await step({ [writer] in writer.holdsTheSame(as: former, at: $0) }),
+            try await isSound(former)
+        {
             return former
         }
         while true {
@@ -80,18 +102,35 @@ final class ShareWriter: Sendable {
                 [writer, shelf] (wall) throws(SnapshotError) -> (GroupWriter, Int) in
                 var writer = writer
                 guard let (name, bytes) = writer.nextPart(at: wall) else { return (writer, 0) }
-                try shelf.store.write(bytes, to: name)
+                try shelf.put(bytes, to: name)
                 return (writer, bytes.count)
             }
             writer = next
             guard byteCount > 0 else { return writer.group }
             change { $0.writtenByteCount += byteCount }
             board.update { $0.statistics.writtenByteCount += byteCount }
-            let rest =
-                Duration.seconds(byteCount) / board.configuration.bytesPerSecond
-                - host.now.instant.elapsed(since: began)
-            if deadline == nil, rest > .zero { await host.sleep(for: rest) }
+            await pace(byteCount, since: began)
         }
+    }
+
+    private func isSound(_ group: SnapshotManifest.Group) async throws(SnapshotError) -> Bool {
+        for part in group.parts where !PlantedDefect.uncheckedPart.isPlanted {
+            let began = host.now.instant
+            let problem = try await step { [shelf] (_) throws(SnapshotError) in try shelf.visit(part) { _, _, _ in } }
+            if let problem {
+                board.skip(problem)
+                return false
+            }
+            await pace(part.byteCount, since: began)
+        }
+        return true
+    }
+
+    private func pace(_ byteCount: Int, since began: Instant) async {
+        guard isPaced else { return }
+        let rest =
+            Duration.seconds(byteCount) / board.configuration.bytesPerSecond - host.now.instant.elapsed(since: began)
+        if rest > .zero { await host.sleep(for: rest) }
     }
 
     private func step<Output: Sendable>(
@@ -107,9 +146,9 @@ final class ShareWriter: Sendable {
         guard state.share?.id == id, !state.isStopped else { throw .stopped }
         if let deadline {
             guard host.now.instant >= deadline else { return }
-            throw SnapshotError(.unavailable, "the snapshot was not written within snapshot.shutdown_timeout")
+            throw .overdue
         }
-        guard state.phase == .serving else { throw .stopped }
+        guard state.phase.mayWriteShare else { throw .stopped }
         // A slot that has gone to another member may have been removed here.
         guard SlotCustody(of: host.replica)?.fingerprint == custody.fingerprint else {
             throw SnapshotError(.refused, "a member has joined or left during the save")

@@ -3,6 +3,8 @@ import GridDeterminism
 import GridIdentity
 import GridNode
 import GridReplication
+private import GridLink
+private import GridStore
 private import GridVersioning
 
 /// Where a member stands with snapshots, and the way to ask the others where they do.
@@ -17,7 +19,23 @@ final class SnapshotBoard: Sendable {
         var restoredUnder: UInt64 = 0
         var closingSince: Instant?
         var isStopped = false
+        /// Whether the store belongs to a later release, and is left alone.
+        var isForeign = false
+        var isRemovalFailureTold = false
+        /// One for each caller that wants or coordinates a save.
+        var intents: [SnapshotStanding.Intent] = []
         var statistics = SnapshotStatistics()
+
+        /// Returns `false` when another caller has this intent, or a higher one.
+        mutating func take(_ intent: SnapshotStanding.Intent) -> Bool {
+            guard intents.allSatisfy({ $0 < intent }) else { return false }
+            intents.append(intent)
+            return true
+        }
+
+        mutating func withdraw(_ intent: SnapshotStanding.Intent) {
+            if let index = intents.firstIndex(of: intent) { intents.remove(at: index) }
+        }
     }
 
     /// What the hosts have answered to one question.
@@ -30,6 +48,15 @@ final class SnapshotBoard: Sendable {
 
         var answered: [SnapshotReport] { reports.compactMap { $0 } }
 
+        var intent: SnapshotStanding.Intent { answered.compactMap(\.standing?.intent).max() ?? .none }
+
+        /// The base, if it is saved and all hosts have recorded the changes since.
+        var base: SnapshotStanding.Base? {
+            let bases = reports.map { $0?.standing?.base }
+            guard let base = bases.first ?? nil, bases.allSatisfy({ $0?.id == base.id }) else { return nil }
+            return bases.contains { $0?.isSaved == true } ? base : nil
+        }
+
         /// Whether all hosts see the same placement, and their reports are like this.
         func isUnanimous(_ isSo: (SnapshotReport) -> Bool) -> Bool {
             let placement = custody.fingerprint
@@ -39,20 +66,33 @@ final class SnapshotBoard: Sendable {
 
     /// How long a member waits between two questions.
     static let pollInterval = Duration.milliseconds(20)
+    /// How often a member looks whether something is due.
+    static let tick = Duration.milliseconds(250)
+    /// How long a failing store is tried again for what a restore needs.
+    private static let storePatience = Duration.seconds(30)
 
     let host: any SnapshotHost
     let configuration: SnapshotConfiguration
+    let descent: Descent
 
     private let state = Locked(State())
 
     init(on host: any SnapshotHost, _ configuration: SnapshotConfiguration) {
         self.host = host
         self.configuration = configuration
+        descent = Descent(of: host.replica)
     }
 
     var current: State { state.withLock { $0 } }
 
     var shelf: SnapshotShelf? { configuration.store.map(SnapshotShelf.init) }
+
+    var cluster: String { host.identity.cluster.rawValue }
+
+    var isServing: Bool { state.withLock { $0.phase == .serving && !$0.isStopped } }
+
+    /// An ID that is later than all that this member knows of.
+    var nextID: SnapshotID { nextID(in: current) }
 
     @discardableResult
     func update<Output: Sendable>(_ change: (inout State) -> Output) -> Output {
@@ -61,19 +101,24 @@ final class SnapshotBoard: Sendable {
 
     /// What this member tells the others; the placement is read within the lock, so that it belongs to the phase.
     var report: SnapshotReport {
-        let (replica, wall) = (host.replica, host.now.wall)
+        let replica = host.replica
+        let usedByteCount = replica.store.statistics.accountedByteCount
         return update { state in
             var report = SnapshotReport(phase: state.phase)
-            if let custody = SlotCustody(of: replica), replica.isSteady {
+            let custody = SlotCustody(of: replica)
+            if let custody, replica.isSteady {
                 (report.placement, report.isDelivered) = (custody.fingerprint, custody.isDelivered)
             }
             if state.phase == .restored, report.placement != state.restoredUnder { report.phase = .restoring }
             report.isSettled = replica.slots.settledCount >= replica.slots.ownedCount
-            let following = state.statistics.latestID?.following ?? SnapshotID(rawValue: 0)
-            report.proposal = state.proposal ?? max(SnapshotID(replica.clock.stamp(at: wall)), following)
+            report.proposal = state.proposal ?? nextID(in: state)
             (report.hasChosen, report.choice) = (state.hasChosen, state.choice)
             (report.latestID, report.share) = (state.statistics.latestID, state.share)
             report.provenance = replica.snapshots.survivor == nil ? replica.snapshots.provenance : nil
+            var standing = descent.standing(under: custody)
+            standing.intent = state.intents.max() ?? .none
+            (standing.usedByteCount, standing.limitInBytes) = (usedByteCount, replica.store.memoryLimitInBytes)
+            report.standing = standing
             return report
         }
     }
@@ -92,6 +137,42 @@ final class SnapshotBoard: Sendable {
         update { $0.statistics.latestID = [id, $0.statistics.latestID].compactMap { $0 }.max() }
     }
 
+    /// Tells all members how many snapshots are held, and the operator if that has changed.
+    func note(held: [SnapshotID]) async {
+        if !held.isEmpty, held.count != current.statistics.heldCount { host.report(.held(held)) }
+        _ = await poll(.noteHeld(count: held.count))
+    }
+
+    /// Writes the keys that have changed here since the base; it `isFinal` once the member has left.
+    func publishChanges(since base: SnapshotStanding.Base, isFinal: Bool = false) async throws(SnapshotError) {
+        guard let shelf else { return }
+        try await insist(onlyIfTransient: true) { [self] () throws(SnapshotError) in
+            let time = isFinal ? nil : nextID
+            guard let (changed, hosts) = descent.changes(since: base) else {
+                throw SnapshotError(.refused, "the changes since snapshot \(base.id) are not recorded any more")
+            }
+            try ChangeRecords(shelf: shelf, base: base.id).write(changed, of: host.replica.node, seeing: hosts, at: time)
+        }
+    }
+
+    /// Runs `body` where it may block, and again while the store fails, unless the member is shutting down.
+    func insist<Output: Sendable>(
+        onlyIfTransient: Bool = false, _ body: @escaping @Sendable () throws(SnapshotError) -> Output
+    ) async throws(SnapshotError) -> Output {
+        var (end, pause) = (host.now.instant + Self.storePatience, Self.tick)
+        while true {
+            do {
+                return try await host.attempt(body)
+            } catch {
+                guard error.kind == .unavailable, error.isTransient || !onlyIfTransient, host.now.instant < end,
+                    current.closingSince == nil
+                else { throw error }
+            }
+            await host.sleep(for: pause)
+            pause = min(pause * 2, Self.tick * 8)
+        }
+    }
+
     /// Counts a failure, and tells it unless it repeats the last one.
     func fail(_ error: SnapshotError) {
         let isNews = update { state in
@@ -105,6 +186,15 @@ final class SnapshotBoard: Sendable {
     func skip(_ error: SnapshotError) {
         update { $0.statistics.damagedCount += 1 }
         host.report(.damaged(error))
+    }
+
+    private func nextID(in state: State) -> SnapshotID {
+        let (replica, known) = (host.replica, [state.statistics.latestID, state.share?.id])
+        var hash = StableHash()
+        hash.combine(replica.node.name)
+        return SnapshotID(
+            after: known.compactMap { $0 }.max(), at: replica.clock.stamp(at: host.now.wall).wall,
+            ofCluster: cluster, writer: hash.value)
     }
 
     private func ask(_ request: SnapshotRequest) async -> Round? {

@@ -1,70 +1,77 @@
 import GridDeterminism
-import GridStore
-import GridVersioning
+private import GridStore
+private import GridVersioning
 
 /// Finds the snapshot that a new cluster starts from, and tells why there is none.
-struct SnapshotChoice {
-    private let board: SnapshotBoard
+struct SnapshotChoice: Sendable {
+    private enum Outcome {
+        case snapshot(Snapshot, on: SnapshotShelf)
+        case none(reason: String)
+    }
 
-    private var host: any SnapshotHost { board.host }
+    private let board: SnapshotBoard
 
     init(_ board: SnapshotBoard) { self.board = board }
 
     /// `favourite` is what other members have chosen, which is taken whatever its age.
     func restore(preferring favourite: SnapshotID?) async -> Restore? {
-        do throws(SnapshotError) {
-            if let shelf = board.shelf, let (manifest, isClean) = try await latest(on: shelf),
-                !isStandIn(manifest)
-            {
-                board.note(latest: manifest.id)
-                let (age, maximum) = (
-                    host.now.wall.elapsed(since: manifest.id.time), board.configuration.maximumAge
-                )
-                guard !isClean, age >= maximum, manifest.id != favourite else {
-                    return Restore(of: manifest, on: shelf, board)
-                }
-                let cause =
-                    manifest.isFinal
-                    ? "a cluster has served since it" : "it was not saved by a clean shutdown"
-                return decline(
-                    "snapshot \(manifest.id) is \(age.components.seconds) s old, which snapshot.max_age does not permit because \(cause)"
-                )
+        do {
+            switch try await board.insist(onlyIfTransient: true, { () throws(SnapshotError) in try choose(favourite) }) {
+            case .snapshot(let snapshot, let shelf): return Restore(of: snapshot, on: shelf, board)
+            case .none(let reason): board.host.report(.notRestored(reason: reason))
             }
-            guard let source = board.configuration.source.map(SnapshotShelf.init) else {
-                return decline("there is no snapshot")
-            }
-            if let id = board.configuration.sourceID {
-                return Restore(
-                    of: try await host.attempt { () throws(SnapshotError) in try source.manifest(id) },
-                    on: source, board)
-            }
-            guard let (manifest, _) = try await latest(on: source) else {
-                throw SnapshotError(.refused, "there is no snapshot in \(source.store)")
-            }
-            return Restore(of: manifest, on: source, board)
         } catch {
             board.fail(error)
-            return decline(error.description)
+            board.host.report(.notRestored(reason: error.description))
         }
+        return nil
+    }
+
+    private func choose(_ favourite: SnapshotID?) throws(SnapshotError) -> Outcome {
+        var (isLatest, others) = (true, Set<String>())
+        let own = try board.shelf?.latest { cluster in
+            others.insert(cluster)
+            return cluster == board.cluster
+        } skip: { id, error in
+            guard id.mayBelong(to: board.cluster) else { return }
+            isLatest = false
+            board.skip(error)
+        }
+        if let shelf = board.shelf, let own, !isStandIn(own) {
+            board.note(latest: own.id)
+            let age = board.host.now.wall.elapsed(since: own.id.time)
+            let isClean = try shelf.cleanIDs().contains(own.id) && own.isFinal && isLatest
+            guard !isClean, age >= board.configuration.maximumAge, own.id != favourite else {
+                return try load(own, from: shelf)
+            }
+            let cause = own.isFinal ? "a cluster has served since it" : "it was not saved by a clean shutdown"
+            return .none(
+                reason:
+                    "snapshot \(own.id) is \(age.components.seconds) s old, which snapshot.max_age does not permit because \(cause)"
+            )
+        }
+        if let source = board.configuration.source { return try choose(from: SnapshotShelf(source)) }
+        guard !others.isEmpty else { return .none(reason: "there is no snapshot") }
+        return .none(
+            reason:
+                "there are only snapshots of other clusters (\(others.sorted().joined(separator: ", "))); to start from one, set snapshot.source_url"
+        )
+    }
+
+    private func choose(from source: SnapshotShelf) throws(SnapshotError) -> Outcome {
+        if let id = board.configuration.sourceID { return try load(source.manifest(id), from: source) }
+        let isShared = source.store.description == board.shelf?.store.description
+        let latest = try source.latest { !isShared || $0 != board.cluster } skip: { board.skip($1) }
+        guard let latest else { throw SnapshotError(.refused, "there is no snapshot in \(source.store)") }
+        return try load(latest, from: source)
+    }
+
+    private func load(_ manifest: SnapshotManifest, from shelf: SnapshotShelf) throws(SnapshotError) -> Outcome {
+        .snapshot(try shelf.restorable(manifest, skip: board.skip), on: shelf)
     }
 
     /// Whether a snapshot is what a cluster leaves that could not read its source, and was never used.
     private func isStandIn(_ manifest: SnapshotManifest) -> Bool {
         board.configuration.source != nil && manifest.entryCount == 0 && manifest.flushFences.latest == .zero
-    }
-
-    private func latest(on shelf: SnapshotShelf) async throws(SnapshotError) -> (
-        SnapshotManifest, isClean: Bool
-    )? {
-        try await host.attempt { [board] () throws(SnapshotError) in
-            guard let manifest = try shelf.latest(skip: board.skip) else { return nil }
-            let isMarked = try shelf.cleanIDs().first == manifest.id
-            return (manifest, manifest.isFinal && isMarked)
-        }
-    }
-
-    private func decline(_ reason: String) -> Restore? {
-        host.report(.notRestored(reason: reason))
-        return nil
     }
 }

@@ -11,7 +11,9 @@ package struct SnapshotConfiguration: Sendable {
     /// How old a snapshot may be that is restored although a cluster has served since.
     package var maximumAge = Duration.seconds(900)
     package var keptCount = 2
-    /// How fast a member writes while it serves.
+    /// How many snapshots are held that no later one has replaced.
+    package var heldCount = 4
+    /// How fast a member writes while it serves; the maximum for no limit.
     package var bytesPerSecond = 64 << 20
     /// How long the members may take to stop together and save.
     package var shutdownTimeout = Duration.seconds(60)

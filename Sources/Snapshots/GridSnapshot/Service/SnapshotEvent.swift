@@ -10,6 +10,8 @@ package enum SnapshotEvent: Hashable, Sendable {
         package let duration: Duration
     }
 
+    /// The member waits with its start, because all members of the cluster are stopping.
+    case waiting(memberCount: Int)
     /// Told at the beginning, and every few seconds.
     case restoring(SnapshotID, percentage: Int)
     case restored(Summary)
@@ -22,7 +24,20 @@ package enum SnapshotEvent: Hashable, Sendable {
     case opened
     /// Told by the member that has written the manifest.
     case saved(Summary, writtenByteCount: Int, isFinal: Bool)
+    /// No later snapshot has replaced these, so they stay until the operator restores or removes them.
+    case held([SnapshotID])
+    /// A save has succeeded, but what it has replaced stays.
+    case notRemoved(SnapshotError)
     case failed(SnapshotError)
+}
+
+extension SnapshotEvent.Summary {
+    /// Of a save that is complete at `wall`.
+    init(of manifest: SnapshotManifest, at wall: WallTime) {
+        self.init(
+            id: manifest.id, entryCount: manifest.entryCount, byteCount: manifest.byteCount,
+            duration: wall.elapsed(since: manifest.id.time))
+    }
 }
 
 /// What the snapshots of a member are doing, and have done.
@@ -42,6 +57,8 @@ package struct SnapshotStatistics: Hashable, Sendable {
     package var writtenByteCount = 0
     package var failureCount = 0
     package var damagedCount = 0
+    /// How many snapshots were held at the latest save or cluster start.
+    package var heldCount = 0
     /// Why the latest save, or use of the folder or bucket, has failed; `nil` after a success.
     package var problem: String?
 

@@ -23,6 +23,9 @@ struct SnapshotReport: Hashable, Sendable {
         case resigned
         case saving
 
+        /// Whether a member takes part in a save while the cluster serves.
+        var mayWriteShare: Bool { self == .serving || self == .closing }
+
         static func < (left: Phase, right: Phase) -> Bool { left.rawValue < right.rawValue }
     }
 
@@ -51,6 +54,11 @@ struct SnapshotReport: Hashable, Sendable {
     var latestID: SnapshotID?
     var provenance: SnapshotDesk.Provenance?
     var share: Share?
+    /// `nil` for a member of release 0.2.0.
+    var standing: SnapshotStanding?
+
+    /// The snapshot that the member's entries come from.
+    var parent: SnapshotID? { standing.map(\.parent) ?? latestID }
 
     var bytes: [UInt8] {
         var writer = WireWriter()
@@ -66,6 +74,7 @@ struct SnapshotReport: Hashable, Sendable {
             // A scalar has four bytes at most.
             writer.writeText(String(share.problem.unicodeScalars.prefix(Self.maximumProblemByteCount / 4)))
         }
+        standing?.write(to: &writer)
         return writer.takeBytes()
     }
 }
@@ -88,48 +97,16 @@ extension SnapshotReport {
             }
             let (latest, shared) = (try reader.readUInt64(), try reader.readUInt64())
             if latest > 0 { latestID = SnapshotID(rawValue: latest) }
-            guard shared > 0 else { return }
-            share = Share(
-                id: SnapshotID(rawValue: shared),
-                stage: Share.Stage(rawValue: try reader.readUInt8()) ?? .failed,
-                writtenByteCount: try reader.readCount(of: "written bytes", maximum: 1 << 46),
-                problem: try reader.readText("problem", maximumByteCount: Self.maximumProblemByteCount))
+            if shared > 0 {
+                share = Share(
+                    id: SnapshotID(rawValue: shared),
+                    stage: Share.Stage(rawValue: try reader.readUInt8()) ?? .failed,
+                    writtenByteCount: try reader.readCount(of: "written bytes", maximum: 1 << 46),
+                    problem: try reader.readText("problem", maximumByteCount: Self.maximumProblemByteCount))
+            }
+            if reader.remainingByteCount > 0 { standing = try SnapshotStanding(from: &reader) }
         } catch {
             return nil
         }
-    }
-}
-
-/// What comes with the question for a ``SnapshotReport``; what is not understood counts as nothing.
-enum SnapshotRequest: Hashable, Sendable {
-    case nothing
-    /// To write a share, if the member sees this placement.
-    case write(SnapshotID, placement: UInt64)
-    /// The snapshot is complete.
-    case note(SnapshotID)
-
-    init(_ bytes: [UInt8]) {
-        var reader = WireReader(bytes.span)
-        do throws(WireError) {
-            let (kind, id) = (try reader.readUInt8(), SnapshotID(rawValue: try reader.readUInt64()))
-            self =
-                kind == 1 ? .write(id, placement: try reader.readUInt64()) : kind == 2 ? .note(id) : .nothing
-        } catch {
-            self = .nothing
-        }
-    }
-
-    var bytes: [UInt8] {
-        var writer = WireWriter()
-        switch self {
-        case .nothing: break
-        case .write(let id, let placement):
-            writer.write(UInt8(1))
-            writer.write(id.rawValue, placement)
-        case .note(let id):
-            writer.write(UInt8(2))
-            writer.write(id.rawValue)
-        }
-        return writer.takeBytes()
     }
 }

@@ -5,50 +5,64 @@ import GridWire
 
 /// Where members leave their addresses beside the snapshots, so that a new one needs no other seeds.
 struct MemberDirectory: Sendable {
+    /// A member that has registered lately.
+    struct Entry: Sendable {
+        let node: NodeID
+        let address: NodeAddress
+        /// Whether it was told to end, and will save a snapshot if all were.
+        let isEnding: Bool
+    }
+
     /// How often a member renews its entry.
     static let renewalInterval = Duration.seconds(15)
+    static let endingRenewalInterval = Duration.seconds(1)
     private static let lifetime = renewalInterval * 3
+    private static let endingLifetime = Duration.seconds(6)
     /// After so long anybody removes the entry of a member that has crashed.
     private static let removalAge = Duration.seconds(600)
     private static let folder = "members/"
 
     let store: any ObjectStore
-    let local: LinkIdentity
+    let cluster: String
 
-    func register(at wall: WallTime) throws(SnapshotError) {
+    func register(_ local: LinkIdentity, isEnding: Bool, at wall: WallTime) throws(SnapshotError) {
         let bytes = Envelope.presence.sealing { writer in
             writer.write(wall.milliseconds)
             writer.write(local.cluster)
             writer.write(local.node)
             writer.write(local.address)
+            if isEnding { writer.write(UInt8(1)) }
         }
         try store.write(bytes, to: Self.folder + Self.name(of: local.address))
     }
 
-    func withdraw() throws(SnapshotError) { try store.remove(Self.folder + Self.name(of: local.address)) }
+    func withdraw(_ local: LinkIdentity) throws(SnapshotError) {
+        try store.remove(Self.folder + Self.name(of: local.address))
+    }
 
-    /// The members of this cluster that have registered lately, apart from those that are `known`.
-    func members(besides known: [NodeAddress], at wall: WallTime) throws(SnapshotError) -> [NodeAddress] {
-        let skipped = Set((known + [local.address]).map(Self.name))
-        var found: [NodeAddress] = []
+    /// The members of the cluster that have registered lately, apart from those that are `known`.
+    func members(besides known: [NodeAddress], at wall: WallTime) throws(SnapshotError) -> [Entry] {
+        let skipped = Set(known.map(Self.name))
+        var found: [Entry] = []
         for name in try store.list(Self.folder).map(\.name).sorted() where !skipped.contains(name) {
             guard let bytes = try store.read(Self.folder + name, in: 0..<4_096),
-                let (time, cluster, node, address) = try? Envelope.presence.open(
-                    bytes, named: name,
-                    { (reader) throws(WireError) in
-                        (
-                            WallTime(milliseconds: try reader.readUInt64()), try reader.readClusterName(),
-                            try reader.readNodeID(), try reader.readNodeAddress()
-                        )
-                    })
+                let (time, owner, entry) = try? Envelope.presence.open(bytes, named: name, Self.read)
             else { continue }
             let age = wall.elapsed(since: time)
-            if age > Self.removalAge { try store.remove(Self.folder + name) }
-            if age <= Self.lifetime, cluster == local.cluster, !node.hasSameName(as: local.node) {
-                found.append(address)
+            // An entry that cannot be removed does no harm.
+            if age > Self.removalAge { try? store.remove(Self.folder + name) }
+            if age <= (entry.isEnding ? Self.endingLifetime : Self.lifetime), owner.rawValue == cluster {
+                found.append(entry)
             }
         }
         return found
+    }
+
+    private static func read(_ reader: inout WireReader) throws(WireError) -> (WallTime, ClusterName, Entry) {
+        let (time, cluster) = (WallTime(milliseconds: try reader.readUInt64()), try reader.readClusterName())
+        let (node, address) = (try reader.readNodeID(), try reader.readNodeAddress())
+        let isEnding = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
+        return (time, cluster, Entry(node: node, address: address, isEnding: isEnding))
     }
 
     private static func name(of address: NodeAddress) -> String {

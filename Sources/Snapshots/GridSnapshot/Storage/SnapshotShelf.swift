@@ -1,17 +1,29 @@
+private import GridDeterminism
 import GridIdentity
 
-/// The snapshots in one ``ObjectStore``.
-///
-///     manifests/ID          a complete snapshot
-///     parts/ID-M-G-N        entries; later snapshots may refer to them
-///     shares/ID-M           what member M has written, until the manifest is there
-///     clean/ID              no cluster has served since this snapshot
-///     members/…             see ``MemberDirectory``
+/// The snapshots in one ``ObjectStore``, which several clusters may share.
 package struct SnapshotShelf: Sendable {
-    static let partFolder = "parts/"
-    private static let manifestFolder = "manifests/"
-    private static let shareFolder = "shares/"
-    private static let cleanFolder = "clean/"
+    /// The names of the objects in each begin with the ID of a snapshot.
+    enum Folder: String, CaseIterable {
+        /// A complete snapshot.
+        case manifests = "manifests/"
+        /// Empty while no cluster has served since the snapshot.
+        case clean = "clean/"
+        case ancestry = "ancestry/"
+        /// Entries; later snapshots may refer to them.
+        case parts = "parts/"
+        /// What one member has written, until the manifest is there.
+        case shares = "shares/"
+        /// See ``FenceRecords``.
+        case fences = "fences/"
+        /// See ``ChangeRecords``.
+        case changes = "changes/"
+
+        func name(_ object: some CustomStringConvertible) -> String { rawValue + object.description }
+    }
+
+    /// How often an object is written that does not read back as it was.
+    private static let attemptCount = 3
 
     package let store: any ObjectStore
 
@@ -19,51 +31,77 @@ package struct SnapshotShelf: Sendable {
 
     // MARK: Reading
 
-    /// The complete snapshots, the latest first.
-    package func ids() throws(SnapshotError) -> [SnapshotID] { try ids(in: Self.manifestFolder) }
+    /// The complete snapshots of all clusters, the latest first.
+    package func ids() throws(SnapshotError) -> [SnapshotID] { ids(of: try list(.manifests)) }
 
     /// The snapshots since which no cluster has served.
-    package func cleanIDs() throws(SnapshotError) -> [SnapshotID] { try ids(in: Self.cleanFolder) }
-
-    package func manifest(_ id: SnapshotID) throws(SnapshotError) -> SnapshotManifest {
-        try manifest(id, named: Self.manifestFolder + id.description, as: .manifest)
+    package func cleanIDs() throws(SnapshotError) -> [SnapshotID] {
+        ids(of: try list(.clean).filter { $0.byteCount == 0 })
     }
 
-    /// The latest snapshot whose manifest is sound; `skip` hears of the later ones.
-    package func latest(skip: (SnapshotError) -> Void = { _ in }) throws(SnapshotError) -> SnapshotManifest? {
+    package func manifest(_ id: SnapshotID) throws(SnapshotError) -> SnapshotManifest {
+        try manifest(id, named: Folder.manifests.name(id), as: .manifest)
+    }
+
+    /// The latest snapshot with a sound manifest of a cluster that `isWanted`; `skip` hears of later, damaged ones.
+    package func latest(
+        ofCluster isWanted: (String) -> Bool, skip: (SnapshotID, SnapshotError) -> Void = { _, _ in }
+    ) throws(SnapshotError) -> SnapshotManifest? {
         for id in try ids() {
             do {
-                return try manifest(id)
+                let manifest = try manifest(id)
+                if isWanted(manifest.clusterName) { return manifest }
             } catch {
                 guard error.kind == .damaged else { throw error }
-                skip(error)
+                skip(id, error)
             }
         }
         return nil
     }
 
-    /// Requires that no later release keeps its snapshots here; returns the latest one.
-    @discardableResult
-    func checkFormat() throws(SnapshotError) -> SnapshotID? {
-        let ids = try ids()
-        for name in ids.map({ Self.manifestFolder + $0.description }) {
-            guard let header = try store.read(name, in: 0..<Envelope.headerByteCount) else { continue }
-            do {
-                try Envelope.manifest.checkHeader(of: header, named: name)
-            } catch {
-                if error.kind == .newerFormat { throw error }
-            }
+    /// Adds the ancestry; a damaged one, of which `skip` hears, counts as empty.
+    ///
+    /// A snapshot of release 0.2.0 has none, and descends from all earlier ones.
+    package func snapshot(of manifest: SnapshotManifest, skip: (SnapshotError) -> Void = { _ in })
+        throws(SnapshotError) -> Snapshot
+    {
+        var (snapshot, name) = (Snapshot(manifest: manifest), Folder.ancestry.name(manifest.id))
+        guard manifest.hasAncestry else {
+            snapshot.ancestry.ancestors = try ids().filter { $0 < manifest.id }.map { .init(id: $0) }
+            return snapshot
         }
-        return ids.first
+        do throws(SnapshotError) {
+            guard let bytes = try store.read(name, in: nil) else { throw .missing(name) }
+            snapshot.ancestry = try SnapshotAncestry(bytes, named: name, of: manifest.id)
+        } catch {
+            guard error.kind == .damaged else { throw error }
+            skip(error)
+        }
+        return snapshot
+    }
+
+    /// The same by its ID; `nil` when the manifest is missing or damaged.
+    func snapshot(_ id: SnapshotID) throws(SnapshotError) -> Snapshot? {
+        do {
+            return try snapshot(of: manifest(id))
+        } catch {
+            guard error.kind == .damaged else { throw error }
+            return nil
+        }
+    }
+
+    /// What a restore loads: the snapshot with the flushes and invalidations that have come after it.
+    package func restorable(_ manifest: SnapshotManifest, skip: (SnapshotError) -> Void) throws(SnapshotError)
+        -> Snapshot
+    {
+        try snapshot(of: FenceRecords(shelf: self).adding(to: manifest, skip: skip), skip: skip)
     }
 
     /// Gives `body` every entry of the sound blocks of a part; returns what is wrong with the rest.
     package func visit(_ part: SnapshotPart, _ body: EntryBlock.Visitor) throws(SnapshotError)
         -> SnapshotError?
     {
-        guard let bytes = try store.read(part.name, in: nil) else {
-            return SnapshotError(.damaged, "\(part.name) is missing")
-        }
+        guard let bytes = try store.read(part.name, in: nil) else { return .missing(part.name) }
         let problem = part.stretches(with: .all).compactMap {
             $0.visit(Array(bytes[$0.range.clamped(to: bytes.indices)]), body)
         }.first
@@ -72,30 +110,31 @@ package struct SnapshotShelf: Sendable {
         return .damaged(part.name, "its header or its length is wrong")
     }
 
+    func list(_ folder: Folder) throws(SnapshotError) -> [ListedObject] { try store.list(folder.rawValue) }
+
     // MARK: Writing
 
-    /// The groups of the latest snapshot that a new one can refer to.
-    func reusableGroups() throws(SnapshotError) -> [SnapshotManifest.Group] {
-        try checkFormat()
-        guard let latest = try latest() else { return [] }
-        let present = Set(try store.list(Self.partFolder))
-        return latest.groups.filter { group in
-            group.parts.allSatisfy {
-                present.contains(ListedObject(name: $0.fileName, byteCount: $0.byteCount))
-            }
+    /// Writes an object, and reads it back.
+    func put(_ bytes: [UInt8], to name: String) throws(SnapshotError) {
+        for _ in 0..<Self.attemptCount {
+            try store.write(bytes, to: name)
+            if try store.read(name, in: nil) == bytes || PlantedDefect.uncheckedPart.isPlanted { return }
         }
+        // The error says more than a failed removal would.
+        try? store.remove(name)
+        throw SnapshotError(.unavailable, "\(name) does not read back from \(store) as it was written")
     }
 
     func write(share: SnapshotManifest, of member: Int) throws(SnapshotError) {
-        try store.write(share.sealed(as: .share), to: Self.shareFolder + "\(share.id)-\(member)")
+        try put(share.sealed(as: .share), to: Folder.shares.name("\(share.id)-\(member)"))
     }
 
     func hasShare(_ id: SnapshotID, of member: Int) throws(SnapshotError) -> Bool {
-        try store.read(Self.shareFolder + "\(id)-\(member)", in: 0..<1) != nil
+        try store.read(Folder.shares.name("\(id)-\(member)"), in: 0..<1) != nil
     }
 
-    /// Adds the shares of the members to `manifest`, and writes it.
-    func complete(_ manifest: inout SnapshotManifest, members: [NodeID]) throws(SnapshotError) {
+    /// Adds the shares of the members to `manifest`.
+    func addShares(of members: [NodeID], to manifest: inout SnapshotManifest) throws(SnapshotError) {
         for (position, member) in members.enumerated() {
             guard try hasShare(manifest.id, of: position) else {
                 throw SnapshotError(
@@ -104,54 +143,44 @@ package struct SnapshotShelf: Sendable {
                 )
             }
             let share = try self.manifest(
-                manifest.id, named: Self.shareFolder + "\(manifest.id)-\(position)", as: .share)
+                manifest.id, named: Folder.shares.name("\(manifest.id)-\(position)"), as: .share)
             manifest.groups += share.groups
             manifest.end = max(manifest.end, share.end)
         }
         guard manifest.groups.reduce(SlotSet(), { $0.union($1.slots) }) == .all else {
             throw SnapshotError(.refused, "the members did not agree on their slots")
         }
-        if manifest.isFinal { try store.write([], to: Self.cleanFolder + manifest.id.description) }
-        try store.write(manifest.sealed(as: .manifest), to: Self.manifestFolder + manifest.id.description)
     }
 
-    // MARK: Removing
+    /// Makes a snapshot exist, provided that its own parts still do.
+    func publish(_ snapshot: Snapshot) throws(SnapshotError) {
+        let (present, ids) = (Set(try list(.parts)), Set(try ids()))
+        func isLost(_ part: SnapshotPart) -> Bool { !present.contains(part.listing) }
+        var (manifest, ancestry) = (snapshot.manifest, snapshot.ancestry)
+        if let lost = manifest.parts.first(where: isLost) { throw .missing(lost.name) }
+        ancestry.ancestors.removeAll { !ids.contains($0.id) }
+        for index in ancestry.layers.indices { ancestry.layers[index].parts.removeAll(where: isLost) }
+        manifest.hasAncestry = true
+        try put(ancestry.sealed(for: manifest.id), to: Folder.ancestry.name(manifest.id))
+        if manifest.isFinal { try store.write([], to: Folder.clean.name(manifest.id)) }
+        try put(manifest.sealed(as: .manifest), to: Folder.manifests.name(manifest.id))
+    }
 
-    /// Notes that a cluster serves, which outdates every snapshot; being a removal, it works on a full disk.
+    /// Notes that a cluster serves, which outdates its snapshots.
     ///
-    /// The cluster may have saved a clean snapshot by the time that the listing arrives, so it is asked whether it `isServing`.
-    func markAsOutdated(if isServing: () -> Bool) throws(SnapshotError) {
-        for id in try cleanIDs() where isServing() { try store.remove(Self.cleanFolder + id.description) }
-    }
-
-    /// Removes all but the latest snapshots, and what was written before `bound` that none of these needs.
-    func keepLatest(_ count: Int, removingLeftoversBefore bound: SnapshotID) throws(SnapshotError) {
-        var (kept, needed) = (Set<String>(), Set<String>())
-        for id in try ids() where kept.count < count || id >= bound {
-            do {
-                needed.formUnion(try manifest(id).parts.map(\.fileName))
-                kept.insert(id.description)
-            } catch {
-                guard error.kind == .damaged else { throw error }
-            }
-        }
-        // Manifests go first, so that none refers to a part that is gone.
-        for (folder, spared) in [
-            (Self.manifestFolder, kept), (Self.partFolder, needed), (Self.shareFolder, Set()),
-        ] {
-            for object in try store.list(folder) where !spared.contains(object.name) {
-                if let id = SnapshotID(beginning: object.name), id < bound {
-                    try store.remove(folder + object.name)
-                }
+    /// A removal works on a full disk, and a write in a bucket that denies removals. The cluster may have saved a clean
+    /// snapshot by the time that the listing arrives, so it is asked whether it `isServing`.
+    func markAsOutdated(ofCluster cluster: String, if isServing: () -> Bool) throws(SnapshotError) {
+        for id in try cleanIDs() where !PlantedDefect.foreverClean.isPlanted {
+            let owner = try snapshot(id)?.manifest.clusterName
+            guard owner.map({ $0 == cluster }) ?? id.mayBelong(to: cluster), isServing() else { continue }
+            if (try? store.remove(Folder.clean.name(id))) == nil, isServing() {
+                try store.write([0], to: Folder.clean.name(id))
             }
         }
     }
 
-    private func ids(in folder: String) throws(SnapshotError) -> [SnapshotID] {
-        try store.list(folder).compactMap { SnapshotID($0.name) }.sorted(by: >)
-    }
-
-    private func manifest(_ id: SnapshotID, named name: String, as kind: Envelope) throws(SnapshotError)
+    func manifest(_ id: SnapshotID, named name: String, as kind: Envelope) throws(SnapshotError)
         -> SnapshotManifest
     {
         guard let bytes = try store.read(name, in: nil) else {
@@ -160,5 +189,9 @@ package struct SnapshotShelf: Sendable {
         let manifest = try SnapshotManifest(bytes, named: name, as: kind)
         guard manifest.id == id else { throw .damaged(name, "it is that of snapshot \(manifest.id)") }
         return manifest
+    }
+
+    private func ids(of objects: [ListedObject]) -> [SnapshotID] {
+        objects.compactMap { SnapshotID($0.name) }.sorted(by: >)
     }
 }

@@ -1,0 +1,73 @@
+private import GridDeterminism
+private import GridIdentity
+private import GridLink
+import GridNode
+private import GridStore
+private import GridVersioning
+
+/// Lets the first member write the cluster's flushes and tag invalidations to the ``FenceRecords`` as they come.
+struct FenceWriter {
+    /// The pause after a record; with the tick, a fence waits for a second at most before its write begins.
+    private static let pause = Duration.milliseconds(750)
+    /// A fence that is this much older than a snapshot is in its manifest, whatever the clocks and delays.
+    private static let overlap = Duration.seconds(60)
+
+    private let records: FenceRecords
+    private let board: SnapshotBoard
+    private var written: (flushes: FlushFences, tagRevision: UInt64)?
+    private var previous: (name: String, series: UInt64)?
+
+    private var host: any SnapshotHost { board.host }
+
+    init(on shelf: SnapshotShelf, _ board: SnapshotBoard) {
+        records = FenceRecords(shelf: shelf)
+        self.board = board
+    }
+
+    /// Returns when the member has stopped.
+    mutating func carryOut() async {
+        while !board.current.isStopped, !PlantedDefect.unsavedFence.isPlanted {
+            await host.sleep(for: SnapshotBoard.tick)
+            let current = (host.replica.store.flushFences, host.replica.tags.fences.revision)
+            guard written.map({ $0 != current }) ?? true, !board.current.isForeign,
+                SlotCustody(of: host.replica)?.position == 0
+            else { continue }
+            do {
+                try await write()
+                written = current
+            } catch {
+                board.fail(error)
+            }
+            await host.sleep(for: Self.pause)
+        }
+    }
+
+    private mutating func write() async throws(SnapshotError) {
+        let (parent, replica, id) = (board.descent.parent, host.replica, board.nextID)
+        let since = parent.map { $0.time - Self.overlap } ?? WallTime(milliseconds: 0)
+        var hash = StableHash()
+        hash.combine(replica.node.name)
+        hash.combine(replica.node.epoch)
+        hash.combine(parent?.rawValue ?? 0)
+        previous = try await host.attempt {
+            [records, previous, series = hash.value, cluster = board.cluster] () throws(SnapshotError) in
+            var record = SnapshotManifest(id: id, clusterName: cluster)
+            record.takeFences(of: replica)
+            record.tagFences.removeAll { $0.stamp.wall <= since }
+            guard !record.tagFences.isEmpty || record.flushFences.latest.wall > since else { return previous }
+            let name = try records.write(record, inSeries: series)
+            // What stays is removed after a later save.
+            if let previous, previous.series == series, previous.name != name {
+                try? records.shelf.store.remove(previous.name)
+            }
+            return (name, series)
+        }
+    }
+}
+
+extension SnapshotManifest {
+    mutating func takeFences(of replica: Replica) {
+        flushFences = replica.store.flushFences
+        tagFences = (0..<TagFences.segmentCount).flatMap(replica.tags.fences.fences)
+    }
+}

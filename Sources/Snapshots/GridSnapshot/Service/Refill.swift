@@ -1,0 +1,130 @@
+import GridDeterminism
+private import GridIdentity
+import GridNode
+private import GridStore
+
+/// Reads the base again when more members have come, which is how members that start one after the other get all of a snapshot.
+///
+/// The cluster serves meanwhile, so only keys that nobody has changed are read. A primary knows of all changes once it has the
+/// records of the others. The other owners follow, with new records: from then on they get every change by replication.
+struct Refill {
+    /// How long the members must be the same before fewer of them than the base had are refilled.
+    private static let steadyTime = Duration.seconds(20)
+    /// How long a member may be silent during a refill.
+    private static let patience = Duration.seconds(30)
+
+    private let shelf: SnapshotShelf
+    private let board: SnapshotBoard
+    private var placement: (fingerprint: UInt64, since: Instant)?
+
+    private var host: any SnapshotHost { board.host }
+
+    init(on shelf: SnapshotShelf, _ board: SnapshotBoard) {
+        self.shelf = shelf
+        self.board = board
+    }
+
+    /// Refills whenever that is due, and ends the base when its time is over; returns when the member stops serving.
+    mutating func carryOut() async {
+        while board.isServing {
+            if let base = board.descent.base {
+                if base.endsAt <= host.now.wall || host.replica.snapshots.survivor != nil {
+                    board.descent.drop(base)
+                } else if base.needsRefill, isDue(from: base) {
+                    await refill(from: base)
+                }
+            }
+            await host.sleep(for: SnapshotBoard.tick)
+        }
+    }
+
+    private mutating func isDue(from base: SnapshotStanding.Base) -> Bool {
+        guard let custody = SlotCustody(of: host.replica) else { return false }
+        let now = host.now.instant
+        if placement?.fingerprint != custody.fingerprint { placement = (custody.fingerprint, now) }
+        return board.descent.standing(under: custody).refillStep == .none
+            && (custody.hosts.count >= base.memberCount
+                || now.elapsed(since: placement?.since ?? now) >= Self.steadyTime)
+    }
+
+    private func refill(from base: SnapshotStanding.Base) async {
+        guard let round = await board.poll() else { return }
+        guard round.outsiders.isEmpty, !round.answered.contains(where: { Self.lacks(base, $0) }) else {
+            return board.descent.drop(base)
+        }
+        guard round.isUnanimous({ $0.phase == .serving && $0.isSettled }) else { return }
+        do throws(SnapshotError) {
+            let isDone = try await refill(from: base, under: round.custody)
+            if isDone, round.custody.hosts.count >= base.memberCount { board.descent.drop(base) }
+        } catch {
+            if board.isServing { board.fail(error) }
+            board.descent.drop(base)
+        }
+    }
+
+    /// Returns `false` when the members have changed meanwhile.
+    private func refill(from base: SnapshotStanding.Base, under custody: SlotCustody)
+        async throws(SnapshotError) -> Bool
+    {
+        let (shelf, store) = (shelf, host.replica.store)
+        let snapshot = try await board.insist { [board] () throws(SnapshotError) in
+            try shelf.snapshot(of: shelf.manifest(base.id), skip: board.skip)
+        }
+        // The owners have these entries by now, and the cleanup after a handoff would free their memory too late.
+        _ = await host.work {
+            store.removeAll(
+                in: SlotSet.all.subtracting(custody.ownedSlots),
+                stampedBefore: snapshot.manifest.endTime + .milliseconds(1))
+        }
+        let restore = Restore(of: snapshot, on: shelf, board)
+        let primarySlots = custody.primarySlots
+        for (step, slots) in [
+            (SnapshotStanding.RefillStep.begun, primarySlots),
+            (.filledPrimaries, custody.ownedSlots.subtracting(primarySlots)),
+        ] {
+            try await board.publishChanges(since: base)
+            guard try await reach(step, under: custody, base) else { return false }
+            let changed = try await board.insist { () throws(SnapshotError) in
+                try ChangeRecords(shelf: shelf, base: base.id).read(of: custody.hosts, after: base.id)
+            }
+            guard let changed else { throw Self.failure(of: base, "a member has crashed") }
+            try await restore.refill(slots, except: changed, under: custody)
+        }
+        guard try await reach(.filledReplicas, under: custody, base) else { return false }
+        restore.finish()
+        return true
+    }
+
+    /// Tells the others of a step and waits until all have taken it; returns `false` when the members have changed.
+    private func reach(
+        _ step: SnapshotStanding.RefillStep, under custody: SlotCustody, _ base: SnapshotStanding.Base
+    ) async throws(SnapshotError) -> Bool {
+        guard custody.isCurrent else { return restart(under: custody) }
+        board.descent.note(step, under: custody)
+        var heardAt = host.now.instant
+        while board.isServing, host.now.wall < base.endsAt {
+            guard let round = await board.poll(), custody.isCurrent else { return restart(under: custody) }
+            if round.isUnanimous({ $0.standing?.refillStep ?? .none >= step }) { return true }
+            guard !round.answered.contains(where: { Self.lacks(base, $0) }) else { break }
+            if round.isUnanimous({ _ in true }) { heardAt = host.now.instant }
+            guard host.now.instant.elapsed(since: heardAt) < Self.patience else { break }
+            await host.sleep(for: SnapshotBoard.pollInterval)
+        }
+        guard board.isServing else { return false }
+        throw Self.failure(of: base, "a member is silent or has given up")
+    }
+
+    private func restart(under custody: SlotCustody) -> Bool {
+        board.descent.note(.none, under: custody)
+        return false
+    }
+
+    private static func lacks(_ base: SnapshotStanding.Base, _ report: SnapshotReport) -> Bool {
+        report.phase >= .serving && report.standing?.base?.id != base.id
+            && report.standing?.refillStep != .filledReplicas
+    }
+
+    private static func failure(of base: SnapshotStanding.Base, _ reason: String) -> SnapshotError {
+        SnapshotError(.refused, "the rest of snapshot \(base.id) is not restored, because \(reason)")
+    }
+}

@@ -1,0 +1,70 @@
+private import GridDeterminism
+import GridIdentity
+import GridNode
+private import GridWire
+
+/// The keys that have changed since a base snapshot, as each member has recorded them in `changes/BASE-MEMBER`.
+struct ChangeRecords: Sendable {
+    private struct Record {
+        /// Later than every snapshot that the member had begun; the maximum once the member has left.
+        let time: SnapshotID
+        /// The members that it has seen owning slots.
+        let hosts: [UInt64]
+        let changed: KeyFilter
+    }
+
+    let shelf: SnapshotShelf
+    let base: SnapshotID
+
+    /// Without a `time` the record is final: the member has left.
+    func write(_ changed: KeyFilter, of member: NodeID, seeing hosts: [NodeID], at time: SnapshotID?)
+        throws(SnapshotError)
+    {
+        let bytes = Envelope.changes.sealing { writer in
+            writer.write(time?.rawValue ?? .max)
+            writer.writeCount(hosts.count)
+            for host in hosts { writer.write(Self.hash(of: host)) }
+            changed.write(to: &writer)
+        }
+        try shelf.put(bytes, to: name(Self.hash(of: member)))
+    }
+
+    /// All changes, or `nil` if some may be unknown.
+    ///
+    /// That takes a record of each of the present `hosts` from after `time`, and a final one of every other member that has owned slots.
+    func read(of hosts: [NodeID], after time: SnapshotID) throws(SnapshotError) -> KeyFilter? {
+        var (members, changed, index) = (hosts.map(Self.hash), KeyFilter(), 0)
+        while index < members.count {
+            guard let record = try record(of: members[index]),
+                index < hosts.count ? record.time > time : record.time.rawValue == .max
+            else { return nil }
+            changed.formUnion(record.changed)
+            members += Set(record.hosts).subtracting(members).sorted()
+            index += 1
+        }
+        return PlantedDefect.refilledChange.isPlanted ? KeyFilter() : changed
+    }
+
+    private func record(of member: UInt64) throws(SnapshotError) -> Record? {
+        guard let bytes = try shelf.store.read(name(member), in: nil) else { return nil }
+        // A damaged record proves as little as a missing one.
+        return try? Envelope.changes.open(bytes, named: name(member)) { (reader) throws(WireError) in
+            var (time, hosts) = (SnapshotID(rawValue: try reader.readUInt64()), [UInt64]())
+            for _ in 0..<(try reader.readCount(of: "members", maximum: Int(UInt16.max))) {
+                hosts.append(try reader.readUInt64())
+            }
+            return Record(time: time, hosts: hosts, changed: try KeyFilter(from: &reader))
+        }
+    }
+
+    private func name(_ member: UInt64) -> String {
+        SnapshotShelf.Folder.changes.name("\(base)-\(String(member, radix: 16))")
+    }
+
+    private static func hash(of member: NodeID) -> UInt64 {
+        var hash = StableHash()
+        hash.combine(member.name)
+        hash.combine(member.epoch)
+        return hash.value
+    }
+}
