@@ -186,7 +186,7 @@ let programs: [Target] = [
     .systemLibrary(
         name: "CCURL", path: "Sources/Programs/CCURL", pkgConfig: "libcurl",
         providers: [.apt(["libcurl4-openssl-dev"]), .brew(["curl"])]),
-    module("Sources/Programs", "GridHTTPClient", ["CCURL"]),
+    module("Sources/Programs", "GridHTTPClient", ["CCURL", "COpenSSL", "GridCollections"]),
     .systemLibrary(
         name: "CNGHTTP3", path: "Sources/Programs/CNGHTTP3", pkgConfig: "libnghttp3",
         providers: [.apt(["libnghttp3-dev"])]),

@@ -1,5 +1,6 @@
 #include <arpa/inet.h>
 #include <curl/curl.h>
+#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 
@@ -22,6 +23,20 @@ struct cgrid_curl_patience {
     long silence;
 };
 
+// How a call reaches its server.
+struct cgrid_curl_route {
+    // Whether a proxy from the environment is avoided even for another machine.
+    bool is_direct;
+    // The CA certificates that replace the system's; null for the system's.
+    const char *authorities_file;
+    // If not null, it installs `authorities` in OpenSSL's context, and libcurl loads no certificates itself.
+    curl_ssl_ctx_callback trust;
+    void *authorities;
+};
+
+// After so long a connection is not used again, so that a change in DNS takes effect.
+static const long cgrid_curl_connection_lifetime_in_seconds = 300;
+
 // Whether a URL leads to this machine, which a proxy would take for its own.
 static inline int cgrid_curl_is_local(const char *url) {
     CURLU *parts = curl_url();
@@ -41,16 +56,30 @@ static inline int cgrid_curl_is_local(const char *url) {
     return is_local;
 }
 
-// Sends a request and waits for the answer; follows no redirection.
+// Sets the route of the next request, and forgets the options of the one before; open connections stay.
+static inline void cgrid_curl_prepare(CURL *transfer, struct cgrid_curl_route route) {
+    curl_easy_reset(transfer);
+    curl_easy_setopt(transfer, CURLOPT_MAXLIFETIME_CONN, cgrid_curl_connection_lifetime_in_seconds);
+    if (route.is_direct) curl_easy_setopt(transfer, CURLOPT_PROXY, "");
+    if (route.trust) {
+        curl_easy_setopt(transfer, CURLOPT_SSL_CTX_FUNCTION, route.trust);
+        curl_easy_setopt(transfer, CURLOPT_SSL_CTX_DATA, route.authorities);
+    }
+    if (route.trust || route.authorities_file) {
+        curl_easy_setopt(transfer, CURLOPT_CAINFO, route.trust ? NULL : route.authorities_file);
+        curl_easy_setopt(transfer, CURLOPT_CAPATH, (char *)NULL);
+    }
+}
+
+// Sends a request on a prepared handle and waits for the answer; follows no redirection.
 //
-// A request with a `body` of no bytes says so; one without a body has a null pointer. `receive` is called with `context` as
-// its last argument. A request with a `scope`, such as "aws:amz:us-east-1:s3", gets an AWS Signature Version 4.
+// A request with a `body` of no bytes says so; one without a body has a null pointer. `receive` is called with
+// `context` as its last argument. A request with a `scope`, such as "aws:amz:us-east-1:s3", gets an AWS Signature
+// Version 4.
 static inline CURLcode cgrid_curl_exchange(
-    const char *method, const char *url, struct curl_slist *fields, const void *body, size_t length,
+    CURL *transfer, const char *method, const char *url, struct curl_slist *fields, const void *body, size_t length,
     struct cgrid_curl_patience patience, const char *scope, const char *key_id, const char *secret,
     size_t (*receive)(char *, size_t, size_t, void *), void *context, struct cgrid_curl_answer *answer) {
-    CURL *transfer = curl_easy_init();
-    if (!transfer) return CURLE_FAILED_INIT;
     if (body) {
         curl_easy_setopt(transfer, CURLOPT_POSTFIELDS, body);
         curl_easy_setopt(transfer, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)length);
@@ -82,6 +111,7 @@ static inline CURLcode cgrid_curl_exchange(
         curl_easy_getinfo(transfer, CURLINFO_RESPONSE_CODE, &answer->status);
         curl_easy_getinfo(transfer, CURLINFO_RETRY_AFTER, &answer->retry_after);
     }
-    curl_easy_cleanup(transfer);
+    // Closing a connection later may write there.
+    curl_easy_setopt(transfer, CURLOPT_ERRORBUFFER, (char *)NULL);
     return result;
 }

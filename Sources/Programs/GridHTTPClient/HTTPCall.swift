@@ -1,18 +1,14 @@
-private import CCURL
-
 /// A request to a server somewhere else, for which the caller waits.
 ///
 /// It goes through the proxy that the environment names, unless the server is on this machine.
-///
-/// This is the one file that touches libcurl.
-///
-/// Memory safety: every pointer is valid for the one call to which it is handed; the library passes back the pointer to the
-/// receiver during that call only, with the length of what it has received.
+/// Calls from all threads share the open connections and the CA certificates; see ``TransferPool``.
 package struct HTTPCall: Sendable {
     /// What the server answered.
     package struct Answer: Hashable, Sendable {
         package let status: Int
-        package let body: [UInt8]
+        /// The header, by names in lower case.
+        package let fields: [String: String]
+        package var body: [UInt8] = []
         /// How long the server wants to be left alone, if it says so.
         package let pause: Duration?
     }
@@ -21,23 +17,21 @@ package struct HTTPCall: Sendable {
     package struct Failure: Error, Hashable, Sendable {
         /// Why, in the words of the library.
         package let details: String
+        /// Whether the server's certificate is the cause, or the CA certificates are; a repetition would fail too.
+        package var isDistrusted = false
     }
 
     /// What a request is signed with, by AWS Signature Version 4.
     package struct Signer: Sendable {
-        fileprivate let scope: String
-        fileprivate let keyID: String
-        fileprivate let secret: String
+        let scope: String
+        let keyID: String
+        let secret: String
 
         package init(service: String, region: String, keyID: String, secret: String) {
             scope = "aws:amz:\(region):\(service)"
             self.keyID = keyID
             self.secret = secret
         }
-    }
-
-    private struct Receiver {
-        let receive: ([UInt8]) -> Bool
     }
 
     /// Answers of this length are cut off: nobody here asks for that much.
@@ -53,6 +47,10 @@ package struct HTTPCall: Sendable {
     package var timeout = Duration.seconds(10)
     package var silence = Duration.seconds(60)
     package var signer: Signer?
+    /// The CA certificates in PEM that replace the system's.
+    package var authoritiesFile: String?
+    /// Whether the proxy of the environment is avoided, wherever the server is.
+    package var isDirect = false
 
     package init(_ method: String, _ url: String, fields: [String] = [], body: [UInt8]? = nil) {
         self.method = method
@@ -64,48 +62,20 @@ package struct HTTPCall: Sendable {
     /// Sends the request and waits for the answer, on the calling thread.
     package func answer() throws(Failure) -> Answer {
         var received: [UInt8] = []
-        let answer = try answer { bytes in
+        var answer = try answer { bytes in
             guard received.count + bytes.count <= Self.maximumAnswerByteCount else { return false }
             received += bytes
             return true
         }
-        return Answer(status: answer.status, body: received, pause: answer.pause)
+        answer.body = received
+        return answer
     }
 
     /// The same, but the body goes to `receive` as it arrives, which ends the call with a failure by returning `false`.
     package func answer(_ receive: ([UInt8]) -> Bool) throws(Failure) -> Answer {
-        var lines: UnsafeMutablePointer<curl_slist>?
-        for field in fields { unsafe lines = curl_slist_append(lines, field) }
-        defer { unsafe curl_slist_free_all(lines) }
-        var answer = cgrid_curl_answer()
-        let patience = cgrid_curl_patience(
-            timeout: Int(timeout / .milliseconds(1)), silence: Int(silence / .seconds(1)))
-        let result = withoutActuallyEscaping(receive) { receive in
-            var receiver = Receiver(receive: receive)
-            return unsafe withUnsafeMutablePointer(to: &receiver) { receiver in
-                unsafe (body ?? []).withUnsafeBytes { bytes in
-                    // Even an empty body has an address, so that the request says that it is empty.
-                    let start = unsafe bytes.baseAddress ?? UnsafeRawPointer(receiver)
-                    return unsafe cgrid_curl_exchange(
-                        method, url, lines, body == nil ? nil : start, bytes.count, patience,
-                        signer?.scope ?? "", signer?.keyID ?? "", signer?.secret ?? "",
-                        { bytes, size, count, context in
-                            let part = unsafe [UInt8](
-                                UnsafeRawBufferPointer(start: bytes, count: size * count))
-                            return unsafe context?.assumingMemoryBound(to: Receiver.self).pointee.receive(
-                                part) == true ? part.count : 0
-                        }, receiver, &answer)
-                }
-            }
-        }
-        guard result == CURLE_OK else {
-            let details = unsafe withUnsafeBytes(of: &answer.problem) { bytes in
-                unsafe String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            throw Failure(details: details.isEmpty ? "libcurl error \(result.rawValue)" : details)
-        }
-        return Answer(
-            status: answer.status, body: [],
-            pause: answer.retry_after > 0 ? .seconds(answer.retry_after) : nil)
+        let pool = try TransferPool.shared(for: self)
+        let transfer = try pool.take()
+        defer { pool.give(transfer) }
+        return try transfer.perform(self, trusting: pool.authorities, receive)
     }
 }
