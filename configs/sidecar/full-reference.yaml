@@ -317,8 +317,8 @@ snapshot:
   # Allowed: an integer from 1 to 1000.
   keep: 2
 
-  # Write rate limit per node, except at shutdown.
-  # Allowed: a size from 1 to 65536 MiB.
+  # Write rate limit per node, except at shutdown; 0 for no limit.
+  # Allowed: a size from 0 to 65536 MiB.
   mb_per_sec: 64
 
   # Time allowed for the snapshot when all members stop together.

@@ -36,7 +36,7 @@ public struct SnapshotOptions: Hashable, Sendable {
     public var maximumAge = Duration.seconds(900)
     /// How many snapshots are kept: 1 to 1,000.
     public var keptCount = 2
-    /// How fast each member writes while it serves: at least 1 MiB/s.
+    /// How fast each member writes while it serves: at least 1 MiB/s, or 0 for no limit.
     public var bytesPerSecond = 64 << 20
     /// How long members that stop together may take to save.
     public var shutdownTimeout = Duration.seconds(60)
@@ -77,7 +77,8 @@ public struct SnapshotOptions: Hashable, Sendable {
         }
         guard problems.isEmpty else { throw .invalidOptions(problems.map { "snapshots: " + $0 }) }
         (configuration.interval, configuration.maximumAge) = (interval, maximumAge)
-        (configuration.keptCount, configuration.bytesPerSecond) = (keptCount, bytesPerSecond)
+        configuration.keptCount = keptCount
+        configuration.bytesPerSecond = bytesPerSecond == 0 ? .max : bytesPerSecond
         configuration.shutdownTimeout = shutdownTimeout
         return url.isEmpty && sourceURL.isEmpty ? nil : configuration
     }
@@ -94,8 +95,8 @@ public struct SnapshotOptions: Hashable, Sendable {
         if !(1...1_000).contains(keptCount) {
             problems.append("keptCount must be between 1 and 1000, not \(keptCount)")
         }
-        if bytesPerSecond < 1 << 20 {
-            problems.append("bytesPerSecond must be at least 1 MiB, not \(bytesPerSecond)")
+        if bytesPerSecond != 0, bytesPerSecond < 1 << 20 {
+            problems.append("bytesPerSecond must be at least 1 MiB, or 0 for no limit, not \(bytesPerSecond)")
         }
         return problems
     }

@@ -119,6 +119,7 @@ extension SidecarConfiguration {
         package var maximumAge = Duration.seconds(900)
         /// The setting `snapshot.keep`.
         package var keptCount = 2
+        /// Zero for no limit.
         package var mebibytesPerSecond = 64
         package var shutdownTimeout = Duration.seconds(60)
         package var sourceURL = ""

@@ -19,8 +19,8 @@ extension Setting {
         ),
         Setting("snapshot.keep", \.snapshot.keptCount, .count(in: 1...1_000), "Number of snapshots kept."),
         Setting(
-            "snapshot.mb_per_sec", \.snapshot.mebibytesPerSecond, .mebibytesPerSecond(in: 1...65_536),
-            "Write rate limit per node, except at shutdown."),
+            "snapshot.mb_per_sec", \.snapshot.mebibytesPerSecond, .mebibytesPerSecond(in: 0...65_536),
+            "Write rate limit per node, except at shutdown; 0 for no limit."),
         Setting(
             "snapshot.shutdown_timeout", \.snapshot.shutdownTimeout,
             .duration(in: .seconds(1)...(.seconds(86_400))),
