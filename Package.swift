@@ -81,7 +81,7 @@ let snapshots: [Target] = [
             "GridStore",
             "GridVersioning", "GridWire",
         ], [lifetimes]),
-    module("Sources/Snapshots", "GridFolder", ["GridSnapshot"]),
+    module("Sources/Snapshots", "GridFolder", ["GridCollections", "GridSnapshot"]),
     .systemLibrary(
         name: "CExpat", path: "Sources/Snapshots/CExpat", pkgConfig: "expat",
         providers: [.apt(["libexpat1-dev"]), .brew(["expat"])]),
@@ -344,6 +344,7 @@ let testing: [Target] = [
     tests(
         "Snapshots", "GridSnapshot",
         ["GridCollections", "GridDeterminism", "GridIdentity", "GridSnapshot", "GridStore", "GridVersioning"]),
+    tests("Snapshots", "GridFolder", ["GridFolder", "GridSnapshot"]),
     tests("Snapshots", "GridS3", ["GridS3", "GridSnapshot"]),
     tests("Runtime", "GridTLS", ["GridDeterminism", "GridIdentity", "GridTLS"]),
     tests(

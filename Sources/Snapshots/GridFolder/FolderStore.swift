@@ -1,3 +1,4 @@
+private import GridCollections
 package import GridSnapshot
 
 #if canImport(Glibc)
@@ -6,14 +7,27 @@ package import GridSnapshot
     import Darwin
 #endif
 
-/// Objects as files below a folder, which only their owner may read.
+/// Objects as files below a folder, which only their owner may read, unless the folder is shared; see ``FolderSharing``.
 ///
-/// A file is written under another name, synchronized and then renamed, so that it is whole after any crash.
+/// A file is written as a draft, synchronized and then renamed, so that it is whole after any crash. Each write has a draft of
+/// its own, `NAME.RANDOM.partial`, which is listed and removed like an object.
 ///
 /// Memory safety: paths and buffers are lent to the system for one call, with their lengths; an entry of a directory is copied
 /// before the next one is read.
-package struct FolderStore: ObjectStore {
+package final class FolderStore: ObjectStore {
+    private static let draftSuffix = ".partial"
+    /// A draft that has not changed for so long belongs to a write that was killed.
+    private static let draftLifetimeInSeconds = 3_600
+    /// An object up to this size may mean something by its presence, so its removal has to outlast a power failure.
+    ///
+    /// Removing a larger one only makes room, and synchronizing for each would delay a save.
+    private static let maximumMarkByteCount = 4_096
+    /// How often a call is made that the system refuses, and the pause between two.
+    private static let (refusedAttemptCount, refusalPauseInMicroseconds) = (4, UInt32(50_000))
+
     private let root: String
+    /// When each folder was last searched for old drafts.
+    private let sweeps = Locked([String: Int]())
 
     /// Nothing is created before the first write.
     package init(path: String) { root = path.hasSuffix("/") ? path : path + "/" }
@@ -22,17 +36,12 @@ package struct FolderStore: ObjectStore {
 
     package func write(_ bytes: [UInt8], to name: String) throws(SnapshotError) {
         let path = root + name
-        let (folder, draft) = (
-            String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]), path + ".partial"
-        )
-        let flags = O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW
-        var descriptor = unsafe open(draft, flags, 0o600)
-        if descriptor < 0, errno == ENOENT {
-            try makeFolders(upTo: folder)
-            descriptor = unsafe open(draft, flags, 0o600)
-        }
-        guard descriptor >= 0 else { throw failure("create", draft) }
+        let folder = path.parentFolder
+        let draft = "\(path).\(String(UInt64.random(in: 0...UInt64.max), radix: 16))\(Self.draftSuffix)"
+        removeOldDrafts(in: folder)
+        let descriptor = try create(draft, for: path)
         defer { close(descriptor) }
+        FolderSharing(of: folder)?.share(file: descriptor)
         let count = transfer(bytes.count) { offset in
             unsafe bytes.withUnsafeBytes {
                 unsafe pwrite(
@@ -50,7 +59,7 @@ package struct FolderStore: ObjectStore {
     package func read(_ name: String, in range: Range<Int>?) throws(SnapshotError) -> [UInt8]? {
         let path = root + name
         // Opening a pipe would wait for its writer.
-        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        let descriptor = openPatiently(path, O_RDONLY | O_NONBLOCK)
         guard descriptor >= 0 else {
             if errno == ENOENT { return nil }
             throw failure("open", path)
@@ -76,13 +85,29 @@ package struct FolderStore: ObjectStore {
     }
 
     package func list(_ folder: String) throws(SnapshotError) -> [ListedObject] {
-        let path = root + folder
-        guard let directory = unsafe opendir(path) else {
-            if errno == ENOENT { return [] }
+        try files(in: root + folder).map { ListedObject(name: $0.name, byteCount: Int($0.status.st_size)) }
+    }
+
+    package func remove(_ name: String) throws(SnapshotError) {
+        let path = root + name
+        var status = stat()
+        // Whoever else has removed a missing object may not have synchronized yet.
+        let isMark = unsafe lstat(path, &status) != 0 || status.st_size <= Self.maximumMarkByteCount
+        guard unsafe unlink(path) == 0 || errno == ENOENT else { throw failure("remove", path) }
+        if isMark, unsafe access(path.parentFolder, F_OK) == 0 { try synchronize(path.parentFolder) }
+    }
+
+    /// `path` ends with a slash.
+    private func files(in path: String) throws(SnapshotError) -> [(name: String, status: stat)] {
+        let descriptor = openPatiently(path, O_RDONLY | O_DIRECTORY)
+        if descriptor < 0, errno == ENOENT { return [] }
+        guard descriptor >= 0 else { throw failure("list", path) }
+        guard let directory = unsafe fdopendir(descriptor) else {
+            defer { close(descriptor) }
             throw failure("list", path)
         }
         defer { unsafe closedir(directory) }
-        var objects: [ListedObject] = []
+        var files: [(name: String, status: stat)] = []
         while true {
             errno = 0
             guard let entry = unsafe readdir(directory) else { break }
@@ -90,30 +115,67 @@ package struct FolderStore: ObjectStore {
             let start = unsafe UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
             let name = unsafe String(cString: start.assumingMemoryBound(to: CChar.self))
             var status = stat()
-            guard unsafe stat(path + name, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { continue }
-            objects.append(ListedObject(name: name, byteCount: Int(status.st_size)))
-        }
-        guard errno == 0 else { throw failure("list", path) }
-        return objects
-    }
-
-    package func remove(_ name: String) throws(SnapshotError) {
-        guard unsafe unlink(root + name) == 0 || errno == ENOENT else { throw failure("remove", root + name) }
-        // Such a removal must outlast a power failure; the others only make room.
-        if name.hasPrefix("clean/") { try synchronize(root + "clean") }
-    }
-
-    private func makeFolders(upTo folder: String) throws(SnapshotError) {
-        var path = ""
-        for component in folder.split(separator: "/") {
-            let parent = path.isEmpty ? "/" : path
-            path += "/" + component
-            if unsafe mkdir(path, 0o700) == 0 {
-                try synchronize(parent)
-            } else if errno != EEXIST {
-                throw failure("create", path)
+            if unsafe stat(path + name, &status) == 0 {
+                if status.st_mode & S_IFMT == S_IFREG { files.append((name, status)) }
+            } else if ![ENOENT, ESTALE, ELOOP].contains(errno) {
+                // A file that cannot be looked at is not a file that is gone.
+                throw failure("list", path)
             }
         }
+        guard errno == 0 else { throw failure("list", path) }
+        return files
+    }
+
+    private func removeOldDrafts(in folder: String) {
+        let now = Int(time(nil))
+        let bound = now - Self.draftLifetimeInSeconds
+        let isDue = sweeps.withLock { sweeps in
+            guard sweeps[folder, default: .min] < bound else { return false }
+            sweeps[folder] = now
+            return true
+        }
+        // The write that follows reports what is wrong with the folder.
+        guard isDue, let files = try? files(in: folder + "/") else { return }
+        for file in files where file.name.hasSuffix(Self.draftSuffix) && file.status.st_mtim.tv_sec < bound {
+            unsafe unlink(folder + "/" + file.name)
+        }
+    }
+
+    /// An error names `path`, so that the same failure has the same text each time.
+    private func create(_ draft: String, for path: String) throws(SnapshotError) -> Int32 {
+        let flags = O_WRONLY | O_CREAT | O_EXCL
+        var descriptor = openPatiently(draft, flags)
+        if descriptor < 0, errno == ENOENT {
+            try makeFolder(path.parentFolder)
+            descriptor = openPatiently(draft, flags)
+        }
+        guard descriptor >= 0 else { throw failure("create", path) }
+        return descriptor
+    }
+
+    private func makeFolder(_ path: String) throws(SnapshotError) {
+        let parent = path.parentFolder
+        if parent != path, unsafe access(parent, F_OK) != 0, errno == ENOENT { try makeFolder(parent) }
+        guard patiently({ unsafe mkdir(path, 0o700) }) == 0 else {
+            if errno == EEXIST { return }
+            throw failure("create", path)
+        }
+        FolderSharing(of: parent)?.share(folder: path)
+        try synchronize(parent)
+    }
+
+    private func openPatiently(_ path: String, _ flags: Int32) -> Int32 {
+        patiently { unsafe open(path, flags | O_CLOEXEC, 0o600) }
+    }
+
+    /// Repeats a call that is refused: a folder that another member has just made is private for a moment.
+    private func patiently(_ call: () -> Int32) -> Int32 {
+        for _ in 1..<Self.refusedAttemptCount {
+            let result = call()
+            guard result < 0, errno == EACCES else { return result }
+            usleep(Self.refusalPauseInMicroseconds)
+        }
+        return call()
     }
 
     private func synchronize(_ folder: String) throws(SnapshotError) {
@@ -137,7 +199,23 @@ package struct FolderStore: ObjectStore {
     }
 
     private func failure(_ action: String, _ path: String) -> SnapshotError {
-        let reason = unsafe String(cString: strerror(errno))
-        return SnapshotError(.unavailable, "cannot \(action) \(path): \(reason)")
+        let code = errno
+        let advice =
+            switch code {
+            case EACCES, EPERM: FolderSharing.advice(forRefused: path)
+            case EROFS: "under systemd, name the folder in ReadWritePaths="
+            default: String?.none
+            }
+        let reason = unsafe String(cString: strerror(code))
+        return SnapshotError(
+            .unavailable, "cannot \(action) \(path): \(reason)" + (advice.map { "; " + $0 } ?? ""))
+    }
+}
+
+extension String {
+    /// The folder that has this path in it, without a slash at its end; `/` and `.` are their own.
+    var parentFolder: String {
+        guard let slash = dropLast().lastIndex(of: "/") else { return self == "/" ? "/" : "." }
+        return slash == startIndex ? "/" : String(self[..<slash])
     }
 }

@@ -1,0 +1,78 @@
+import Foundation
+import GridFolder
+import GridSnapshot
+import Testing
+
+@Suite("A folder of objects")
+final class FolderStoreTests: Sendable {
+    private let folder = FileManager.default.temporaryDirectory.appending(path: "folder-\(UUID())").path
+
+    deinit { try? FileManager.default.removeItem(atPath: folder) }
+
+    private func mode(of name: String) throws -> Int {
+        let attributes = try FileManager.default.attributesOfItem(atPath: "\(folder)/\(name)")
+        return try #require(attributes[.posixPermissions] as? Int) & 0o777
+    }
+
+    @Test(
+        "The group gets access only where it may write to the folder, and other users never do",
+        arguments: [
+            (0o700, false), (0o755, false), (0o1777, false), (0o770, true), (0o2770, true), (0o777, true),
+        ])
+    func modes(ofFolder folderMode: Int, isShared: Bool) throws {
+        try #require(mkdir(folder, 0o700) == 0 && chmod(folder, mode_t(folderMode)) == 0)
+
+        try FolderStore(path: folder + "/cache").write([1], to: "parts/a")
+
+        #expect(try mode(of: "cache") == (isShared ? 0o770 : 0o700))
+        #expect(try mode(of: "cache/parts") == (isShared ? 0o770 : 0o700))
+        #expect(try mode(of: "cache/parts/a") == (isShared ? 0o640 : 0o600))
+    }
+
+    @Test("Writes of one name at once all succeed, and each leaves a whole object")
+    func simultaneousWrites() async throws {
+        try await withThrowingDiscardingTaskGroup { [folder] group in
+            for writer in UInt8(1)...4 {
+                group.addTask {
+                    let store = FolderStore(path: folder)
+                    for _ in 0..<25 {
+                        try store.write([UInt8](repeating: writer, count: Int(writer) << 10), to: "parts/a")
+                        let found = try #require(try store.read("parts/a", in: nil))
+                        #expect(found == [UInt8](repeating: UInt8(found.count >> 10), count: found.count))
+                    }
+                }
+            }
+        }
+
+        #expect(try FolderStore(path: folder).list("parts/").map(\.name) == ["a"])
+    }
+
+    @Test("The draft of a killed write is listed and can be removed; an old one goes with the next write")
+    func drafts() throws {
+        try FolderStore(path: folder).write([1], to: "members/old")
+        for name in ["a.1f.partial", "b.2e.partial"] {
+            try Data().write(to: URL(filePath: "\(folder)/members/\(name)"))
+        }
+        for name in ["old", "b.2e.partial"] {
+            try FileManager.default.setAttributes(
+                [.modificationDate: Date(timeIntervalSince1970: 1)], ofItemAtPath: "\(folder)/members/\(name)"
+            )
+        }
+        let store = FolderStore(path: folder)
+
+        try store.write([2], to: "members/a")
+        #expect(try store.list("members/").map(\.name).sorted() == ["a", "a.1f.partial", "old"])
+
+        try store.remove("members/a.1f.partial")
+        #expect(try store.list("members/").map(\.name).sorted() == ["a", "old"])
+    }
+
+    @Test(
+        "Removing what is not there succeeds in any folder, and creates nothing",
+        arguments: ["clean/a", "parts/a"])
+    func absentObject(name: String) throws {
+        try FolderStore(path: folder).remove(name)
+
+        #expect(!FileManager.default.fileExists(atPath: folder))
+    }
+}
