@@ -87,7 +87,10 @@ let snapshots: [Target] = [
         providers: [.apt(["libexpat1-dev"]), .brew(["expat"])]),
     module(
         "Sources/Snapshots", "GridS3",
-        ["CExpat", "GridFolder", "GridHTTPClient", "GridIdentity", "GridSnapshot"]),
+        [
+            "CExpat", "COpenSSL", "GridCollections", "GridDocument", "GridHTTPClient", "GridIdentity",
+            "GridSnapshot", "GridYAML",
+        ]),
 ]
 
 let runtime: [Target] = [

@@ -48,5 +48,6 @@ extension SnapshotOptions {
         (bytesPerSecond, shutdownTimeout) = (settings.mebibytesPerSecond << 20, settings.shutdownTimeout)
         (endpoint, region) = (settings.endpoint, settings.region)
         (usesPathStyle, credentialsFile) = (settings.usesPathStyle, settings.credentialsFile)
+        authoritiesFile = settings.authoritiesFile
     }
 }

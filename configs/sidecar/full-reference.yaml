@@ -337,7 +337,7 @@ snapshot:
   # Allowed: a URL that begins with http:// or https://.
   endpoint: ""
 
-  # S3 region; empty for AWS_REGION, or else us-east-1.
+  # S3 region; empty for AWS_REGION, ~/.aws/config, or else us-east-1.
   # Allowed: a name of at most 255 bytes without control characters.
   region: ""
 
@@ -345,9 +345,13 @@ snapshot:
   # Allowed: one of 'auto', 'true' or 'false'.
   path_style: auto
 
-  # S3 credentials in the format of ~/.aws/credentials; empty for the AWS environment variables.
+  # S3 credentials in the format of ~/.aws/credentials; empty for the sources of the AWS SDKs.
   # Allowed: a path, absolute or relative to the working directory.
   credentials_file: ""
+
+  # CA certificates (PEM) that verify the S3 server; empty for AWS_CA_BUNDLE, or else the system's.
+  # Allowed: a path, absolute or relative to the working directory.
+  ca_file: ""
 
 # ----- Log
 

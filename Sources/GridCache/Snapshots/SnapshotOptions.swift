@@ -49,12 +49,14 @@ public struct SnapshotOptions: Hashable, Sendable {
     public var bucketClient: BucketClient?
     /// The URL of the S3 server; empty for `AWS_ENDPOINT_URL`, or else Amazon's.
     public var endpoint = ""
-    /// Empty for `AWS_REGION`, or else `us-east-1`.
+    /// Empty for `AWS_REGION`, the region in `~/.aws/config`, or else `us-east-1`.
     public var region = ""
     /// Whether the bucket is named in the path; `nil` does that for any endpoint but Amazon's.
     public var usesPathStyle: Bool?
-    /// A file like `~/.aws/credentials`; empty for the usual environment variables, or else that file.
+    /// A file like `~/.aws/credentials`; empty for the sources in <doc:SnapshotsInS3>.
     public var credentialsFile = ""
+    /// The CA certificates, in PEM, that verify the S3 server; empty for `AWS_CA_BUNDLE`, or else the system's.
+    public var authoritiesFile = ""
 
     /// Makes the options of a member without snapshots.
     public init() {}
@@ -110,6 +112,7 @@ public struct SnapshotOptions: Hashable, Sendable {
             var access = BucketAccess()
             (access.endpoint, access.region) = (endpoint, region)
             (access.usesPathStyle, access.credentialsFile) = (usesPathStyle, credentialsFile)
+            access.authoritiesFile = authoritiesFile
             do {
                 if let bucketClient { return try bucketClient.open(bucket, prefix, access) }
                 problems.append("for an s3:// URL, import GridCacheS3 and set bucketClient to .s3")

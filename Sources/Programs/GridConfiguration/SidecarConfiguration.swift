@@ -129,6 +129,8 @@ extension SidecarConfiguration {
         /// `nil` leaves it to the endpoint.
         package var usesPathStyle: Bool?
         package var credentialsFile = ""
+        /// The setting `snapshot.ca_file`.
+        package var authoritiesFile = ""
     }
 
     /// What is logged, and in which form.

@@ -19,6 +19,10 @@ struct SnapshotCommand {
         CommandOption(
             "--credentials-file", "FILE", "S3 credentials (default: the AWS environment variables).",
             completedBy: .file),
+        CommandOption(
+            "--ca-file", "FILE",
+            "CA certificates of the S3 server (default: AWS_CA_BUNDLE, or the system's).",
+            completedBy: .file),
     ]
     static let idOption = CommandOption("--id", "ID", "The snapshot (default: the latest).")
 
@@ -37,6 +41,7 @@ struct SnapshotCommand {
             (access.usesPathStyle, access.credentialsFile) = (
                 arguments["--path-style"].flatMap(Bool.init), arguments["--credentials-file"] ?? ""
             )
+            access.authoritiesFile = arguments["--ca-file"] ?? ""
             guard (access.usesPathStyle == nil) == (arguments["--path-style"] == nil) else {
                 throw .misuse("--path-style takes true or false")
             }

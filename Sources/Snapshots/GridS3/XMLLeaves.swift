@@ -34,8 +34,8 @@ struct XMLLeaves {
             },
             { context, _ in
                 guard let collector = unsafe XMLLeaves.collector(context) else { return }
-                // What S3 answers is three elements deep.
-                if collector.path.count <= 3 {
+                // What S3 answers is three elements deep, and what STS answers four.
+                if collector.path.count <= 4 {
                     collector.leaves.append(
                         (
                             collector.path.joined(separator: "/"),

@@ -62,7 +62,7 @@ struct DefaultTests {
                 "snapshot.url ", "snapshot.interval 5m", "snapshot.max_age 15m", "snapshot.keep 2",
                 "snapshot.mb_per_sec 64", "snapshot.shutdown_timeout 1m", "snapshot.source_url ",
                 "snapshot.source_id ", "snapshot.endpoint ", "snapshot.region ", "snapshot.path_style auto",
-                "snapshot.credentials_file ",
+                "snapshot.credentials_file ", "snapshot.ca_file ",
                 "log.level info", "log.format text", "resp.bind_addr 127.0.0.1:6379",
                 "resp.unix_socket ", "resp.unix_socket_mode 660",
                 "resp.memcached_addr off", "resp.max_clients 10000", "resp.max_backlog_mb 256",

@@ -37,6 +37,7 @@ struct TableTests {
         "snapshot.mb_per_sec": "9", "snapshot.shutdown_timeout": "20s", "snapshot.source_url": "file:///s",
         "snapshot.source_id": "01a2b33de78a0002", "snapshot.endpoint": "http://localhost:9000",
         "snapshot.region": "r", "snapshot.path_style": "false", "snapshot.credentials_file": "a",
+        "snapshot.ca_file": "c",
         "log.level": "debug", "log.format": "json", "resp.bind_addr": "127.0.0.1:7007",
         "resp.unix_socket": "s", "resp.unix_socket_mode": "600",
         "resp.memcached_addr": "127.0.0.1:7006", "resp.max_clients": "99", "resp.max_backlog_mb": "7",

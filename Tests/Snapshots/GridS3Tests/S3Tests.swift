@@ -53,6 +53,47 @@ struct S3Tests {
         )
     }
 
+    @Test("A redirection changes Amazon's host, and never an endpoint that was given")
+    func movedBucket() throws {
+        func url(_ variables: [String: String]) throws -> String {
+            try BucketLocation(of: "b", BucketAccess(), AWSEnvironment(variables)).moved(to: "eu-west-2").url
+        }
+
+        #expect(try url([:]) == "https://b.s3.eu-west-2.amazonaws.com")
+        #expect(try url(["AWS_ENDPOINT_URL": "http://localhost"]) == "http://localhost/b")
+    }
+
+    @Test("Only another region that is a name is followed")
+    func namedRegion() {
+        func region(_ status: Int, header: String? = nil, body: String = "") -> String? {
+            S3Answer(
+                status: status, fields: header.map { ["x-amz-bucket-region": $0] } ?? [:],
+                body: Array(body.utf8),
+                region: "ours", secrets: []
+            ).rightRegion
+        }
+
+        #expect(region(301, header: "eu-west-2") == "eu-west-2")
+        #expect(region(400, body: "<Error><Region>eu-west-2</Region></Error>") == "eu-west-2")
+        #expect(region(400, header: "ours") == nil && region(200, header: "eu-west-2") == nil)
+        #expect(region(301, header: "example.com/") == nil)
+    }
+
+    @Test("An error does not repeat a secret that the server has put into its message")
+    func echoedSecret() {
+        let body = Array("<Error><Code>InvalidToken</Code><Message>bad: hidden\n</Message></Error>".utf8)
+
+        let answer = S3Answer(status: 400, fields: [:], body: body, region: "r", secrets: ["hidden"])
+
+        #expect(answer.summary == "HTTP 400, InvalidToken, bad: ***" && answer.remedy == .renewal)
+    }
+
+    @Test("The checksum is MD5 in Base64, as in RFC 1321 and RFC 1864")
+    func checksum() {
+        #expect(BodyChecksum(of: [])?.field == "Content-MD5: 1B2M2Y8AsgTpgAmY7PhCfg==")
+        #expect(BodyChecksum(of: Array("abc".utf8))?.field == "Content-MD5: kAFQmDzST7DWlj99KOF/cg==")
+    }
+
     @Test("A listing is read with its entities, and not when it is cut")
     func listing() {
         let document = Array("<R xmlns='x'><C><Key>a&amp;b</Key></C><C><Key>c</Key></C></R>".utf8)

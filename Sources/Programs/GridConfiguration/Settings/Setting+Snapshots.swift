@@ -41,7 +41,7 @@ extension Setting {
             "URL of the S3 server; empty for AWS_ENDPOINT_URL, or else Amazon S3."),
         Setting(
             "snapshot.region", \.snapshot.region, .optionalName,
-            "S3 region; empty for AWS_REGION, or else us-east-1."),
+            "S3 region; empty for AWS_REGION, ~/.aws/config, or else us-east-1."),
         Setting(
             "snapshot.path_style", \.snapshot.usesPathStyle,
             .choice(
@@ -50,7 +50,10 @@ extension Setting {
             "Name the bucket in the path instead of the host name; auto does so with a custom endpoint."),
         Setting(
             "snapshot.credentials_file", \.snapshot.credentialsFile, .optionalPath,
-            "S3 credentials in the format of ~/.aws/credentials; empty for the AWS environment variables."),
+            "S3 credentials in the format of ~/.aws/credentials; empty for the sources of the AWS SDKs."),
+        Setting(
+            "snapshot.ca_file", \.snapshot.authoritiesFile, .optionalPath,
+            "CA certificates (PEM) that verify the S3 server; empty for AWS_CA_BUNDLE, or else the system's."),
     ]
 }
 

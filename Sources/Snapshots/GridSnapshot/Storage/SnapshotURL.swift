@@ -56,6 +56,7 @@ package struct BucketAccess: Hashable, Sendable {
     /// `nil` for path style with an endpoint, and a host name for the bucket without one.
     package var usesPathStyle: Bool?
     package var credentialsFile = ""
+    package var authoritiesFile = ""
 
     package init() {}
 }

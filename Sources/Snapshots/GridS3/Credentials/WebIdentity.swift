@@ -1,0 +1,50 @@
+private import GridHTTPClient
+private import GridIdentity
+import GridSnapshot
+
+/// A token in a file, which STS exchanges for the credentials of a role, as on EKS with a role for the service account.
+///
+/// Source: AWS Security Token Service API Reference, `AssumeRoleWithWebIdentity`.
+struct WebIdentity: Hashable, Sendable {
+    let endpoint: ServiceEndpoint
+
+    private let tokenFile: String
+    private let role: String
+    private let sessionName: String
+
+    /// `nil` when the environment names no token.
+    init?(region: String, _ environment: AWSEnvironment) throws(SnapshotError) {
+        guard let tokenFile = environment["AWS_WEB_IDENTITY_TOKEN_FILE"] else { return nil }
+        guard let role = environment["AWS_ROLE_ARN"] else {
+            throw SnapshotError(.refused, "AWS_WEB_IDENTITY_TOKEN_FILE needs AWS_ROLE_ARN")
+        }
+        if let given = environment["AWS_ENDPOINT_URL_STS"] ?? environment["AWS_ENDPOINT_URL"] {
+            endpoint = try ServiceEndpoint(given, named: "the STS endpoint")
+        } else {
+            endpoint = ServiceEndpoint(of: "sts", in: region)
+        }
+        self.tokenFile = tokenFile
+        self.role = role
+        sessionName = environment["AWS_ROLE_SESSION_NAME"] ?? "gridcache"
+    }
+
+    /// The file is read each time, because the token is rotated in it.
+    func lease(trusting authoritiesFile: String?) throws(SnapshotError) -> CredentialLease {
+        let token = String(decoding: try [UInt8](contentsOf: tokenFile), as: UTF8.self)[...].trimmed
+        // In the body the token stays out of the logs of servers.
+        let form = [
+            ("Action", "AssumeRoleWithWebIdentity"), ("Version", "2011-06-15"), ("RoleArn", role),
+            ("RoleSessionName", sessionName), ("WebIdentityToken", String(token)),
+        ].map { "\($0)=\(PercentCoding.segment($1.utf8))" }
+        var call = HTTPCall(
+            "POST", endpoint.url + "/", fields: ["Content-Type: application/x-www-form-urlencoded"],
+            body: Array(form.joined(separator: "&").utf8))
+        call.authoritiesFile = authoritiesFile
+        return try CredentialLease(from: "STS at \(endpoint.url)", by: call, tokenField: "SessionToken") {
+            body in
+            (XMLLeaves(body)?.all ?? []).reduce(into: [:]) { fields, leaf in
+                fields[String(leaf.path.split(separator: "/").last ?? "")] = String(leaf.text[...].trimmed)
+            }
+        }
+    }
+}

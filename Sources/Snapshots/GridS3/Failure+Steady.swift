@@ -1,0 +1,15 @@
+import GridHTTPClient
+
+extension HTTPCall.Failure {
+    /// The details with their remedy, and without the time that has passed, so that the same failure is logged once.
+    var steadyDetails: String {
+        if isDistrusted { return details + "; for a private CA set snapshot.ca_file or AWS_CA_BUNDLE" }
+        guard let start = details.firstRange(of: " after "),
+            let end = [" ms", " milliseconds"].lazy.compactMap({
+                details[start.upperBound...].firstRange(of: $0)
+            })
+            .first
+        else { return details }
+        return String(details[..<start.lowerBound] + details[end.upperBound...])
+    }
+}
