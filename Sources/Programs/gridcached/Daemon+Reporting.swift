@@ -1,15 +1,20 @@
 import GridDriver
 import GridRuntime
+import GridSnapshot
 
 extension Daemon {
     /// How often the sentence about the node is looked at when nobody waits for signs of life.
     private static let statusInterval = Duration.seconds(10)
+    /// How often the supervisor hears of a restore.
+    private static let restoreInterval = Duration.seconds(1)
+    /// How long the supervisor is asked to wait each time: systemd's default for a whole start.
+    private static let restoreExtension = Duration.seconds(90)
 
     /// Tells the supervisor when the node serves, and from then on how it is doing, until the task is cancelled.
     ///
     /// Signs of life depend on no other member: a node that is cut off is not restarted.
     func reportToSupervisor() async {
-        guard supervisor.isThere, await node.waitUntilReady() else { return }
+        guard supervisor.isThere, await waitUntilReady() else { return }
         supervisor.tell(.ready)
         let pause = supervisor.patience.map { $0 / 3 } ?? Self.statusInterval
         var status = ""
@@ -20,5 +25,32 @@ extension Daemon {
             if latest != status { supervisor.tell(.status(latest)) }
             status = latest
         } while await node.loops[0].sleep(for: pause)
+    }
+
+    private func waitUntilReady() async -> Bool {
+        await withDiscardingTaskGroup { group in
+            group.addTask { await reportRestore() }
+            defer { group.cancelAll() }
+            return await node.waitUntilReady()
+        }
+    }
+
+    /// Keeps the supervisor from ending a start for as long as the cluster restores, until the task is cancelled.
+    ///
+    /// A node that is stuck, or only waits for `min_initial_members`, gets no more time.
+    private func reportRestore() async {
+        guard let snapshots = node.snapshots else { return }
+        repeat {
+            let statistics = snapshots.statistics
+            guard statistics.isRestoring,
+                statistics.restoredID != nil || node.overview.awaitedMemberCount == 0,
+                await node.isAlive(within: Self.statusInterval)
+            else { continue }
+            let progress = statistics.restoredID.map {
+                "restoring snapshot \($0): \(statistics.restorePercentage) %"
+            }
+            supervisor.tell(
+                .starting(within: Self.restoreExtension), .status(progress ?? "looking for a snapshot"))
+        } while await node.loops[0].sleep(for: Self.restoreInterval)
     }
 }

@@ -16,6 +16,8 @@ import GridYAML
 struct Daemon {
     /// How long the rest of the end may take: closing connections and threads.
     private static let closingTimeout = Duration.seconds(5)
+    /// How long calls to a bucket may last that are under way when `snapshot.shutdown_timeout` is over.
+    private static let storeTimeout = Duration.seconds(30)
 
     let node: NodeDriver
     let admin: AdminServer?
@@ -265,7 +267,8 @@ struct Daemon {
         // Nobody is waited for who cannot ask whether the node is ready, or has no other node to turn to.
         let drainDelay =
             admin != nil && node.overview.liveMemberCount > 1 ? configuration.http.drainDelay : .zero
-        let savingTimeout = node.snapshots == nil ? .zero : configuration.snapshot.shutdownTimeout
+        let savingTimeout =
+            node.snapshots == nil ? .zero : configuration.snapshot.shutdownTimeout + Self.storeTimeout
         supervisor.tell(
             .stopping(within: drainDelay + savingTimeout + leaveTimeout + Self.closingTimeout),
             .status("leaving the cluster"))

@@ -6,6 +6,8 @@ import GridRuntime
 /// Without one, nothing is sent. Source: sd_notify(3), sd_watchdog_enabled(3).
 struct ServiceSupervisor: Sendable {
     enum News: Sendable {
+        /// The node is still starting, and needs up to so long from now; a limit that ends later stays.
+        case starting(within: Duration)
         /// The node serves, or goes on after it has read its configuration again.
         case ready
         case reloading(since: Instant)
@@ -39,6 +41,7 @@ struct ServiceSupervisor: Sendable {
 
     static func text(of news: News) -> String {
         switch news {
+        case .starting(let limit): "EXTEND_TIMEOUT_USEC=\(limit.wholeMilliseconds * 1_000)"
         case .ready: "READY=1"
         case .reloading(let start): "RELOADING=1\nMONOTONIC_USEC=\(start.nanoseconds / 1_000)"
         case .stopping(let limit): "STOPPING=1\nEXTEND_TIMEOUT_USEC=\(limit.wholeMilliseconds * 1_000)"

@@ -48,6 +48,40 @@ struct DeploymentFileTests {
         #expect(manifest.contains { $0.hasSuffix("value: $(POD_IP):7946") })
     }
 
+    @Test(
+        "Every supervisor waits for the drain delay, the final snapshot and the handoff",
+        arguments: [
+            ("systemd/gridcached.service", "TimeoutStopSec="),
+            ("container/compose.yaml", "stop_grace_period: "),
+            ("kubernetes/gridcached.yaml", "terminationGracePeriodSeconds: "),
+            ("kubernetes/sidecar.yaml", "terminationGracePeriodSeconds: "),
+        ])
+    func timeToStop(file: String, setting: String) throws {
+        let line = try #require(try Self.lines(of: "configs/deploy/\(file)").first { $0.contains(setting) })
+        let seconds = try #require(line.firstMatch(of: /(\d+)s?$/).flatMap { Int($0.output.1) })
+
+        let standard = SidecarConfiguration()
+        #expect(
+            .seconds(seconds) > standard.http.drainDelay + standard.snapshot.shutdownTimeout
+                + standard.node.leaveTimeout)
+    }
+
+    @Test(
+        "No probe that restarts a node gives a restore less than a day",
+        arguments: ["gridcached.yaml", "sidecar.yaml"])
+    func probes(file: String) throws {
+        let text = try Self.lines(of: "configs/deploy/kubernetes/\(file)").joined(separator: "\n")
+        let probes = text.matches(
+            of:
+                /(?s)(?:startup|liveness)Probe:.*?path: (\S+),.*?periodSeconds: (\d+).*?failureThreshold: (\d+)/
+        )
+
+        #expect(!probes.isEmpty)
+        for (_, path, period, count) in probes.map(\.output) where path != "/livez" {
+            #expect((Int(period) ?? 0) * (Int(count) ?? 0) >= 86_400)
+        }
+    }
+
     @Test("The image can verify the certificate of a collector")
     func authorities() throws {
         #expect(

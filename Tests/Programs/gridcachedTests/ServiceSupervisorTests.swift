@@ -21,6 +21,7 @@ struct ServiceSupervisorTests {
     @Test("News have the form that sd_notify describes")
     func text() {
         #expect(ServiceSupervisor.text(of: .ready) == "READY=1")
+        #expect(ServiceSupervisor.text(of: .starting(within: .seconds(90))) == "EXTEND_TIMEOUT_USEC=90000000")
         #expect(
             ServiceSupervisor.text(of: .reloading(since: Instant(nanoseconds: 5_000_999)))
                 == "RELOADING=1\nMONOTONIC_USEC=5000")

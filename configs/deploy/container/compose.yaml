@@ -11,7 +11,8 @@ x-node: &node
     dockerfile: configs/deploy/container/Containerfile
   image: gridcached
   restart: on-failure
-  stop_grace_period: 30s
+  # Covers snapshot.shutdown_timeout (one minute by default) and the handoff.
+  stop_grace_period: 120s
   secrets: [secret]
   # Asks /readyz, so that an app can depend on a node with "condition: service_healthy". The image has no HTTP client but bash.
   healthcheck:
@@ -21,7 +22,8 @@ x-node: &node
       - -c
       - exec 3<>/dev/tcp/127.0.0.1/7980 && printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3 && head -1 <&3 | grep -q ' 200 '
     interval: 5s
-    start_period: 30s
+    # Leaves time to restore a snapshot; the first success ends this period.
+    start_period: 1h
 
 x-settings: &settings
   GRIDCACHE_CLUSTER_NAME: compose

@@ -76,8 +76,8 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "7980"
     spec:
-      # The drain delay, ten seconds for handoff and leaving, and a margin.
-      terminationGracePeriodSeconds: 30
+      # The drain delay, snapshot.shutdown_timeout (one minute by default), ten seconds for handoff, and a margin.
+      terminationGracePeriodSeconds: 120
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -110,7 +110,8 @@ spec:
             - {name: members, containerPort: 7946}
             - {name: redis, containerPort: 6379}
             - {name: http, containerPort: 7980}
-          # Neither probe depends on other members for long, so a partition causes no restarts.
+          # Neither probe depends on other members for long, so a partition causes no restarts. /livez also
+          # succeeds while the node restores a snapshot, however long that takes.
           livenessProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 10

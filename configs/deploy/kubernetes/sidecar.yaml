@@ -56,8 +56,8 @@ spec:
     metadata:
       labels: {app: app}
     spec:
-      # The app's own shutdown, then ten seconds for handoff and leaving.
-      terminationGracePeriodSeconds: 45
+      # The app's own shutdown, then snapshot.shutdown_timeout (one minute by default), the handoff and a margin.
+      terminationGracePeriodSeconds: 150
       securityContext:
         fsGroup: 10001
       initContainers:
@@ -82,11 +82,11 @@ spec:
           ports:
             - {name: members, containerPort: 7946}
             - {name: cache-http, containerPort: 7980}
-          # The app starts once the node is ready; after five minutes the node is restarted.
+          # The app starts once the node is ready. The limit is a day, because a restart would begin a restore again.
           startupProbe:
             httpGet: {path: /readyz, port: 7980}
             periodSeconds: 2
-            failureThreshold: 150
+            failureThreshold: 43200
           livenessProbe:
             httpGet: {path: /livez, port: 7980}
             periodSeconds: 10
