@@ -4,8 +4,12 @@ Each server holds the same keys, with values of 100 bytes that do not compress. 
 start of the process until it serves, with the files in the page cache. One client reads random keys, one at
 a time, before and during a save. Memory is the growth of the server's proportional set size, its children
 included, during another save while keys are rewritten.
+
+With --https it compares the CPU time of restores from a bucket by HTTP and by HTTPS, with the system's
+certificates loaded, and fails if HTTPS takes more than 1.5 times as much.
 """
 
+import os
 import random
 import socket
 import statistics
@@ -20,10 +24,14 @@ from pathlib import Path
 from Tests.System.rig import program
 from Tests.System.rig.node import wait_for
 from Tests.System.rig.resp import CheckError, RESPClient
+from Tests.System.snapshots import bucket
+from Tests.System.snapshots.authority import Authority
+from Tests.System.snapshots.memory import MemoryBucket
 
 BATCH = 1_000
 BYTES_PER_KEY = 220
 RESTORE_COUNT = 3
+MAXIMUM_HTTPS_RATIO = 1.5
 
 
 class Server:
@@ -35,6 +43,8 @@ class Server:
             probe.bind(("127.0.0.1", 0))
             self.port = probe.getsockname()[1]
         self.command = command(self.port, folder)
+        self.environment: dict[str, str] = {}
+        self.pause = 0.005
         self.pid = 0
 
     def client(self) -> RESPClient:
@@ -45,14 +55,14 @@ class Server:
         """Yields how long the server has taken to serve; it is killed afterwards."""
         began = time.monotonic()
         with subprocess.Popen(
-            self.command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env={}
+            self.command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=self.environment
         ) as process:
             try:
                 self.pid = process.pid
                 while not self.is_serving():
                     if process.poll() is not None or time.monotonic() > began + 600:
                         raise CheckError(f"{self.name} does not start")
-                    time.sleep(0.005)
+                    time.sleep(self.pause)
                 yield time.monotonic() - began
             finally:
                 process.kill()
@@ -79,6 +89,11 @@ class Server:
             return sum(int(rollup.split("Pss:")[1].split()[0]) << 10 for rollup in rollups)
         except (OSError, IndexError):
             return 0
+
+    def cpu_seconds(self) -> float:
+        # User and system time are the 12th and 13th field behind the name, which is in parentheses.
+        ticks = Path(f"/proc/{self.pid}/stat").read_text().rsplit(")", 1)[1].split()[11:13]
+        return sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
 
     def during_save(self, step: Callable[[], None]) -> float:
         """Repeats `step` until a save has ended; returns how long that has taken."""
@@ -137,9 +152,42 @@ def measure(server: Server, limit: int) -> str:
     )
 
 
+def compare_https(server: Server, folder: Path) -> list[str]:
+    authority, objects, chance = Authority(folder / "ca"), MemoryBucket(), random.Random(1)
+    # Answering probes costs CPU too.
+    server.pause = 0.1
+    with bucket.in_memory(objects) as plain, bucket.in_memory(objects, tls=authority.server) as secured:
+        plain.page_size = secured.page_size = 1_000
+        server.environment = {
+            "AWS_ACCESS_KEY_ID": bucket.KEY_ID,
+            "AWS_SECRET_ACCESS_KEY": bucket.SECRET,
+            "AWS_CA_BUNDLE": str(authority.with_system()),
+            "AWS_ENDPOINT_URL": plain.url,
+        }
+        with server.running(), closing(server.client()) as client:
+            for first in range(0, server.key_count, BATCH):
+                server.write(client, chance, first)
+            server.during_save(lambda: time.sleep(0.1))
+        costs: dict[str, list[float]] = {plain.url: [], secured.url: []}
+        for url in [*costs] * RESTORE_COUNT:
+            server.environment["AWS_ENDPOINT_URL"] = url
+            with server.running(), closing(server.client()) as client:
+                costs[url].append(server.cpu_seconds())
+                client.expect(server.key_count, "DBSIZE")
+    http, https = (statistics.median(samples) for samples in costs.values())
+    byte_count = sum(map(len, objects.objects.values()))
+    print(
+        f"restoring {byte_count / 1e6:.0f} MB takes {http:.2f} s of CPU by HTTP, "
+        f"{https:.2f} s by HTTPS ({https / http:.2f} times)"
+    )
+    return [f"HTTPS takes {https / http:.2f} times the CPU"] if https > MAXIMUM_HTTPS_RATIO * http else []
+
+
 def main() -> list[str]:
     parser = program.options(__doc__, 1_000_000, "keys")
-    parser.add_argument("--valkey", type=Path, required=True, help="the program valkey-server")
+    rival = parser.add_mutually_exclusive_group(required=True)
+    rival.add_argument("--valkey", type=Path, help="the program valkey-server")
+    rival.add_argument("--https", action="store_true", help="compare HTTPS with HTTP instead")
     options = parser.parse_args()
     limit = max(64, options.operations * BYTES_PER_KEY >> 20)
 
@@ -159,7 +207,8 @@ def main() -> list[str]:
             "--snapshot-interval",
             "0",
         ]
-        return [*command, "--storage-max-memory-mb", str(limit), "--snapshot-url", f"file://{folder}"]
+        url = f"s3://{bucket.BUCKET}/speed" if options.https else f"file://{folder}"
+        return [*command, "--storage-max-memory-mb", str(limit), "--snapshot-url", url]
 
     def theirs(port: int, folder: Path) -> list[str]:
         return [
@@ -174,6 +223,9 @@ def main() -> list[str]:
             "",
         ]
 
+    if options.https:
+        with tempfile.TemporaryDirectory(prefix="gridcache-") as folder:
+            return compare_https(Server("gridcached", ours, Path(folder), options.operations), Path(folder))
     for name, command in (("gridcached", ours), ("Valkey", theirs)):
         with tempfile.TemporaryDirectory(prefix="gridcache-") as folder:
             print(measure(Server(name, command, Path(folder), options.operations), limit << 20), flush=True)
