@@ -81,13 +81,16 @@ let snapshots: [Target] = [
             "GridStore",
             "GridVersioning", "GridWire",
         ], [lifetimes]),
-    module("Sources/Snapshots", "GridFolder", ["GridSnapshot"]),
+    module("Sources/Snapshots", "GridFolder", ["GridCollections", "GridSnapshot"]),
     .systemLibrary(
         name: "CExpat", path: "Sources/Snapshots/CExpat", pkgConfig: "expat",
         providers: [.apt(["libexpat1-dev"]), .brew(["expat"])]),
     module(
         "Sources/Snapshots", "GridS3",
-        ["CExpat", "GridFolder", "GridHTTPClient", "GridIdentity", "GridSnapshot"]),
+        [
+            "CExpat", "COpenSSL", "GridCollections", "GridDocument", "GridHTTPClient", "GridIdentity",
+            "GridSnapshot", "GridYAML",
+        ]),
 ]
 
 let runtime: [Target] = [
@@ -186,7 +189,7 @@ let programs: [Target] = [
     .systemLibrary(
         name: "CCURL", path: "Sources/Programs/CCURL", pkgConfig: "libcurl",
         providers: [.apt(["libcurl4-openssl-dev"]), .brew(["curl"])]),
-    module("Sources/Programs", "GridHTTPClient", ["CCURL"]),
+    module("Sources/Programs", "GridHTTPClient", ["CCURL", "COpenSSL", "GridCollections"]),
     .systemLibrary(
         name: "CNGHTTP3", path: "Sources/Programs/CNGHTTP3", pkgConfig: "libnghttp3",
         providers: [.apt(["libnghttp3-dev"])]),
@@ -344,6 +347,7 @@ let testing: [Target] = [
     tests(
         "Snapshots", "GridSnapshot",
         ["GridCollections", "GridDeterminism", "GridIdentity", "GridSnapshot", "GridStore", "GridVersioning"]),
+    tests("Snapshots", "GridFolder", ["GridFolder", "GridSnapshot"]),
     tests("Snapshots", "GridS3", ["GridS3", "GridSnapshot"]),
     tests("Runtime", "GridTLS", ["GridDeterminism", "GridIdentity", "GridTLS"]),
     tests(

@@ -36,7 +36,7 @@ public struct SnapshotOptions: Hashable, Sendable {
     public var maximumAge = Duration.seconds(900)
     /// How many snapshots are kept: 1 to 1,000.
     public var keptCount = 2
-    /// How fast each member writes while it serves: at least 1 MiB/s.
+    /// How fast each member writes while it serves: at least 1 MiB/s, or 0 for no limit.
     public var bytesPerSecond = 64 << 20
     /// How long members that stop together may take to save.
     public var shutdownTimeout = Duration.seconds(60)
@@ -49,12 +49,14 @@ public struct SnapshotOptions: Hashable, Sendable {
     public var bucketClient: BucketClient?
     /// The URL of the S3 server; empty for `AWS_ENDPOINT_URL`, or else Amazon's.
     public var endpoint = ""
-    /// Empty for `AWS_REGION`, or else `us-east-1`.
+    /// Empty for `AWS_REGION`, the region in `~/.aws/config`, or else `us-east-1`.
     public var region = ""
     /// Whether the bucket is named in the path; `nil` does that for any endpoint but Amazon's.
     public var usesPathStyle: Bool?
-    /// A file like `~/.aws/credentials`; empty for the usual environment variables, or else that file.
+    /// A file like `~/.aws/credentials`; empty for the sources in <doc:SnapshotsInS3>.
     public var credentialsFile = ""
+    /// The CA certificates, in PEM, that verify the S3 server; empty for `AWS_CA_BUNDLE`, or else the system's.
+    public var authoritiesFile = ""
 
     /// Makes the options of a member without snapshots.
     public init() {}
@@ -77,7 +79,8 @@ public struct SnapshotOptions: Hashable, Sendable {
         }
         guard problems.isEmpty else { throw .invalidOptions(problems.map { "snapshots: " + $0 }) }
         (configuration.interval, configuration.maximumAge) = (interval, maximumAge)
-        (configuration.keptCount, configuration.bytesPerSecond) = (keptCount, bytesPerSecond)
+        configuration.keptCount = keptCount
+        configuration.bytesPerSecond = bytesPerSecond == 0 ? .max : bytesPerSecond
         configuration.shutdownTimeout = shutdownTimeout
         return url.isEmpty && sourceURL.isEmpty ? nil : configuration
     }
@@ -94,8 +97,8 @@ public struct SnapshotOptions: Hashable, Sendable {
         if !(1...1_000).contains(keptCount) {
             problems.append("keptCount must be between 1 and 1000, not \(keptCount)")
         }
-        if bytesPerSecond < 1 << 20 {
-            problems.append("bytesPerSecond must be at least 1 MiB, not \(bytesPerSecond)")
+        if bytesPerSecond != 0, bytesPerSecond < 1 << 20 {
+            problems.append("bytesPerSecond must be at least 1 MiB, or 0 for no limit, not \(bytesPerSecond)")
         }
         return problems
     }
@@ -109,6 +112,7 @@ public struct SnapshotOptions: Hashable, Sendable {
             var access = BucketAccess()
             (access.endpoint, access.region) = (endpoint, region)
             (access.usesPathStyle, access.credentialsFile) = (usesPathStyle, credentialsFile)
+            access.authoritiesFile = authoritiesFile
             do {
                 if let bucketClient { return try bucketClient.open(bucket, prefix, access) }
                 problems.append("for an s3:// URL, import GridCacheS3 and set bucketClient to .s3")
