@@ -87,10 +87,7 @@ let snapshots: [Target] = [
         providers: [.apt(["libexpat1-dev"]), .brew(["expat"])]),
     module(
         "Sources/Snapshots", "GridS3",
-        [
-            "CExpat", "COpenSSL", "GridCollections", "GridDocument", "GridHTTPClient", "GridIdentity",
-            "GridSnapshot", "GridYAML",
-        ]),
+        ["CExpat", "COpenSSL", "GridCollections", "GridHTTPClient", "GridIdentity", "GridSnapshot"]),
 ]
 
 let runtime: [Target] = [

@@ -45,6 +45,7 @@ extension SnapshotOptions {
         self.init()
         (url, sourceURL, sourceID) = (settings.url, settings.sourceURL, settings.sourceID)
         (interval, maximumAge, keptCount) = (settings.interval, settings.maximumAge, settings.keptCount)
+        maximumHeldCount = settings.maximumHeldCount
         (bytesPerSecond, shutdownTimeout) = (settings.mebibytesPerSecond << 20, settings.shutdownTimeout)
         (endpoint, region) = (settings.endpoint, settings.region)
         (usesPathStyle, credentialsFile) = (settings.usesPathStyle, settings.credentialsFile)

@@ -36,11 +36,13 @@ public struct SnapshotOptions: Hashable, Sendable {
     public var maximumAge = Duration.seconds(900)
     /// How many snapshots are kept: 1 to 1,000.
     public var keptCount = 2
+    /// How many further snapshots are held because no later one has their entries, as after a cold start: 1 to 1,000.
+    public var maximumHeldCount = 4
     /// How fast each member writes while it serves: at least 1 MiB/s, or 0 for no limit.
     public var bytesPerSecond = 64 << 20
     /// How long members that stop together may take to save.
     public var shutdownTimeout = Duration.seconds(60)
-    /// The snapshots of another cluster, which a new cluster starts from if ``url`` has none; they are never changed.
+    /// The snapshots of another cluster, which a new cluster starts from if it has none at ``url``; they are never changed.
     public var sourceURL = ""
     /// Which of those; empty for the latest.
     public var sourceID = ""
@@ -74,12 +76,9 @@ public struct SnapshotOptions: Hashable, Sendable {
             problems.append(
                 "sourceID takes the 16 hexadecimal digits of a snapshot at sourceURL, not '\(sourceID)'")
         }
-        if !url.isEmpty, SnapshotURL(url) == SnapshotURL(sourceURL) {
-            problems.append("sourceURL must differ from url")
-        }
         guard problems.isEmpty else { throw .invalidOptions(problems.map { "snapshots: " + $0 }) }
         (configuration.interval, configuration.maximumAge) = (interval, maximumAge)
-        configuration.keptCount = keptCount
+        (configuration.keptCount, configuration.maximumHeldCount) = (keptCount, maximumHeldCount)
         configuration.bytesPerSecond = bytesPerSecond == 0 ? .max : bytesPerSecond
         configuration.shutdownTimeout = shutdownTimeout
         return url.isEmpty && sourceURL.isEmpty ? nil : configuration
@@ -94,8 +93,9 @@ public struct SnapshotOptions: Hashable, Sendable {
         var problems = durations.filter { !($0.2...year).contains($0.1) }.map {
             "\($0.0) must be between \($0.2) and a year, not \($0.1)"
         }
-        if !(1...1_000).contains(keptCount) {
-            problems.append("keptCount must be between 1 and 1000, not \(keptCount)")
+        for (name, count) in [("keptCount", keptCount), ("maximumHeldCount", maximumHeldCount)]
+        where !(1...1_000).contains(count) {
+            problems.append("\(name) must be between 1 and 1000, not \(count)")
         }
         if bytesPerSecond != 0, bytesPerSecond < 1 << 20 {
             problems.append("bytesPerSecond must be at least 1 MiB, or 0 for no limit, not \(bytesPerSecond)")

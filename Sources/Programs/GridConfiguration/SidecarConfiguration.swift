@@ -119,6 +119,8 @@ extension SidecarConfiguration {
         package var maximumAge = Duration.seconds(900)
         /// The setting `snapshot.keep`.
         package var keptCount = 2
+        /// The setting `snapshot.max_held`.
+        package var maximumHeldCount = 4
         /// Zero for no limit.
         package var mebibytesPerSecond = 64
         package var shutdownTimeout = Duration.seconds(60)

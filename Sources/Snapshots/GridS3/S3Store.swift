@@ -105,6 +105,8 @@ package struct S3Store: ObjectStore {
             answer.rightRegion.map {
                 "; the bucket is in \($0): set snapshot.region, and any snapshot.endpoint, to that region"
             } ?? (answer.status == 301 ? "; check snapshot.region and snapshot.endpoint" : "")
-        return SnapshotError(.unavailable, "cannot \(action) in \(self): \(answer.summary)\(advice)")
+        return SnapshotError(
+            .unavailable, "cannot \(action) in \(self): \(answer.summary)\(advice)",
+            isTransient: [.patience, .renewal].contains(answer.remedy))
     }
 }

@@ -59,7 +59,7 @@ struct DefaultTests {
                 "storage.compression true", "storage.compression_dictionary false",
                 "storage.compression_threshold_bytes 512",
                 "storage.tombstone_grace 1d",
-                "snapshot.url ", "snapshot.interval 5m", "snapshot.max_age 15m", "snapshot.keep 2",
+                "snapshot.url ", "snapshot.interval 5m", "snapshot.max_age 15m", "snapshot.keep 2", "snapshot.max_held 4",
                 "snapshot.mb_per_sec 64", "snapshot.shutdown_timeout 1m", "snapshot.source_url ",
                 "snapshot.source_id ", "snapshot.endpoint ", "snapshot.region ", "snapshot.path_style auto",
                 "snapshot.credentials_file ", "snapshot.ca_file ",

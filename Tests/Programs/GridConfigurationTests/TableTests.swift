@@ -33,7 +33,7 @@ struct TableTests {
         "storage.compression": "false",
         "storage.compression_dictionary": "true",
         "storage.compression_threshold_bytes": "1024", "storage.tombstone_grace": "2h",
-        "snapshot.url": "s3://b/p", "snapshot.interval": "2m", "snapshot.max_age": "1h", "snapshot.keep": "3",
+        "snapshot.url": "s3://b/p", "snapshot.interval": "2m", "snapshot.max_age": "1h", "snapshot.keep": "3", "snapshot.max_held": "5",
         "snapshot.mb_per_sec": "9", "snapshot.shutdown_timeout": "20s", "snapshot.source_url": "file:///s",
         "snapshot.source_id": "01a2b33de78a0002", "snapshot.endpoint": "http://localhost:9000",
         "snapshot.region": "r", "snapshot.path_style": "false", "snapshot.credentials_file": "a",

@@ -19,6 +19,9 @@ extension Setting {
         ),
         Setting("snapshot.keep", \.snapshot.keptCount, .count(in: 1...1_000), "Number of snapshots kept."),
         Setting(
+            "snapshot.max_held", \.snapshot.maximumHeldCount, .count(in: 1...1_000),
+            "Number of further snapshots held because no later one has their entries, as after a cold start."),
+        Setting(
             "snapshot.mb_per_sec", \.snapshot.mebibytesPerSecond, .mebibytesPerSecond(in: 0...65_536),
             "Write rate limit per node, except at shutdown; 0 for no limit."),
         Setting(
@@ -27,7 +30,7 @@ extension Setting {
             "Time allowed for the snapshot when all members stop together."),
         Setting(
             "snapshot.source_url", \.snapshot.sourceURL, SettingKind("URL", .snapshotURL, format: \.self),
-            "Snapshots of another cluster to start from when snapshot.url has none; never written to."),
+            "Snapshots of another cluster to start from when this one has none; they are never changed."),
         Setting(
             "snapshot.source_id", \.snapshot.sourceID,
             SettingKind(

@@ -1,7 +1,6 @@
 private import GridIdentity
 private import GridMembership
 import GridNode
-private import GridSnapshot
 private import GridStore
 
 /// What the table cannot say about one value alone: which values do not go together.
@@ -291,11 +290,6 @@ struct CombinationChecks {
             reject("snapshot.source_id") { "\($0[0]) needs snapshot.source_url" }
         }
         guard !snapshot.url.isEmpty else { return }
-        if SnapshotURL(snapshot.url) == SnapshotURL(snapshot.sourceURL) {
-            reject("snapshot.source_url", "snapshot.url") {
-                "\($0[0]) is never written to, so it must differ from \($0[1])"
-            }
-        }
         if let interval = snapshot.interval, snapshot.maximumAge > .zero, snapshot.maximumAge < interval {
             warn("snapshot.max_age", "snapshot.interval") {
                 "\($0[0]) is shorter than \($0[1]), so the cluster may start cold after a crash"

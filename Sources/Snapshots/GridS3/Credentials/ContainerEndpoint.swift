@@ -1,12 +1,23 @@
-private import GridDocument
 private import GridHTTPClient
 import GridSnapshot
-private import GridYAML
+
+#if canImport(FoundationEssentials)
+    private import FoundationEssentials
+#else
+    private import Foundation
+#endif
 
 /// The agent that gives a container the credentials of its role, as on ECS and with EKS Pod Identity.
 ///
 /// Source: AWS SDKs and Tools Reference Guide, "Container credential provider".
 struct ContainerEndpoint: Hashable, Sendable {
+    /// A value of the answer; only strings matter.
+    private struct Field: Decodable {
+        let text: String?
+
+        init(from decoder: any Decoder) { text = try? decoder.singleValueContainer().decode(String.self) }
+    }
+
     private static let ecsHost = "169.254.170.2"
     /// Besides `127.0.0.0/8`, the hosts that are asked without TLS: this machine, and the agents of ECS and EKS.
     private static let plainHosts = ["localhost", "[::1]", ecsHost, "169.254.170.23", "[fd00:ec2::23]"]
@@ -49,12 +60,7 @@ struct ContainerEndpoint: Hashable, Sendable {
         (call.isDirect, call.authoritiesFile) = (url.hasPrefix("http://"), authoritiesFile)
         return try CredentialLease(from: "the container endpoint", by: call, tokenField: "Token") { body in
             // The problem would quote the answer.
-            guard case .map(let fields)? = try? DocumentReader.read(body, fileName: "answer").content else {
-                return [:]
-            }
-            return fields.reduce(into: [:]) { texts, field in
-                if case .scalar(let text, isQuoted: true) = field.value.content { texts[field.key] = text }
-            }
+            (try? JSONDecoder().decode([String: Field].self, from: Data(body)))?.compactMapValues(\.text) ?? [:]
         }
     }
 

@@ -12,7 +12,7 @@ package struct SnapshotConfiguration: Sendable {
     package var maximumAge = Duration.seconds(900)
     package var keptCount = 2
     /// How many snapshots are held that no later one has replaced.
-    package var heldCount = 4
+    package var maximumHeldCount = 4
     /// How fast a member writes while it serves; the maximum for no limit.
     package var bytesPerSecond = 64 << 20
     /// How long the members may take to stop together and save.

@@ -53,7 +53,7 @@ package struct Retention: Sendable {
         guard let latest = items.first(where: { $0.id == saved && $0.entryCount != nil }) else { return }
         let ancestors = items.filter { $0.isOwn && $0.entryCount != nil && latest.replaced.contains($0.id) }
         let kept = ancestors.prefix(limits.keptCount - 1).map(\.id)
-        let spared = kept + worthHolding(besides: saved, limit: limits.heldCount) + [base ?? saved]
+        let spared = kept + worthHolding(besides: saved, limit: limits.maximumHeldCount) + [base ?? saved]
         for item in items where item.isOwn && item.id < saved && !spared.contains(item.id) {
             try remove(item.id)
         }
