@@ -215,6 +215,7 @@ final class LoadingClient {
     ) {
         write(lease.fill(with: value, expiry: .at(expiry)), isVisible: true, at: life, in: world) {
             [self] version, world in
+            if version != nil, !follows { origin.endLease(of: key, token: lease.token) }
             guard version == nil, follows else { return rest(in: world) }
             let look = CacheRequest.update(LeaseClaim.look(at: lease.key), concern: .one)
             PlaneCalls.perform(look, at: life, plane: number, in: world) { [self] answer, world in
@@ -222,7 +223,6 @@ final class LoadingClient {
                 guard case .updated(let result) = answer,
                     lease.follow(result.previous, at: world.members[life.member].wall(at: world.now))
                 else { return rest(in: world) }
-                origin.endLease(of: key, token: lease.token)
                 fill(lease, with: value, until: expiry, follows: false, at: life, in: world)
             }
         }

@@ -41,8 +41,6 @@ final class Origin {
         /// Every member knows of an invalidation when it is acknowledged, but only the primary of a delete.
         var (everywhere, atPrimary) = (Floor(), Floor())
         var holder: Holder?
-        /// The token of the latest lease that a load has filled after it was taken over.
-        var filledToken: HybridTimestamp?
     }
 
     static let prefix = Array("loaded-".utf8)
@@ -127,7 +125,7 @@ final class Origin {
         let row = rows[claim.key]
         rows[claim.key].holder = Holder(claim: claim, token: token, renewedAt: claim.beganAt)
         // Clocks differ by less than a second.
-        guard let holder = row.holder, holder.token != row.filledToken, case let rival = holder.claim,
+        guard let holder = row.holder, case let rival = holder.claim,
             rival.generation == row.generation, claim.generation == row.generation,
             !rival.life.isOver, !rival.life.isLeaving,
             world.now + .seconds(1) < holder.renewedAt + Self.leaseDuration
@@ -153,6 +151,8 @@ final class Origin {
         if rows[claim.key].holder?.claim.beganAt == claim.beganAt { rows[claim.key].holder = nil }
     }
 
-    /// A load that was taken over is about to store its result, which ends the lease of its successor.
-    func endLease(of key: Int, token: HybridTimestamp) { rows[key].filledToken = token }
+    /// A load that was taken over has stored its result, which ends the lease of its successor.
+    func endLease(of key: Int, token: HybridTimestamp) {
+        if rows[key].holder?.token == token { rows[key].holder = nil }
+    }
 }
