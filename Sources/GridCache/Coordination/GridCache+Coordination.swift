@@ -14,8 +14,11 @@ extension GridCache {
         waitingAtMost timeout: Duration = .seconds(30),
         _ body: @escaping @Sendable (_ fencingToken: Int64) async throws -> Output
     ) async throws -> Output {
-        try await LockWaiter(for: LockEntry(name, of: self, lasting: leaseDuration), atMost: timeout).run(
-            body)
+        let entry = try LockEntry(name, of: self, lasting: leaseDuration)
+        let timeout = min(max(timeout, .zero), .seconds(365 * 86_400))
+        return try await namespaceStates.waits.withWait(of: timeout, on: host, afterShutdown: false) {
+            try await LockWaiter(for: entry, atMost: timeout, within: $0).run(body)
+        }
     }
 
     /// The limiter `name`, which allows each key `limit` permits per `period` in the whole cluster.

@@ -1,4 +1,3 @@
-private import GridCollections
 internal import GridNode
 
 /// One call that wants a lock; each of its loops ends with the timeout.
@@ -6,24 +5,22 @@ internal import GridNode
 ///     queue in LockQueues ──► claim ──► LockHold
 ///                              ▲ └────► taken ──► wait for news, or for the expiry
 ///                              └──────────────────┘
-final class LockWaiter: Sendable {
+struct LockWaiter {
     /// A waiter looks again in any case, because news can be lost, but not at once when clocks disagree about an expiry.
     private static let pauses = Duration.milliseconds(50)...Duration.seconds(2)
     private static let pauseAfterFailure = Duration.milliseconds(250)
 
     private let entry: LockEntry
     private let timeout: Duration
-    private let alarm = Alarm()
-    private let isTimedOut: Locked<Bool>
+    private let wait: TimedWait
 
     private var cache: GridCache { entry.cache }
-    private var isWaiting: Bool { !Task.isCancelled && !isTimedOut.withLock { $0 } }
+    private var alarm: Alarm { wait.alarm }
+    private var isWaiting: Bool { timeout > .zero && !Task.isCancelled && wait.interruption == nil }
 
-    init(for entry: LockEntry, atMost timeout: Duration) {
-        self.entry = entry
-        self.timeout = min(max(timeout, .zero), .seconds(365 * 86_400))
-        let isOver = timeout <= .zero
-        isTimedOut = Locked(isOver)
+    /// `wait` is one of `timeout`.
+    init(for entry: LockEntry, atMost timeout: Duration, within wait: TimedWait) {
+        (self.entry, self.timeout, self.wait) = (entry, timeout, wait)
     }
 
     /// Takes the lock, runs `body` and releases the lock.
@@ -37,11 +34,6 @@ final class LockWaiter: Sendable {
 
     private func acquire() async throws -> LockEntry.Grant {
         try Task.checkCancellation()
-        let cancelTimer = cache.host.schedule(after: timeout) { [self] in
-            isTimedOut.withLock { $0 = true }
-            alarm.ring()
-        }
-        defer { cancelTimer() }
         var failure: GridCacheError?
         repeat {
             guard cache.lockQueues.isFirst(alarm, for: entry.key) else {
@@ -60,14 +52,15 @@ final class LockWaiter: Sendable {
             }
         } while isWaiting
         try Task.checkCancellation()
+        if wait.interruption == .shutDown { throw GridCacheError.shutDown }
         if let failure { throw failure }
         throw CacheLockError.timedOut(name: entry.name, after: timeout)
     }
 
     /// Listens only between claims, because a member's own claim wakes its listeners.
     private func waitUntilFree() async {
-        let wait = cache.replica.waits.add(for: entry.key, tags: []) { [alarm] _ in alarm.ring() }
-        defer { cache.replica.waits.remove(wait) }
+        let listener = cache.replica.waits.add(for: entry.key, tags: []) { [alarm] _ in alarm.ring() }
+        defer { cache.replica.waits.remove(listener) }
         do {
             while isWaiting, let rest = try await entry.remainingTime() {
                 await pause(atMost: min(max(rest, Self.pauses.lowerBound), Self.pauses.upperBound))

@@ -1,6 +1,6 @@
 private import GridCollections
 
-/// The wait of a caller for a value, or of a load for its loader; its timeout or the shutdown of the member interrupts it.
+/// The wait of a caller for a value or a lock, or of a load for its loader; its timeout or the shutdown of the member interrupts it.
 final class TimedWait: Sendable {
     let alarm = Alarm()
 

@@ -1,5 +1,4 @@
 internal import GridReplication
-internal import GridStore
 
 // Writes that depend on what is there.
 extension CacheNamespace {
@@ -14,11 +13,7 @@ extension CacheNamespace {
     public func setIfAbsent(
         _ key: some CacheKey, to value: Value, tags: [String] = [], expiring expiry: Expiry? = nil
     ) async throws -> EntryVersion? {
-        let (name, cache) = (name(of: key), entries.cache)
-        let label = EntryLabel(tags: try entries.tags(named: tags), staleWindow: entries.options.staleWindow)
-        let update = EntryUpdate(
-            key: name, condition: .ifAbsent, value: try codec.encode(value), behind: label,
-            expiry: cache.expiryChange(expiry ?? entries.expiry, of: name, mayBeStale: true))
-        return try await cache.decide(update, nil).version.map(EntryVersion.init)
+        let update = try storing(value, under: key, if: .ifAbsent, tags: tags, expiry)
+        return try await entries.cache.decide(update, nil).version.map(EntryVersion.init)
     }
 }

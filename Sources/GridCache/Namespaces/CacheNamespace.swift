@@ -51,12 +51,7 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     public func set(
         _ key: some CacheKey, to value: Value, tags: [String] = [], expiring expiry: Expiry? = nil
     ) async throws -> EntryVersion {
-        let (name, cache) = (name(of: key), entries.cache)
-        let label = EntryLabel(tags: try entries.tags(named: tags), staleWindow: entries.options.staleWindow)
-        let update = EntryUpdate(
-            key: name, value: try codec.encode(value), behind: label,
-            expiry: cache.expiryChange(expiry ?? entries.expiry, of: name, mayBeStale: true))
-        return try await cache.write(update, nil)
+        try await entries.cache.write(storing(value, under: key, if: .always, tags: tags, expiry), nil)
     }
 
     /// Stores many values, several at a time; it is not atomic.
@@ -120,6 +115,18 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
 
     @inlinable
     func name(of key: some CacheKey) -> [UInt8] { key.withKeyBytes { entries.name(of: $0) } }
+
+    /// The update that stores a value behind the label of its tags.
+    func storing(
+        _ value: Value, under key: some CacheKey, if condition: EntryUpdate.Condition, tags: [String],
+        _ expiry: Expiry?
+    ) throws -> EntryUpdate {
+        let name = name(of: key)
+        let label = EntryLabel(tags: try entries.tags(named: tags), staleWindow: entries.options.staleWindow)
+        return EntryUpdate(
+            key: name, condition: condition, value: try codec.encode(value), behind: label,
+            expiry: entries.cache.expiryChange(expiry ?? entries.expiry, of: name, mayBeStale: true))
+    }
 
     /// A value that does not decode is left to the slow path, which counts it.
     @inlinable

@@ -38,8 +38,7 @@ final class NamespaceState: Sendable {
     let permits = LoadPermits()
 
     private let counts = InlineArray<9, Atomic<UInt64>> { _ in Atomic(0) }
-    /// Sixteen counters of hits, a cache line apart, so that threads seldom share one.
-    private let hits = InlineArray<128, Atomic<UInt64>> { _ in Atomic(0) }
+    private let hits = StripedCounter()
 
     init(name: String) { self.name = name }
 
@@ -49,18 +48,13 @@ final class NamespaceState: Sendable {
 
     /// The same for a hit of the fast path.
     @inline(__always)
-    func countHit() {
-        var marker: UInt8 = 0
-        // Only the address is used: each thread has a stack of its own.
-        let address = unsafe withUnsafePointer(to: &marker) { UInt(bitPattern: $0) }
-        hits[Int(((address >> 16) &* 0x9E37_79B9_7F4A_7C15) >> 60) &* 8].wrappingAdd(1, ordering: .relaxed)
-    }
+    func countHit() { hits.increment() }
 
     var statistics: NamespaceStatistics {
         func count(of event: Event) -> UInt64 { counts[event.rawValue].load(ordering: .relaxed) }
         return NamespaceStatistics(
             name: name,
-            hitCount: hits.indices.reduce(count(of: .hit)) { $0 + hits[$1].load(ordering: .relaxed) },
+            hitCount: count(of: .hit) + hits.total,
             staleHitCount: count(of: .staleHit), missCount: count(of: .miss),
             decodeFailureCount: count(of: .decodeFailure), loadCount: count(of: .load),
             loadFailureCount: count(of: .loadFailure), overtakenLoadCount: count(of: .overtakenLoad),

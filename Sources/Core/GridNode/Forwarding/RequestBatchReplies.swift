@@ -17,9 +17,6 @@ struct RequestBatchReplies {
         case unfinished(OrderAnswer)
     }
 
-    /// For how many requests ``prefetch(for:)`` looks ahead.
-    static let groupCount = 16
-
     private let adoption: AnswerAdoption
     private let askedAt: WallTime
     /// Whether the member may tell of old entries.
@@ -32,14 +29,14 @@ struct RequestBatchReplies {
 
     /// Has the entries fetched from memory that the copies in the next replies replace.
     func prefetch(for items: Span<RequestBatch.Item>) {
-        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        var fingerprints = PrefetchGroup()
         var count = 0
-        for index in items.extracting(first: Self.groupCount).indices
+        for index in items.extracting(first: PrefetchGroup.maximumCount).indices
         where items[index].task.wantsCopy {
             fingerprints[count] = items[index].request.fingerprint
             count += 1
         }
-        if count > 1 { adoption.replica.prefetch(fingerprints.span.extracting(first: count)) }
+        fingerprints.prefetch(first: count, in: adoption.replica.store)
     }
 
     /// Reads the next reply; unless it `isWanted` by the batcher, nobody is told of it here.

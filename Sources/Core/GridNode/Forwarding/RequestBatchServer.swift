@@ -34,16 +34,16 @@ struct RequestBatchServer: ~Copyable {
         // The deadline is compared with the hybrid clock, which follows the wall clock only when it stamps.
         _ = replica.clock.stamp(at: now.wall)
         let authority = message.isClockAcceptable ? Authority(deadline: deadline, now: now.instant) : nil
-        var fingerprints = InlineArray<16, KeyFingerprint>(repeating: .placeholder)
+        var fingerprints = PrefetchGroup()
         replies.removeAll()
         (marks, hasToldMarks) = (replica.kinship.marks, false)
         while count > 0 {
-            let groupCount = min(count, fingerprints.count)
+            let groupCount = min(count, PrefetchGroup.maximumCount)
             var ahead = keys
             for index in 0..<groupCount {
                 fingerprints[index] = replica.fingerprint(of: try ahead.readBatchedKey())
             }
-            if groupCount > 1 { replica.prefetch(fingerprints.span.extracting(first: groupCount)) }
+            fingerprints.prefetch(first: groupCount, in: replica.store)
             for index in 0..<groupCount {
                 try serve(
                     try keys.readBatchedKey(), fingerprints[index], &reader, updatingWith: authority,

@@ -47,8 +47,7 @@ package final class HotCache: Sendable {
     private let store: ShardedStore
     private let places: BoundedTable<Place>
     private let lastTicket = Atomic<Ticket>(0)
-    /// Sixteen counters, a cache line apart.
-    private let hits = InlineArray<128, Atomic<UInt64>> { _ in Atomic(0) }
+    private let hits = StripedCounter()
 
     init(_ settings: NearCacheSettings, beside store: ShardedStore) {
         self.settings = settings
@@ -62,7 +61,7 @@ package final class HotCache: Sendable {
     /// About how much memory the copies take.
     package var byteCount: Int { places.byteCount }
 
-    package var hitCount: UInt64 { hits.indices.reduce(0) { $0 + hits[$1].load(ordering: .relaxed) } }
+    package var hitCount: UInt64 { hits.total }
 
     /// The hash by which members name a key to each other.
     static func hash(of key: Span<UInt8>) -> UInt64 {
@@ -94,9 +93,7 @@ package final class HotCache: Sendable {
     }
 
     /// Counts a read that a copy has answered.
-    func countHit(of copy: Copy) {
-        hits[Int(copy.entry.version.timestamp.packed >> 16 & 15) * 8].wrappingAdd(1, ordering: .relaxed)
-    }
+    func countHit() { hits.increment() }
 
     // MARK: Filling
 

@@ -59,7 +59,7 @@ extension Replica {
         guard let copy = servingCopy(ofKey: key, hasPassed), copy.entry.expiry.map(hasExpired) != true else {
             return false
         }
-        hotCache.countHit(of: copy)
+        hotCache.countHit()
         if copy.entry.version != known { bytes = copy.entry.value }
         return true
     }
@@ -147,7 +147,7 @@ extension Replica {
     /// The near copy of a key, if there is one that may still serve.
     package func nearCopy(ofKey key: Span<UInt8>, at wall: WallTime) -> FoundEntry? {
         guard let copy = servingCopy(ofKey: key, { $0 <= wall }) else { return nil }
-        hotCache.countHit(of: copy)
+        hotCache.countHit()
         return copy.entry
     }
 
