@@ -38,10 +38,10 @@ final class SimulatedHost: NodeHost {
         let (world, replica, member, life) = (world, replica, member, life)
         return .simulated {
             world.use { world in
-                let wall = world.wall(of: member)
+                let now = world.moment(of: member)
                 // A process that has ended answers nobody from the memory that it had.
                 if world.process(of: member)?.life != life { replica.refuseRequests() }
-                return wall
+                return now
             }
         }
     }

@@ -6,7 +6,7 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Under any fault, a near copy ends soon after its owner has replaced or evicted the entry, or has ended itself.
+/// Under any fault, a near copy ends within its lifetime after its owner has replaced or evicted the entry, or has ended itself.
 struct NearCopyChecker {
     /// A copy that serves although its owner does not hold it.
     private struct Orphan {
@@ -24,11 +24,10 @@ struct NearCopyChecker {
         var findings: [String?] = []
         for member in world.members {
             guard let life = member.life, life.replica.hotCache.byteCount > 0 else { continue }
-            let (table, wall) = (life.replica.ownership.table, member.wall(at: world.now))
-            // A clock that is set back can double a lease.
-            let bound = life.replica.hotCache.settings.lifetime * 2
+            let (table, now) = (life.replica.ownership.table, member.moment(at: world.now))
+            let bound = life.replica.hotCache.settings.lifetime
             for (key, (bytes, slot)) in keys.enumerated() {
-                guard let copy = life.replica.nearCopy(ofKey: bytes.span, at: wall),
+                guard let copy = life.replica.nearCopy(ofKey: bytes.span, at: now),
                     let primary = table.primary(of: slot).map({ table.members[Int($0)].id })
                 else { continue }
                 let owner = world.members.lazy.compactMap(\.life).first { $0.id == primary }

@@ -78,9 +78,9 @@ extension World {
     /// What the wall clock of a member says, once its process runs.
     ///
     /// Whoever calls it is a thread of that process, and stands still as long as the process does.
-    package func wall(of member: Int) -> WallTime {
+    package func moment(of member: Int) -> Moment {
         waitOutPause(of: member)
-        return members[member].wall(at: now)
+        return members[member].moment(at: now)
     }
 
     func waitOutPause(of member: Int) {

@@ -212,7 +212,8 @@ package final class RestartRehearsal {
             let expiresAt = time.map { world.now + $0 } ?? .distantFuture
             let update = EntryUpdate(
                 key: Array("key \(key)".utf8), value: value.map { .store($0) } ?? .delete,
-                expiry: value == nil ? .never : time.map { .at(world.wall(of: life.member) + $0) } ?? .never)
+                expiry: value == nil
+                    ? .never : time.map { .at(world.moment(of: life.member).wall + $0) } ?? .never)
             let answer = world.request(.update(update, concern: .one), life: life.number, of: life.member)
             let isAcknowledged = if case .updated = answer { true } else { false }
             model.change(key, to: value, expiringAt: expiresAt, isAcknowledged: isAcknowledged, at: world.now)

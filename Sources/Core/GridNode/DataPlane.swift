@@ -298,8 +298,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             if case .read(.owners(let level), let part) = request.action {
                 switch try router.route(
                     key, request.fingerprint, level: level, part: part, floor: options.floor,
-                    under: ownership,
-                    at: now.wall)
+                    under: ownership, at: now)
                 {
                 case .answered(let answer): return .answered(answer)
                 case .remote(let source, let reserved, let copies):
@@ -484,8 +483,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
             try receiver.serveBatch(message, &reader, from: links.peer(of: link), over: &rpc, at: now)
         case DataKind.replicateIndirectly:
             try receiver.serveIndirectBatch(message, &reader, over: &rpc, at: now)
-        case DataKind.news: try copyLeases.serveNews(&reader, from: links.peer(of: link))
-        case DataKind.renewal: try copyLeases.serveRenewal(message, &reader, over: &rpc)
+        case DataKind.news: try copyLeases.serveNews(&reader, from: links.peer(of: link), at: now.instant)
+        case DataKind.renewal: try copyLeases.serveRenewal(message, &reader, over: &rpc, at: now.instant)
         case DataKind.recall: try copyLeases.serveRecall(message, &reader, over: &rpc, at: now)
         case DataKind.order, DataKind.update, DataKind.transaction:
             try writes.serveOrder(message, &reader, tracedBy: trace, unless: overload, over: &rpc, at: now)

@@ -93,12 +93,12 @@ extension NodeHost {
     package func reloadCredentials() throws(CredentialProblem) {}
 }
 
-/// The clock by which a ``GridCache`` judges expiry.
+/// The clock by which a ``GridCache`` judges expiry and the leases of near copies.
 ///
 /// It is an enumeration rather than a part of ``NodeHost``, so that a local read in production calls the system's clock
 /// directly.
 package enum MemberClock: Sendable {
     case system
-    /// Returns the wall clock of a simulated member, when its process runs.
-    case simulated(@Sendable () -> WallTime)
+    /// Returns the clocks of a simulated member, when its process runs.
+    case simulated(@Sendable () -> Moment)
 }

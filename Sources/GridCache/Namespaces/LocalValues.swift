@@ -2,6 +2,7 @@ internal import GridCollections
 internal import GridDeterminism
 internal import GridDriver
 internal import GridNode
+internal import GridRuntime
 internal import GridStore
 internal import GridVersioning
 private import Synchronization
@@ -77,11 +78,13 @@ struct LocalValues: ~Copyable, Sendable {
         named name: Span<UInt8>, _ fingerprint: KeyFingerprint, unless known: Version?,
         into bytes: inout [UInt8]?
     ) -> Bool {
-        let wall = isClockReal ? nil : cache.wall
-        func hasPassed(_ time: WallTime) -> Bool { wall.map { time <= $0 } ?? replica.hasPassed(time) }
+        let now = isClockReal ? nil : cache.simulatedNow
+        func hasPassed(_ time: WallTime) -> Bool { now.map { time <= $0.wall } ?? replica.hasPassed(time) }
         var isDue = false
         let isFound = replica.copyNearestValue(
-            forKey: name, fingerprint, unless: known, into: &bytes, hasPassed: hasPassed
+            forKey: name, fingerprint, unless: known, into: &bytes,
+            at: now?.instant ?? SystemClock().monotonic,
+            hasPassed: hasPassed
         ) { expiry in
             let time = WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead))
             guard hasPassed(time) else { return false }

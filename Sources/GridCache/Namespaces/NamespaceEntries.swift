@@ -3,6 +3,7 @@ internal import GridDeterminism
 internal import GridDriver
 internal import GridNode
 internal import GridReplication
+internal import GridRuntime
 internal import GridStore
 
 /// A namespace without its type: its keys, labels and expiries, and its values as bytes.
@@ -121,7 +122,9 @@ final class NamespaceEntries: Sendable {
             level != .one
             ? nil
             : replica.localAnswer(forKey: name.span, at: wall)
-                ?? replica.nearCopy(ofKey: name.span, at: wall).map { .found($0) }
+                ?? replica.nearCopy(
+                    ofKey: name.span, at: cache.simulatedNow?.instant ?? SystemClock().monotonic
+                ) { $0 <= wall }.map { .found($0) }
         var entry: FoundEntry?
         if case .found(let found) = known { entry = found }
         guard entry?.kind == nil else { throw .notAString }

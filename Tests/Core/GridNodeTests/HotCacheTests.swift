@@ -27,7 +27,7 @@ struct HotCacheTests {
 
     /// What member 2 would answer without asking anybody.
     private var copy: String? {
-        cluster.replicas[2].nearCopy(ofKey: key.span, at: cluster.wire.moment(of: 2).wall).map {
+        cluster.replicas[2].nearCopy(ofKey: key.span, at: cluster.wire.moment(of: 2)).map {
             String(decoding: $0.value, as: UTF8.self)
         }
     }
@@ -95,6 +95,29 @@ struct HotCacheTests {
         #expect(copy == "old")
     }
 
+    @Test("A lease that this process cannot have asked for is not taken")
+    func foreignLease() throws {
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[2])
+        _ = outbox.renewCopyLease(until: cluster.wire.now + .seconds(60), localEnd: cluster.wire.now)
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        cluster.wire.advance(by: .milliseconds(10))
+        cluster.wire.stations[0].isDeaf = true
+
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(copy == nil)
+    }
+
+    @Test("A wall clock that is set back does not prolong a lease")
+    func clockSetBack() {
+        cluster.wire.stations[0].isDeaf = true
+        cluster.wire.stations[2].clockLag = .milliseconds(300)
+
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect(copy == nil)
+    }
+
     @Test("Lost news ends all copies from that owner, although the lease goes on")
     func lostNews() throws {
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[2])
@@ -114,15 +137,15 @@ struct HotCacheTests {
 
     @Test("An answer that news has overtaken is not kept, and a later read does not revive its reservation")
     func overtakenAnswer() {
-        let (cache, wall) = (cluster.replicas[2].hotCache, cluster.wire.moment(of: 2).wall)
+        let (cache, now) = (cluster.replicas[2].hotCache, cluster.wire.now)
         let source = cluster.replicas[2].ownership.copySources[0]
         func answer(_ value: String) -> CacheAnswer {
             let version = Version(timestamp: HybridTimestamp(packed: 1), origin: OriginTag(rawValue: 1))
             return .found(FoundEntry(value: bytes(value), version: version, expiry: nil))
         }
-        let early = cache.reserve(key.span, from: source, at: wall)
+        let early = cache.reserve(key.span, from: source, at: now)
         cache.removeCopy(ofKey: key.span)
-        let late = cache.reserve(key.span, from: source, at: wall)
+        let late = cache.reserve(key.span, from: source, at: now)
 
         cache.keep(answer("early"), forKey: key.span, early)
         #expect(copy == nil)

@@ -24,8 +24,10 @@ struct CopyLeases: ~Copyable {
 
     init(replica: Replica) { self.replica = replica }
 
+    private var lifetime: Duration { replica.hotCache.settings.lifetime }
+
     /// One renewal may be lost or late without a lapse.
-    private var interval: Duration { max(replica.hotCache.settings.lifetime / 3, .milliseconds(10)) }
+    private var interval: Duration { max(lifetime / 3, .milliseconds(10)) }
 
     // MARK: As the holder of copies
 
@@ -45,7 +47,6 @@ struct CopyLeases: ~Copyable {
         for var renewal in exchange(&renewals, with: []) where !renewal.source.isClosed {
             if renewal.source.takeUse() { renewal.usedAt = now.instant }
             guard now.instant < renewal.usedAt + Self.idleTime else {
-                renewal.source.endLease(beyond: WallTime(milliseconds: 0))
                 renewal.source.resignRenewal()
                 continue
             }
@@ -56,13 +57,13 @@ struct CopyLeases: ~Copyable {
     }
 
     private func send(_ renewal: Renewal, over rpc: inout PeerRPC, at now: Moment) {
-        let end = now.wall + replica.hotCache.settings.lifetime
-        renewal.source.endLease(beyond: end)
-        rpc.tell(renewal.address, kind: DataKind.renewal, at: now) { $0.write(end.milliseconds) }
+        rpc.tell(renewal.address, kind: DataKind.renewal, at: now) {
+            $0.write((now.instant + lifetime).nanoseconds, lifetime.wholeNanoseconds)
+        }
     }
 
     /// Keys have changed of which this node keeps copies, or for which somebody here waits.
-    func serveNews(_ reader: inout WireReader, from sender: NodeID?) throws(WireError) {
+    func serveNews(_ reader: inout WireReader, from sender: NodeID?, at now: Instant) throws(WireError) {
         let message = try reader.readNewsMessage()
         for news in message.news {
             replica.hotCache.removeCopy(of: news.keyHash)
@@ -71,7 +72,8 @@ struct CopyLeases: ~Copyable {
         }
         let ownership = replica.ownership
         guard let index = sender.flatMap({ ownership.table.index(of: $0) }) else { return }
-        ownership.copySources[Int(index)].receive(message)
+        // With a margin: the plane that renews may have read the clock later than this one.
+        ownership.copySources[Int(index)].receive(message, leasingUpTo: now + lifetime * 2)
     }
 
     /// A write of concern `all` waits until no copy of its keys serves here.
@@ -86,12 +88,15 @@ struct CopyLeases: ~Copyable {
 
     // MARK: As an owner
 
-    func serveRenewal(_ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC)
+    func serveRenewal(
+        _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Instant
+    )
         throws(WireError)
     {
-        let end = WallTime(milliseconds: try reader.readUInt64())
+        let end = Instant(nanoseconds: try reader.readUInt64())
+        let length = Duration.nanoseconds(Int64(clamping: try reader.readUInt64()))
         guard let outbox = rpc.outbox(behind: message.link, in: replica.ownership) else { return }
         replica.sendNews(waking: &rpc.effects.wokenOutboxes)
-        rpc.effects.wake(outbox, after: outbox.renewCopyLease(until: end))
+        rpc.effects.wake(outbox, after: outbox.renewCopyLease(until: end, localEnd: now + length))
     }
 }

@@ -20,20 +20,20 @@ final class CopySource: Sendable {
     private let isUsed = Atomic(false)
     private let isRenewed = Atomic(false)
 
-    /// The generation of the copies that serve now; `nil` while none does.
+    /// The generation of the copies that serve at `now`; `nil` while none does.
     @inline(__always)
-    func generation(_ hasPassed: (WallTime) -> Bool) -> UInt32? {
+    func generation(at now: Instant) -> UInt32? {
         if !isUsed.load(ordering: .relaxed) { isUsed.store(true, ordering: .relaxed) }
         // The end first: a gap is noted before the end that comes with it.
-        let end = WallTime(milliseconds: leaseEnd.load(ordering: .acquiring))
-        guard !hasPassed(end) || PlantedDefect.endlessCopyLease.isPlanted && end.milliseconds > 0 else {
-            return nil
-        }
+        let end = leaseEnd.load(ordering: .acquiring)
+        guard now.nanoseconds < end || PlantedDefect.endlessCopyLease.isPlanted && end > 0 else { return nil }
         return generationNumber.load(ordering: .acquiring)
     }
 
     /// Takes a message whose news has been applied.
-    func receive(_ message: NewsMessage) {
+    ///
+    /// A lease beyond `bound` was not asked for by this process: the monotonic clock starts again with the machine.
+    func receive(_ message: NewsMessage, leasingUpTo bound: Instant) {
         guard let position = message.position else { return }
         state.withLock { state in
             guard !state.isClosed else { return }
@@ -41,15 +41,8 @@ final class CopySource: Sendable {
             if former.map(position.follows) != true, !PlantedDefect.ignoredNewsGap.isPlanted {
                 generationNumber.wrappingAdd(1, ordering: .releasing)
             }
-            if let end = message.leaseEnd { leaseEnd.store(end.milliseconds, ordering: .releasing) }
-        }
-    }
-
-    /// Ends a lease that reaches beyond `bound`, as it does when the clock was set back.
-    func endLease(beyond bound: WallTime) {
-        state.withLock { _ in
-            if leaseEnd.load(ordering: .relaxed) > bound.milliseconds {
-                leaseEnd.store(0, ordering: .releasing)
+            if let end = message.leaseEnd, end <= bound {
+                leaseEnd.store(end.nanoseconds, ordering: .releasing)
             }
         }
     }

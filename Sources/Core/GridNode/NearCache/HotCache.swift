@@ -74,12 +74,12 @@ package final class HotCache: Sendable {
 
     /// The copy of `key`, if there is one that may serve.
     @inline(__always)
-    func copy(ofKey key: Span<UInt8>, hasPassed: (WallTime) -> Bool) -> Copy? {
+    func copy(ofKey key: Span<UInt8>, at now: Instant, hasPassed: (WallTime) -> Bool) -> Copy? {
         guard isEnabled else { return nil }
         let (hash, fences) = (Self.hash(of: key), LabelledEntries(of: store).fences)
         let revision = fences.revision &+ store.flushRevision
         return places.use(hash) { place -> Copy? in
-            guard let copy = place.copy, place.source.generation(hasPassed) == place.generation,
+            guard let copy = place.copy, place.source.generation(at: now) == place.generation,
                 copy.hasKey(key),
                 copy.entry.expiry.map(hasPassed) != true
             else { return nil }
@@ -98,9 +98,9 @@ package final class HotCache: Sendable {
     // MARK: Filling
 
     /// Reserves the place for the answer to a read that is about to be sent to `source`; zero if it will not be kept.
-    func reserve(_ key: Span<UInt8>, from source: CopySource, at wall: WallTime) -> Ticket {
+    func reserve(_ key: Span<UInt8>, from source: CopySource, at now: Instant) -> Ticket {
         let hash = Self.hash(of: key)
-        guard let generation = source.generation({ $0 <= wall }), places.admits(hash) else { return 0 }
+        guard let generation = source.generation(at: now), places.admits(hash) else { return 0 }
         var ticket = lastTicket.wrappingAdd(1, ordering: .relaxed).newValue
         places.put(hash) { place in
             guard let place, place.copy == nil, place.source === source, place.generation == generation else {

@@ -23,7 +23,7 @@ struct ReadRouter {
     /// Says how a read of a user is answered; nothing older than `floor` will do.
     func route(
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, level: ReadLevel, part: ValuePart, floor: Version?,
-        under ownership: Ownership, at wall: WallTime
+        under ownership: Ownership, at now: Moment
     ) throws(OperationFailure) -> Route {
         if !Replica.isValid(keyByteCount: key.count) { try replica.check(key: [UInt8](copying: key)) }
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
@@ -32,20 +32,22 @@ struct ReadRouter {
         let copies = isPlain && replica.hotCache.isEnabled && !ownership.owns(slot)
         var ticket: HotCache.Ticket = 0
         if copies {
-            if let entry = replica.nearCopy(ofKey: key, at: wall) { return .answered(.found(entry)) }
+            if let entry = replica.nearCopy(ofKey: key, at: now) { return .answered(.found(entry)) }
             // Reserved before the recent writes are looked at: a write is noted there before it removes the reservation.
             if part == .whole, let primary = ownership.table.primary(of: slot) {
-                ticket = replica.hotCache.reserve(key, from: ownership.copySources[Int(primary)], at: wall)
+                ticket = replica.hotCache.reserve(
+                    key, from: ownership.copySources[Int(primary)], at: now.instant)
             }
         } else if ownership.owns(slot), level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 {
-            switch replica.localAnswer(forKey: key, fingerprint, part: part, at: wall) {
+            switch replica.localAnswer(forKey: key, fingerprint, part: part, at: now.wall) {
             case .found(let entry) where floor.map { $0 <= entry.version } ?? true:
                 return .answered(.found(entry))
             case .missing where floor == nil: return .answered(.missing)
             case .found, .missing, .updated, .decided, .failed, nil: break
             }
         }
-        let needsPrimary = isPlain && (replica.readsFromPrimary || wall < replica.recentWrites.end(of: slot))
+        let needsPrimary =
+            isPlain && (replica.readsFromPrimary || now.wall < replica.recentWrites.end(of: slot))
         return .remote(needsPrimary ? .primary : .owners(level), ticket, copies: copies)
     }
 

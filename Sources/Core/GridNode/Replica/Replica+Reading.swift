@@ -45,10 +45,11 @@ extension Replica {
 
     /// Copies the value from the store or the near cache into `bytes`, unless it has the `known` version; returns whether there is one.
     ///
-    /// It is fastest for an entry with a label. `hasExpired` judges the entry's expiry, and `hasPassed` other times.
+    /// It is fastest for an entry with a label. `hasExpired` judges the entry's expiry, and `hasPassed` other times. `now` is
+    /// read only for the near cache.
     package func copyNearestValue(
         forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, unless known: Version?,
-        into bytes: inout [UInt8]?,
+        into bytes: inout [UInt8]?, at now: @autoclosure () -> Instant,
         hasPassed: (WallTime) -> Bool, hasExpired: (WallTime) -> Bool
     ) -> Bool {
         let local = visit(key, in: fingerprint.slot, hasPassed) {
@@ -56,7 +57,9 @@ extension Replica {
                 forKey: key, fingerprint, from: store, unless: known, hasPassed: hasExpired, into: &bytes)
         }
         guard local == .elsewhere else { return local == .visited }
-        guard let copy = servingCopy(ofKey: key, hasPassed), copy.entry.expiry.map(hasExpired) != true else {
+        guard let copy = servingCopy(ofKey: key, at: now(), hasPassed),
+            copy.entry.expiry.map(hasExpired) != true
+        else {
             return false
         }
         hotCache.countHit()
@@ -67,7 +70,8 @@ extension Replica {
     /// The version under which this node holds exactly this value, in its store or near cache; it does not count as a read.
     package func version(holding value: [UInt8], forKey key: Span<UInt8>, at wall: WallTime) -> Version? {
         let slot = KeySlot(of: key)
-        var entry = servingCopy(ofKey: key) { $0 <= wall }?.entry
+        // A version keeps its value, so it does not matter whether the lease has run out.
+        var entry = servingCopy(ofKey: key, at: .zero) { $0 <= wall }?.entry
         if owns(slot), let form = answer(forKey: key, in: slot).form,
             case .found(let held) = answer(from: form, ofKey: key, at: wall)
         {
@@ -145,15 +149,24 @@ extension Replica {
     }
 
     /// The near copy of a key, if there is one that may still serve.
-    package func nearCopy(ofKey key: Span<UInt8>, at wall: WallTime) -> FoundEntry? {
-        guard let copy = servingCopy(ofKey: key, { $0 <= wall }) else { return nil }
+    package func nearCopy(ofKey key: Span<UInt8>, at now: Moment) -> FoundEntry? {
+        nearCopy(ofKey: key, at: now.instant) { $0 <= now.wall }
+    }
+
+    /// The same for a caller that has not read the wall clock.
+    package func nearCopy(ofKey key: Span<UInt8>, at now: Instant, hasPassed: (WallTime) -> Bool)
+        -> FoundEntry?
+    {
+        guard let copy = servingCopy(ofKey: key, at: now, hasPassed) else { return nil }
         hotCache.countHit()
         return copy.entry
     }
 
     @inline(never)
-    private func servingCopy(ofKey key: Span<UInt8>, _ hasPassed: (WallTime) -> Bool) -> HotCache.Copy? {
-        acceptsRequests ? hotCache.copy(ofKey: key, hasPassed: hasPassed) : nil
+    private func servingCopy(ofKey key: Span<UInt8>, at now: Instant, _ hasPassed: (WallTime) -> Bool)
+        -> HotCache.Copy?
+    {
+        acceptsRequests ? hotCache.copy(ofKey: key, at: now, hasPassed: hasPassed) : nil
     }
 
     /// What this node answers a peer, or itself, about a key.

@@ -155,7 +155,7 @@ struct WriteConfirmer: ~Copyable {
         of parts: [Part], for key: Key, _ order: borrowing Order, over rpc: inout PeerRPC, at now: Moment
     ) {
         let end = now.instant + min(configuration.patience, order.endsAt.elapsed(since: now.instant) / 2)
-        for holder in replica.copyHolders(toRecallFor: order.concern, at: now.wall) {
+        for holder in replica.copyHolders(toRecallFor: order.concern, at: now.instant) {
             let request = rpc.ask(
                 holder.address, kind: DataKind.recall, purpose: .write(.recall(key)), at: now
             ) {
@@ -298,9 +298,9 @@ struct WriteConfirmer: ~Copyable {
 
 extension Replica {
     /// The members that have to drop their near copies before a write of this concern is acknowledged.
-    func copyHolders(toRecallFor concern: WriteConcern, at wall: WallTime) -> [Outbox] {
+    func copyHolders(toRecallFor concern: WriteConcern, at now: Instant) -> [Outbox] {
         guard concern == .all, copyHolders.mayHaveAny else { return [] }
-        return ownership.outboxes.compactMap { $0 }.filter { wall - clock.maximumOffset < $0.copyLeaseEnd }
+        return ownership.outboxes.compactMap { $0 }.filter { now < $0.copyLeaseEnd }
     }
 }
 

@@ -321,7 +321,7 @@ struct WriteCoordinator: ~Copyable {
                         delta: made.write.delta))
             }
             if made.write.needsConfirmation(for: order.concern)
-                || !replica.copyHolders(toRecallFor: order.concern, at: now.wall).isEmpty
+                || !replica.copyHolders(toRecallFor: order.concern, at: now.instant).isEmpty
             {
                 unconfirmed.append(made)
             } else {

@@ -46,7 +46,7 @@ package struct NewsMessage: Hashable, Sendable {
     package let news: [ChangeNews]
     package let position: Position?
     /// What the receiver has asked for in a renewal; all news from before that renewal is in this message or earlier ones.
-    package let leaseEnd: WallTime?
+    package let leaseEnd: Instant?
 }
 
 extension WireWriter {
@@ -58,7 +58,7 @@ extension WireWriter {
         }
         guard let position = message.position else { return }
         write(position.stream)
-        write(position.number, message.leaseEnd?.milliseconds ?? 0)
+        write(position.number, message.leaseEnd?.nanoseconds ?? 0)
     }
 }
 
@@ -73,6 +73,6 @@ extension WireReader {
         let position = NewsMessage.Position(stream: try readUInt32(), number: try readUInt64())
         let end = try readUInt64()
         return NewsMessage(
-            news: news, position: position, leaseEnd: end == 0 ? nil : WallTime(milliseconds: end))
+            news: news, position: position, leaseEnd: end == 0 ? nil : Instant(nanoseconds: end))
     }
 }

@@ -6,9 +6,11 @@ import GridDeterminism
 struct NewsQueue: Sendable {
     private static let maximumCount = 16 * ChangeNews.maximumCount
 
-    /// Until when the member may serve copies, by its own clock.
-    private(set) var leaseEnd = WallTime(milliseconds: 0)
+    /// When the member has stopped serving copies at the latest, by this node's clock.
+    private(set) var localLeaseEnd = Instant.zero
 
+    /// What the member has asked for, by its own clock.
+    private var leaseEnd = Instant.zero
     private var waiting: [ChangeNews] = []
     /// That of the last message.
     private var number: UInt64 = 0
@@ -30,7 +32,9 @@ struct NewsQueue: Sendable {
         isMessageDue = true
     }
 
-    mutating func renew(until end: WallTime) { (leaseEnd, isMessageDue) = (end, true) }
+    mutating func renew(until end: Instant, localEnd: Instant) {
+        (leaseEnd, localLeaseEnd, isMessageDue) = (end, localEnd, true)
+    }
 
     /// Removes and returns what waits.
     mutating func takeMessages(stream: UInt32) -> [NewsMessage] {

@@ -114,11 +114,13 @@ package final class Outbox: Sendable {
     /// Makes the member drop all its copies of this node's keys.
     package func interruptNews() -> Admission { changeNews { $0.interrupt() } }
 
-    /// The member wants to serve its copies until `end`, and may once it has all news up to now.
-    package func renewCopyLease(until end: WallTime) -> Admission { changeNews { $0.renew(until: end) } }
+    /// The member wants to serve its copies until `end` of its own clock, and may once it has all news up to now.
+    package func renewCopyLease(until end: Instant, localEnd: Instant) -> Admission {
+        changeNews { $0.renew(until: end, localEnd: localEnd) }
+    }
 
-    /// Until when the member may serve copies, by its own clock.
-    package var copyLeaseEnd: WallTime { state.withLock { $0.news.leaseEnd } }
+    /// When the member has stopped serving copies at the latest, by this node's clock.
+    package var copyLeaseEnd: Instant { state.withLock { $0.news.localLeaseEnd } }
 
     /// Removes and returns the news that waits.
     package func takeNews() -> [NewsMessage] { state.withLock { $0.news.takeMessages(stream: number) } }
