@@ -118,6 +118,38 @@ struct HotCacheTests {
         #expect(copy == nil)
     }
 
+    @Test("An owner that gives up slots still sends the news that it has noted")
+    func newsBeforeInterruption() throws {
+        let owner = cluster.replicas[0]
+        let outbox = try #require(owner.ownership.outboxes[2])
+        cluster.plant("new", key, at: 0)
+
+        owner.copyHolders.interrupt()
+        var woken: [Outbox] = []
+        owner.sendNews(waking: &woken)
+
+        #expect(outbox.takeNews().flatMap(\.news).map(\.keyHash) == [HotCache.hash(of: key.span)])
+    }
+
+    @Test("Lost news wakes those who wait for a key, and is told to those who track keys")
+    func listenersOfLostNews() throws {
+        let holder = cluster.replicas[2]
+        let isWoken = Locked(false)
+        let changes = Locked<[ChangeWatch.Change]>([])
+        _ = holder.waits.add(for: key, tags: []) { _ in isWoken.withLock { $0 = true } }
+        _ = holder.changeWatch.subscribe { change in changes.withLock { $0.append(change) } }
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[2])
+        cluster.wire.advance(by: .seconds(1))
+        #expect(changes.withLock { $0 } == [])
+
+        _ = outbox.interruptNews()
+        cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        cluster.wire.advance(by: .milliseconds(10))
+
+        #expect(isWoken.withLock { $0 })
+        #expect(changes.withLock { $0 } == [.everything])
+    }
+
     @Test("Lost news ends all copies from that owner, although the lease goes on")
     func lostNews() throws {
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[2])

@@ -10,6 +10,8 @@ package final class KeyWaits: Sendable {
         case change
         /// The slots were placed anew: the holder of the lease may be gone, or the primary another one.
         case placement
+        /// News from a primary is missing, so the key may have changed.
+        case doubt
     }
 
     /// Ends with ``KeyWaits/remove(_:)``.

@@ -29,7 +29,7 @@ final class CopyHolders: Sendable {
 
     private struct Notices: Sendable {
         var waiting: [Notice] = []
-        /// Whether every holder has to drop all its copies.
+        /// Whether some changes will not be told, which every member then sees as a gap.
         var isInterrupted = false
     }
 
@@ -114,7 +114,7 @@ final class CopyHolders: Sendable {
     /// This node will not hear of all changes any more, because it has given up slots.
     func interrupt() {
         guard isUsed.load(ordering: .sequentiallyConsistent) else { return }
-        notices.withLock { $0 = Notices(isInterrupted: true) }
+        notices.withLock { $0.isInterrupted = true }
         hasNotices.store(true, ordering: .releasing)
     }
 
@@ -147,7 +147,7 @@ final class CopyHolders: Sendable {
 
     private func note(_ notice: Notice) {
         notices.withLock { notices in
-            if notices.waiting.count == Self.maximumNoticeCount { notices = Notices(isInterrupted: true) }
+            guard notices.waiting.count < Self.maximumNoticeCount else { return notices.isInterrupted = true }
             notices.waiting.append(notice)
         }
         hasNotices.store(true, ordering: .releasing)

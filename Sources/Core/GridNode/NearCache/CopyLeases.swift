@@ -73,7 +73,10 @@ struct CopyLeases: ~Copyable {
         let ownership = replica.ownership
         guard let index = sender.flatMap({ ownership.table.index(of: $0) }) else { return }
         // With a margin: the plane that renews may have read the clock later than this one.
-        ownership.copySources[Int(index)].receive(message, leasingUpTo: now + lifetime * 2)
+        if ownership.copySources[Int(index)].receive(message, leasingUpTo: now + lifetime * 2) {
+            replica.waits.wakeAll(because: .doubt)
+            replica.changeWatch.note(.everything)
+        }
     }
 
     /// A write of concern `all` waits until no copy of its keys serves here.

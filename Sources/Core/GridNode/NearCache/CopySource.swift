@@ -30,13 +30,13 @@ final class CopySource: Sendable {
         return generationNumber.load(ordering: .acquiring)
     }
 
-    /// Takes a message whose news has been applied.
+    /// Takes a message whose news has been applied; returns whether one is missing since the last.
     ///
     /// A lease beyond `bound` was not asked for by this process: the monotonic clock starts again with the machine.
-    func receive(_ message: NewsMessage, leasingUpTo bound: Instant) {
-        guard let position = message.position else { return }
-        state.withLock { state in
-            guard !state.isClosed else { return }
+    func receive(_ message: NewsMessage, leasingUpTo bound: Instant) -> Bool {
+        guard let position = message.position else { return false }
+        return state.withLock { state in
+            guard !state.isClosed else { return false }
             let former = exchange(&state.position, with: position)
             if former.map(position.follows) != true, !PlantedDefect.ignoredNewsGap.isPlanted {
                 generationNumber.wrappingAdd(1, ordering: .releasing)
@@ -44,6 +44,7 @@ final class CopySource: Sendable {
             if let end = message.leaseEnd, end <= bound {
                 leaseEnd.store(end.nanoseconds, ordering: .releasing)
             }
+            return former.map(position.follows) == false
         }
     }
 

@@ -12,7 +12,7 @@ package final class ChangeWatch: Sendable {
         case key([UInt8], Version?)
         /// A key of other owners, who name it by its hash.
         case copiedKey(hash: UInt64, Version)
-        /// From now on this node owns other slots, or it has forgotten everything.
+        /// From now on this node owns other slots, or it has forgotten everything, or news is missing.
         case everything
     }
 
