@@ -98,6 +98,20 @@ struct DecodedValueTests {
         }
     }
 
+    @Test("A caller whose load fails decodes the stale value that it gets once")
+    func staleValue() async throws {
+        let cluster = try TestCluster.ofFour()
+        var options = NamespaceOptions()
+        options.staleIfError = .seconds(60)
+        let texts = cluster[0].cache.namespace("n", codec: decodings.codec { $0 }, options: options)
+        try await texts.set("k", to: "old", expiring: .after(.seconds(1)))
+        cluster.advance(by: .seconds(2))
+
+        let value = try await texts.get("k") { () -> String in throw Origin.Outage() }
+
+        #expect(value == "old" && decodings.count == 1)
+    }
+
     @Test("A decoded value ends with its TTL")
     func expiry() async throws {
         let cluster = try TestCluster.ofFour()

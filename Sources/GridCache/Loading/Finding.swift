@@ -13,6 +13,8 @@ struct Finding: Sendable {
     let content: Content
     /// What the read counts as.
     var event = NamespaceState.Event.miss
+    /// The ``Decoded`` of the bytes, for the caller that has accepted them last.
+    var decoded: (any AnyObject & Sendable)?
 }
 
 /// What a loader has returned for one key.

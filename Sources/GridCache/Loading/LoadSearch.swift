@@ -45,7 +45,7 @@ struct LoadSearch {
     }
 
     /// Returns something for every key, in their order.
-    mutating func carryOut() async -> Result<[Finding.Content], any Error> {
+    mutating func carryOut() async -> Result<[Finding], any Error> {
         let cancel = entries.options.softTimeout.map { time in
             entries.cache.host.schedule(after: time) { [caller] in caller.losePatience() }
         }
@@ -62,7 +62,7 @@ struct LoadSearch {
             // The timeout ends it.
             while true {
                 try await collect()
-                guard !open.isEmpty else { return .success(indices.compactMap { findings[$0]?.content }) }
+                guard !open.isEmpty else { return .success(indices.compactMap { findings[$0] }) }
                 await wait(for: try await step())
             }
         } catch {
@@ -83,8 +83,9 @@ struct LoadSearch {
         let (shared, own) = (caller.takeShared(), Set(loading))
         for index in shared.isEmpty ? [] : open where !own.contains(index) {
             switch shared[loader.keys[index]] {
-            case .success(let finding) where loader.accepts(finding.content): findings[index] = finding
-            case .success:
+            case .success(let finding):
+                findings[index] = loader.accept(finding, loader.keys[index])
+                guard findings[index] == nil else { continue }
                 leavePermitQueue()
                 flights.add(caller, for: keys(at: [index]))
             case .failure(let error): try await fallBack([index], after: error)

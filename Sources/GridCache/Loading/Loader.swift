@@ -8,6 +8,9 @@ final class Loader: Sendable {
     /// Is given the indices of keys, and returns their results in that order.
     typealias Load = @Sendable ([Int]) async throws -> [LoadResult]
 
+    /// Is given a finding and its key, and returns it decoded if it is of use to the caller.
+    typealias Accept = @Sendable (Finding, [UInt8]) -> Finding?
+
     /// What the primary of a key says.
     enum Reply: Sendable {
         /// The entry gives a value, or tells of a backoff.
@@ -25,8 +28,7 @@ final class Loader: Sendable {
     let tags: [TagID]
     /// Whether results may come with further tags.
     let choosesTags: Bool
-    /// Whether a value, or the absence of one, is of use to the caller.
-    let accepts: @Sendable (Finding.Content) -> Bool
+    let accept: Accept
     let load: Load
 
     private let isAfterShutdown: Bool
@@ -37,19 +39,19 @@ final class Loader: Sendable {
 
     init(
         of entries: NamespaceEntries, keys: [[UInt8]], tags: [TagID], choosesTags: Bool,
-        accepts: @escaping @Sendable (Finding.Content) -> Bool, load: @escaping Load
+        accept: @escaping Accept, load: @escaping Load
     ) {
         self.entries = entries
         self.keys = keys
         self.tags = tags
         self.choosesTags = choosesTags
-        self.accepts = accepts
+        self.accept = accept
         self.load = load
         isAfterShutdown = entries.cache.namespaceStates.waits.isShutDown
     }
 
     /// What there is for the keys with these indices, which a read has not found.
-    func contents(at indices: [Int]) async throws -> [Finding.Content] {
+    func findings(at indices: [Int]) async throws -> [Finding] {
         try await withWait { wait in
             let scope = LoadScope.current
             try scope?.suspend(for: wait, keys: indices.map { keys[$0] }, of: cache)
@@ -72,7 +74,7 @@ final class Loader: Sendable {
                 await claim(index) { entry, wall in
                     backoff(in: entry, of: index, at: wall, hasWaited: false).map { .failure($0) }
                         ?? (entries.isDueForRefresh(entry, at: wall)
-                            ? nil : finding(in: entry, at: wall).map { .success($0) })
+                            ? nil : finding(in: entry, of: index, at: wall).map { .success($0) })
                 }
             }
             var run = LoadRun(of: self)
@@ -93,7 +95,7 @@ final class Loader: Sendable {
     /// Asks about a key, and for its lease if the caller `claims` it; one that `hasWaited` accepts how that load has ended.
     func ask(about index: Int, claims: Bool, hasWaited: Bool) async -> Reply {
         func outcome(of entry: FoundEntry, at wall: WallTime) -> Caller.Outcome? {
-            finding(in: entry, at: wall, hasWaited: hasWaited).map { .success($0) }
+            finding(in: entry, of: index, at: wall, hasWaited: hasWaited).map { .success($0) }
                 ?? backoff(in: entry, of: index, at: wall, hasWaited: hasWaited).map { .failure($0) }
         }
         guard !claims else { return await claim(index, unless: outcome) }
@@ -109,7 +111,7 @@ final class Loader: Sendable {
     /// It is looked up now, because a delete or an invalidation may have ended it during the load.
     func staleFinding(at index: Int) async -> Finding? {
         guard options.staleIfError > .zero, let entry = await look(at: index) else { return nil }
-        return finding(in: entry, at: cache.wall, isFallback: true)
+        return finding(in: entry, of: index, at: cache.wall, isFallback: true)
     }
 
     private func claim(_ index: Int, unless settle: (FoundEntry, WallTime) -> Caller.Outcome?) async -> Reply
@@ -147,7 +149,8 @@ final class Loader: Sendable {
 
     /// What an entry gives the caller; `nil` when it has to be loaded.
     private func finding(
-        in entry: FoundEntry, at wall: WallTime, hasWaited: Bool = false, isFallback: Bool = false
+        in entry: FoundEntry, of index: Int, at wall: WallTime, hasWaited: Bool = false,
+        isFallback: Bool = false
     ) -> Finding? {
         let event: NamespaceState.Event = hasWaited ? .miss : .hit
         let bound = isFallback || entry.hasFailedLoad ? options.staleWindow : options.staleWhileRevalidate
@@ -159,7 +162,7 @@ final class Loader: Sendable {
             case .stale(let age) where age < bound: Finding(content: .bytes(entry.value), event: .staleHit)
             case .stale, .nothing: nil
             }
-        return finding.flatMap { accepts($0.content) ? $0 : nil }
+        return finding.flatMap { accept($0, keys[index]) }
     }
 
     /// The error for a caller that must not load now: what a load has thrown at this member, if one has.

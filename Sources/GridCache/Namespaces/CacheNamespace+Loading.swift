@@ -107,7 +107,7 @@ extension CacheNamespace {
         let loader = try loader(of: [name], tags: tags, allowsAbsence: allowsAbsence, storing: options) { _ in
             [try await load()]
         }
-        guard let hit else { return try value(of: try await loader.contents(at: [0])[0], named: name) }
+        guard let hit else { return try value(of: try await loader.findings(at: [0])[0], named: name) }
         loader.refresh([0])
         return hit.value
     }
@@ -129,8 +129,8 @@ extension CacheNamespace {
         loader.refresh(hits.indices.filter { hits[$0]?.isDue == true })
         let missing = hits.indices.filter { hits[$0] == nil }
         guard !missing.isEmpty else { return values }
-        for (index, content) in zip(missing, try await loader.contents(at: missing)) {
-            values[rest[index]] = try value(of: content, named: names[index])
+        for (index, finding) in zip(missing, try await loader.findings(at: missing)) {
+            values[rest[index]] = try value(of: finding, named: names[index])
         }
         return values
     }
@@ -161,16 +161,24 @@ extension CacheNamespace {
         _ load: @escaping @Sendable ([Int]) async throws -> [Value?]
     ) throws(GridCacheError) -> Loader {
         Loader(of: entries, keys: names, tags: try entries.tags(named: tags), choosesTags: options != nil) {
-            switch $0 {
-            // What does not decode is loaded again.
-            case .bytes(let bytes): (try? codec.decode(bytes)) != nil
-            case .absence: allowsAbsence
-            case .unstorable(let value): value is Value
-            }
+            accept($0, named: $1, allowsAbsence: allowsAbsence)
         } load: { indices in
             try await load(indices).map { value in
                 value.map { result(for: $0, tags: tags, options?($0)) } ?? LoadResult(content: .absence)
             }
+        }
+    }
+
+    private func accept(_ finding: Finding, named name: [UInt8], allowsAbsence: Bool) -> Finding? {
+        switch finding.content {
+        case .bytes(let bytes):
+            // What does not decode is loaded again.
+            guard let value = try? entries.value(of: bytes, named: name, decode: codec.decode) else {
+                return nil
+            }
+            return Finding(content: finding.content, event: finding.event, decoded: Decoded(value))
+        case .absence: return allowsAbsence ? finding : nil
+        case .unstorable(let value): return value is Value ? finding : nil
         }
     }
 
@@ -186,8 +194,9 @@ extension CacheNamespace {
         }
     }
 
-    private func value(of content: Finding.Content, named name: [UInt8]) throws(GridCacheError) -> Value? {
-        switch content {
+    private func value(of finding: Finding, named name: [UInt8]) throws(GridCacheError) -> Value? {
+        if let decoded = finding.decoded as? Decoded<Value> { return decoded.value }
+        return switch finding.content {
         case .bytes(let bytes): try decoded(bytes, named: name)
         case .absence: nil
         case .unstorable(let value): value as? Value

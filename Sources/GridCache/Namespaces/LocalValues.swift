@@ -28,6 +28,16 @@ enum LocalValue {
 
 /// The hits of one namespace handle: its entries in the store and the near cache, and the values that were decoded from them.
 struct LocalValues: ~Copyable, Sendable {
+    /// Which decoded values callers may share.
+    private enum Sharing: UInt8, AtomicRepresentable {
+        /// The type has yet to be examined.
+        case unknown
+        case all
+        /// Each is searched for instances of classes; once one has held any, none is shared.
+        case searched
+        case never
+    }
+
     private let cache: GridCache
     private let replica: Replica
     private let store: ShardedStore
@@ -35,13 +45,9 @@ struct LocalValues: ~Copyable, Sendable {
     /// From how long before its expiry on a value needs more than to be read, in milliseconds.
     private let lead: UInt64
     private let decoder: DecoderID
-    private let sharing: DecodedValueSharing
+    private let sharing: Atomic<Sharing>
     /// Whether decoded values are worth looking for.
     private let mayHaveDecoded: Atomic<Bool>
-    /// Once one value has held an instance of a class, the others are not searched.
-    private let hasMetClass = Atomic(false)
-    private let isTypeExamined = Atomic(false)
-    private let isTypeShareable = Atomic(false)
 
     init(of cache: GridCache, lead: Duration, decoder: DecoderID, sharing: DecodedValueSharing) {
         self.cache = cache
@@ -49,9 +55,10 @@ struct LocalValues: ~Copyable, Sendable {
         isClockReal = if case .system = cache.clock { true } else { false }
         self.lead = lead.wholeMilliseconds
         self.decoder = decoder
-        self.sharing =
-            cache.replica.decodedValues.isEnabled && cache.options.readLevel == .one ? sharing : .never
-        mayHaveDecoded = Atomic(self.sharing != .never && decoder.minimumKeptByteCount == 0)
+        let isOn =
+            cache.replica.decodedValues.isEnabled && cache.options.readLevel == .one && sharing != .never
+        self.sharing = Atomic(!isOn ? .never : sharing == .always ? .all : .unknown)
+        mayHaveDecoded = Atomic(isOn && decoder.minimumKeptByteCount == 0)
     }
 
     /// The value under a name, if this member holds one that needs nothing but to be read.
@@ -97,18 +104,18 @@ struct LocalValues: ~Copyable, Sendable {
 
     /// Whether values of this length are kept at all.
     private func keeps(byteCount: Int) -> Bool {
-        byteCount >= decoder.minimumKeptByteCount && sharing != .never
-            && !hasMetClass.load(ordering: .relaxed)
+        byteCount >= decoder.minimumKeptByteCount && sharing.load(ordering: .relaxed) != .never
     }
 
     /// The value of `bytes`, which are or were under the name; it is kept, or has been, if those are what this member holds.
     func value<Value: Sendable>(
         of bytes: [UInt8], named name: Span<UInt8>, decode: ([UInt8]) throws -> Value
     ) rethrows -> Value {
+        guard keeps(byteCount: bytes.count) else { return try decode(bytes) }
         let (values, fingerprint) = (replica.decodedValues, replica.fingerprint(of: name))
         // What a value holds on the heap cannot be measured, so its encoded length stands in.
         let byteCount = 32 + MemoryLayout<Value>.stride + bytes.count * 3 / 2
-        guard keeps(byteCount: bytes.count), values.admits(fingerprint, byteCount: byteCount),
+        guard values.admits(fingerprint, byteCount: byteCount),
             let version = replica.version(holding: bytes, forKey: name, at: cache.wall)
         else { return try decode(bytes) }
         // Callers that have missed together decode once.
@@ -128,13 +135,12 @@ struct LocalValues: ~Copyable, Sendable {
     }
 
     private func mayShare<Value>(_ value: Value) -> Bool {
-        if sharing == .always || isTypeShareable.load(ordering: .relaxed) { return true }
-        if !isTypeExamined.exchange(true, ordering: .relaxed), ValueSemantics.holds(forAllOf: Value.self) {
-            isTypeShareable.store(true, ordering: .relaxed)
-            return true
+        if sharing.load(ordering: .relaxed) == .unknown {
+            let found: Sharing = ValueSemantics.holds(forAllOf: Value.self) ? .all : .searched
+            _ = sharing.compareExchange(expected: .unknown, desired: found, ordering: .relaxed)
         }
-        if ValueSemantics.holds(for: value) { return true }
-        hasMetClass.store(true, ordering: .relaxed)
+        if sharing.load(ordering: .relaxed) == .all || ValueSemantics.holds(for: value) { return true }
+        sharing.store(.never, ordering: .relaxed)
         return false
     }
 }

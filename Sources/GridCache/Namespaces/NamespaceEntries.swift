@@ -3,7 +3,6 @@ internal import GridDeterminism
 internal import GridDriver
 internal import GridNode
 internal import GridReplication
-internal import GridRuntime
 internal import GridStore
 
 /// A namespace without its type: its keys, labels and expiries, and its values as bytes.
@@ -115,16 +114,12 @@ final class NamespaceEntries: Sendable {
     func countHit() { state.countHit() }
 
     /// The live entry under a name, from whichever member has it; a sliding expiry is renewed.
+    ///
+    /// It follows ``localValue(forKey:)``, which has looked for a near copy; the data plane finds one that is due for renewal.
     func entry(named name: [UInt8]) async throws(GridCacheError) -> FoundEntry? {
         try checkOptions()
         let (level, wall) = (cache.options.readLevel, cache.wall)
-        let known =
-            level != .one
-            ? nil
-            : replica.localAnswer(forKey: name.span, at: wall)
-                ?? replica.nearCopy(
-                    ofKey: name.span, at: cache.simulatedNow?.instant ?? SystemClock().monotonic
-                ) { $0 <= wall }.map { .found($0) }
+        let known = level == .one ? replica.localAnswer(forKey: name.span, at: wall) : nil
         var entry: FoundEntry?
         if case .found(let found) = known { entry = found }
         guard entry?.kind == nil else { throw .notAString }
