@@ -12,7 +12,7 @@ extension GridCacheError: CustomStringConvertible {
             "the value of \(byteCount) bytes exceeds the limit of \(maximum)"
         case .timedOut(let answered, let required, let silent):
             "\(answered) of \(required) required owners answered in time"
-                + Self.list(silent, as: "no reply from") + "; if this was a write, it may have been applied"
+                + Self.list(silent, as: "no reply from") + "; the outcome of the request is unknown"
         case .ownersUnreachable(let answered, let required, let unreachable):
             "\(answered) of \(required) required owners are reachable"
                 + Self.list(unreachable, as: "cannot reach")

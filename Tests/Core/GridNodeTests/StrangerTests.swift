@@ -78,6 +78,17 @@ struct StrangerTests {
         #expect(cluster.wire.stations[0].machine.operationCount == 0)
     }
 
+    @Test("A timeout does not name the member through which the write was made")
+    func silentEntryNode() {
+        place(on: 3)
+
+        let operation = write(.quorum, at: 2)
+        cluster.wire.advance(by: .seconds(2))
+
+        #expect(
+            cluster.answer(to: operation, at: 2) == .failed(.timedOut(answered: 1, required: 2, silent: [])))
+    }
+
     @Test("A write of concern local goes to a former owner, which is then asked for its view")
     func formerOwnerOfLocalWrite() {
         place(on: 3)

@@ -87,6 +87,17 @@ struct PipelinedScriptTests {
     }
 
     @Test(
+        "A script that only reads leaves no write in doubt",
+        arguments: [("EVAL", "-TIMEOUT"), ("EVAL_RO", "-TRYAGAIN")])
+    func timeout(command: String, word: String) {
+        client.failures = [("k", .timedOut(answered: 0, required: 1, silent: []))]
+
+        client.pipeline(["\(command) return·redis.call('get',KEYS[1]) 1 k"])
+
+        #expect(client.drain().hasPrefix(word))
+    }
+
+    @Test(
         "In whatever order answers come, the replies are those of one command after the other",
         arguments: 1...12 as ClosedRange<UInt64>)
     func anyOrder(seed: UInt64) throws {

@@ -114,6 +114,15 @@ enum OrderAnswer: Hashable, Sendable {
     static func timedOut(silent: [NodeID]) -> OrderAnswer {
         .decided(.failed(.timedOut(answered: 0, required: 1, silent: silent)))
     }
+
+    /// The answer as `node` passes it on: a primary may have waited for the very member that asked it.
+    func withoutBlame(on node: NodeID) -> OrderAnswer {
+        guard case .decided(.failed(.timedOut(let answered, let required, let silent)), let copies) = self
+        else { return self }
+        let others = silent.filter { $0 != node }
+        return .decided(
+            .failed(.timedOut(answered: answered, required: required, silent: others)), copies: copies)
+    }
 }
 
 /// What is to happen to an order next; the parts of a ``WriteCoordinator`` hand it to each other so.

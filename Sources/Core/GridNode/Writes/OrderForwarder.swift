@@ -165,6 +165,7 @@ struct OrderForwarder: ~Copyable {
     mutating func receive(
         _ answer: OrderAnswer, clock: HybridTimestamp, for key: Key, over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
+        let answer = answer.withoutBlame(on: replica.node)
         guard let sent = takeSent(key, abandonedWith: answer) else { return nil }
         var order = sent.order
         order.history.peerClock = clock

@@ -18,8 +18,8 @@ struct ScriptResult {
     }
 
     /// `nil` when the primary has declined the script; it throws when the script or one of its changes has failed.
-    init?(_ answer: CacheAnswer) throws(CommandError) {
-        if case .failed(let failure) = answer { throw CommandError(failure, isUpdate: true) }
+    init?(_ answer: CacheAnswer, isReadOnly: Bool) throws(CommandError) {
+        if case .failed(let failure) = answer { throw CommandError(failure, isUpdate: !isReadOnly) }
         guard let steps = answer.steps else { return nil }
         try Rehearsal.check(steps)
         guard case .found(let entry) = steps[steps.count - 1] else { throw .unreadableResult }

@@ -199,7 +199,7 @@ struct KeyedRun: ~Copyable {
             let answer = executor.answer(
                 keyRequest, key: key.span, operand: call.span, at: now, waking: &woken)
         {
-            if let result = try? ScriptResult(answer), !result.hasMessages,
+            if let result = try? ScriptResult(answer, isReadOnly: asked.isReadOnly), !result.hasMessages,
                 (try? result.write(to: &client.reply)) != nil
             {
                 tally.countPlainCalls(1, of: place, since: start)

@@ -345,9 +345,11 @@ struct Pipeline: Sendable {
                 _ = try? parser.nextRequest()
                 rest = .rehearse(try ScriptRequest(parser.request, of: client).rehearsal.declined)
             } else {
-                let messages =
-                    try ScriptResult(exchange(&answers[firstStep], with: .missing))?.write(to: &client.reply)
-                    ?? []
+                let isReadOnly =
+                    if case .script(true, _) = steps[firstStep].request.action { true } else { false }
+                let result = try ScriptResult(
+                    exchange(&answers[firstStep], with: .missing), isReadOnly: isReadOnly)
+                let messages = try result?.write(to: &client.reply) ?? []
                 guard !messages.isEmpty else { return nil }
                 rest = Rehearsal.publish(messages)
                 openUpdateCount += 1

@@ -97,9 +97,12 @@ struct Rehearsal: Sendable {
         guard holder == nil, !isDeclined, let script, let concern = script.concern(on: keys, for: client)
         else { return nil }
         let transaction = SlotTransaction(running: script.call, on: keys, isReadOnly: script.isReadOnly)
+        let isReadOnly = script.isReadOnly
         return .attempt([.transaction(transaction, concern: concern)]) {
             answers, client throws(CommandError) in
-            guard let result = try ScriptResult(answers[0]) else { return try declined.readCopies(&client) }
+            guard let result = try ScriptResult(answers[0], isReadOnly: isReadOnly) else {
+                return try declined.readCopies(&client)
+            }
             return Self.publish(try result.write(to: &client.reply))
         }
     }
