@@ -283,20 +283,12 @@ public final class GridCache: Sendable {
     // MARK: Private
 
     /// What the wall clock of the member says.
-    var wall: WallTime { simulatedNow?.wall ?? replica.wall }
-
-    /// `nil` when the member goes by the system's clocks.
-    var simulatedNow: Moment? { if case .simulated(let now) = clock { now() } else { nil } }
+    var wall: WallTime { clock.simulatedNow?.wall ?? replica.wall }
 
     /// What this member keeps of a key that it does not own.
     private func hotCopy(ofKey key: some CacheBytes) -> [UInt8]? {
         guard replica.hotCache.isEnabled else { return nil }
-        let now = simulatedNow
-        func hasPassed(_ time: WallTime) -> Bool { now.map { time <= $0.wall } ?? replica.hasPassed(time) }
-        return key.withCacheBytes {
-            replica.nearCopy(ofKey: $0, at: now?.instant ?? SystemClock().monotonic, hasPassed: hasPassed)?
-                .value
-        }
+        return key.withCacheBytes { replica.nearCopy(ofKey: $0, by: clock)?.value }
     }
 
     /// Asks for a value of which this member's own memory says nothing, or not enough.

@@ -4,6 +4,7 @@ package import GridLink
 package import GridMembership
 package import GridNode
 package import GridReplication
+internal import GridRuntime
 package import GridSnapshot
 package import GridTLS
 package import GridVersioning
@@ -101,4 +102,15 @@ package enum MemberClock: Sendable {
     case system
     /// Returns the clocks of a simulated member, when its process runs.
     case simulated(@Sendable () -> Moment)
+
+    /// `nil` for the system's clocks, which are read only as far as they are needed.
+    var simulatedNow: Moment? { if case .simulated(let now) = self { now() } else { nil } }
+}
+
+extension Replica {
+    /// The near copy of a key that may serve now; it mostly takes one exact reading of a clock.
+    func nearCopy(ofKey key: Span<UInt8>, by clock: MemberClock) -> FoundEntry? {
+        if let now = clock.simulatedNow { return nearCopy(ofKey: key, at: now) }
+        return nearCopy(ofKey: key, at: SystemClock().monotonic) { hasPassed($0) }
+    }
 }

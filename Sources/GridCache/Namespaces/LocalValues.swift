@@ -85,7 +85,7 @@ struct LocalValues: ~Copyable, Sendable {
         named name: Span<UInt8>, _ fingerprint: KeyFingerprint, unless known: Version?,
         into bytes: inout [UInt8]?
     ) -> Bool {
-        let now = isClockReal ? nil : cache.simulatedNow
+        let now = isClockReal ? nil : cache.clock.simulatedNow
         func hasPassed(_ time: WallTime) -> Bool { now.map { time <= $0.wall } ?? replica.hasPassed(time) }
         var isDue = false
         let isFound = replica.copyNearestValue(
