@@ -283,17 +283,12 @@ public final class GridCache: Sendable {
     // MARK: Private
 
     /// What the wall clock of the member says.
-    var wall: WallTime {
-        switch clock {
-        case .system: replica.wall
-        case .simulated(let wall): wall()
-        }
-    }
+    var wall: WallTime { clock.simulatedNow?.wall ?? replica.wall }
 
     /// What this member keeps of a key that it does not own.
     private func hotCopy(ofKey key: some CacheBytes) -> [UInt8]? {
         guard replica.hotCache.isEnabled else { return nil }
-        return key.withCacheBytes { replica.nearCopy(ofKey: $0, at: wall)?.value }
+        return key.withCacheBytes { replica.nearCopy(ofKey: $0, by: clock)?.value }
     }
 
     /// Asks for a value of which this member's own memory says nothing, or not enough.

@@ -114,14 +114,12 @@ final class NamespaceEntries: Sendable {
     func countHit() { state.countHit() }
 
     /// The live entry under a name, from whichever member has it; a sliding expiry is renewed.
+    ///
+    /// It follows ``localValue(forKey:)``, which has looked for a near copy; the data plane finds one that is due for renewal.
     func entry(named name: [UInt8]) async throws(GridCacheError) -> FoundEntry? {
         try checkOptions()
         let (level, wall) = (cache.options.readLevel, cache.wall)
-        let known =
-            level != .one
-            ? nil
-            : replica.localAnswer(forKey: name.span, at: wall)
-                ?? replica.nearCopy(ofKey: name.span, at: wall).map { .found($0) }
+        let known = level == .one ? replica.localAnswer(forKey: name.span, at: wall) : nil
         var entry: FoundEntry?
         if case .found(let found) = known { entry = found }
         guard entry?.kind == nil else { throw .notAString }

@@ -47,8 +47,7 @@ package final class HotCache: Sendable {
     private let store: ShardedStore
     private let places: BoundedTable<Place>
     private let lastTicket = Atomic<Ticket>(0)
-    /// Sixteen counters, a cache line apart.
-    private let hits = InlineArray<128, Atomic<UInt64>> { _ in Atomic(0) }
+    private let hits = StripedCounter()
 
     init(_ settings: NearCacheSettings, beside store: ShardedStore) {
         self.settings = settings
@@ -62,7 +61,7 @@ package final class HotCache: Sendable {
     /// About how much memory the copies take.
     package var byteCount: Int { places.byteCount }
 
-    package var hitCount: UInt64 { hits.indices.reduce(0) { $0 + hits[$1].load(ordering: .relaxed) } }
+    package var hitCount: UInt64 { hits.total }
 
     /// The hash by which members name a key to each other.
     static func hash(of key: Span<UInt8>) -> UInt64 {
@@ -75,12 +74,12 @@ package final class HotCache: Sendable {
 
     /// The copy of `key`, if there is one that may serve.
     @inline(__always)
-    func copy(ofKey key: Span<UInt8>, hasPassed: (WallTime) -> Bool) -> Copy? {
+    func copy(ofKey key: Span<UInt8>, at now: Instant, hasPassed: (WallTime) -> Bool) -> Copy? {
         guard isEnabled else { return nil }
         let (hash, fences) = (Self.hash(of: key), LabelledEntries(of: store).fences)
         let revision = fences.revision &+ store.flushRevision
         return places.use(hash) { place -> Copy? in
-            guard let copy = place.copy, place.source.generation(hasPassed) == place.generation,
+            guard let copy = place.copy, place.source.generation(at: now) == place.generation,
                 copy.hasKey(key),
                 copy.entry.expiry.map(hasPassed) != true
             else { return nil }
@@ -94,16 +93,14 @@ package final class HotCache: Sendable {
     }
 
     /// Counts a read that a copy has answered.
-    func countHit(of copy: Copy) {
-        hits[Int(copy.entry.version.timestamp.packed >> 16 & 15) * 8].wrappingAdd(1, ordering: .relaxed)
-    }
+    func countHit() { hits.increment() }
 
     // MARK: Filling
 
     /// Reserves the place for the answer to a read that is about to be sent to `source`; zero if it will not be kept.
-    func reserve(_ key: Span<UInt8>, from source: CopySource, at wall: WallTime) -> Ticket {
+    func reserve(_ key: Span<UInt8>, from source: CopySource, at now: Instant) -> Ticket {
         let hash = Self.hash(of: key)
-        guard let generation = source.generation({ $0 <= wall }), places.admits(hash) else { return 0 }
+        guard let generation = source.generation(at: now), places.admits(hash) else { return 0 }
         var ticket = lastTicket.wrappingAdd(1, ordering: .relaxed).newValue
         places.put(hash) { place in
             guard let place, place.copy == nil, place.source === source, place.generation == generation else {
