@@ -234,7 +234,8 @@ let programs: [Target] = [
         name: "gridctl",
         dependencies: [
             "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridFolder", "GridHTTPClient", "GridIdentity", "GridNode", "GridRuntime", "GridS3", "GridSnapshot",
+            "GridFolder", "GridHTTPClient", "GridIdentity", "GridNode", "GridRuntime", "GridS3",
+            "GridSnapshot",
             "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridYAML",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),

@@ -102,7 +102,8 @@ final class SnapshotTests: Sendable {
 
         await stop(try await start { $0.snapshots.url = "file://\(apart.path)" })
         for name in ["ancestry", "manifests", "clean"] {
-            try FileManager.default.moveItem(at: apart.appending(path: name), to: folder.appending(path: name))
+            try FileManager.default.moveItem(
+                at: apart.appending(path: name), to: folder.appending(path: name))
         }
 
         #expect(try files(in: "manifests").count == 1)

@@ -38,7 +38,8 @@ struct RestartClients {
         for _ in 0..<count {
             let (key, value) = (chance.next(below: keyCount), chance.next(below: 4) == 0 ? nil : nextValue())
             let time = chance.next(below: 4) == 0 ? chance.duration(in: .seconds(1) ... .seconds(60)) : nil
-            change(key, to: value, for: time, value != nil && chance.next(below: 4) == 0 ? .ifPresent : .always)
+            change(
+                key, to: value, for: time, value != nil && chance.next(below: 4) == 0 ? .ifPresent : .always)
             world.advance(by: duration / count)
         }
     }
@@ -58,19 +59,22 @@ struct RestartClients {
     }
 
     /// Reads a key; returns whether it has a value, and what is wrong with that.
-    mutating func read(_ key: Int, _ expectation: RestartModel.Expectation) -> (isHit: Bool, problem: String?) {
+    mutating func read(_ key: Int, _ expectation: RestartModel.Expectation) -> (isHit: Bool, problem: String?)
+    {
         let answer = request(.orderedRead(key: Self.name(of: key)))
         if case .failed(let failure) = answer { return (false, "a read has failed: \(failure)") }
         let value: [UInt8]? = if case .found(let entry) = answer { entry.value } else { nil }
         return (value != nil, model.judge(value, of: key, expectation, at: world.now))
     }
 
-    private mutating func change(_ key: Int, to value: [UInt8]?, for time: Duration?, _ condition: EntryUpdate.Condition) {
+    private mutating func change(
+        _ key: Int, to value: [UInt8]?, for time: Duration?, _ condition: EntryUpdate.Condition
+    ) {
         guard let member = cluster.running.first?.life.member else { return }
         let expiresAt = time.map { world.now + $0 } ?? .distantFuture
         var update = EntryUpdate(
             key: Self.name(of: key), value: value.map { .store($0) } ?? .delete,
-            expiry: value == nil ? .never : time.map { .at(world.wall(of: member) + $0) } ?? .never)
+            expiry: value == nil ? .never : time.map { .at(world.moment(of: member).wall + $0) } ?? .never)
         update.condition = condition
         guard case .updated(let result) = request(.update(update, concern: .one)) else {
             return model.change(key, to: value, expiringAt: expiresAt, isAcknowledged: false, at: world.now)
@@ -78,7 +82,8 @@ struct RestartClients {
         // A key that a conditional change has found missing stays so, unless a partition has hidden it.
         let isMissing = condition == .ifPresent && !result.isApplied
         model.change(
-            key, to: isMissing ? nil : value, expiringAt: expiresAt, isAcknowledged: !(isMissing && isDisturbed),
+            key, to: isMissing ? nil : value, expiringAt: expiresAt,
+            isAcknowledged: !(isMissing && isDisturbed),
             at: world.now)
     }
 
@@ -91,7 +96,8 @@ struct RestartClients {
     private mutating func nextValue() -> [UInt8] {
         writeCount += 1
         let count = valueByteCounts.lowerBound + chance.next(below: valueByteCounts.count)
-        return Array("value \(writeCount) ".utf8) + (0..<count).map { _ in 0x21 + UInt8(chance.next(below: 90)) }
+        return Array("value \(writeCount) ".utf8)
+            + (0..<count).map { _ in 0x21 + UInt8(chance.next(below: 90)) }
     }
 
     private static func name(of key: Int) -> [UInt8] { Array("key \(key)".utf8) }

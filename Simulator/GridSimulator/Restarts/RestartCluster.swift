@@ -65,7 +65,9 @@ final class RestartCluster {
                 end = world.now + Stage.leaveTimeout
                 guard !process.life.isOver else { break }
                 world.driveNode(of: process.life) { node, moment, effects in
-                    node.leave(handingOverFor: Node.handoffTime(within: Stage.leaveTimeout), at: moment, into: &effects)
+                    node.leave(
+                        handingOverFor: Node.handoffTime(within: Stage.leaveTimeout), at: moment,
+                        into: &effects)
                 }
             case .leaving:
                 if process.life.isOver || process.life.node.hasLeft || world.now >= end {
@@ -83,7 +85,8 @@ final class RestartCluster {
         let processes = running
         return world.live(until: world.now + .seconds(90)) {
             processes.allSatisfy {
-                $0.life.replica.servesUsers && $0.life.replica.ownership.table.members.count == processes.count
+                $0.life.replica.servesUsers
+                    && $0.life.replica.ownership.table.members.count == processes.count
             }
         }
     }

@@ -87,7 +87,9 @@ package final class RestartRehearsal {
             try serve()
             changeDisk()
             legacy = try end()
-            if let unread { try require(.held, disk.manifests.contains { $0.name == unread }, "\(unread) is gone") }
+            if let unread {
+                try require(.held, disk.manifests.contains { $0.name == unread }, "\(unread) is gone")
+            }
             world.advance(
                 by: chance.duration(in: .milliseconds(10) ... .seconds(chance.next(below: 3) == 0 ? 50 : 3)))
         }
@@ -100,15 +102,20 @@ package final class RestartRehearsal {
         for index in world.hostedSettings.indices { world.hostedSettings[index].replicaCount = copyCount }
         // The first member is everybody's seed, and the only one that can be found without the disk.
         var members = (1..<Self.memberCount).filter { _ in chance.next(below: 5) < (isTight ? 4 : 2) }
-        if !disk.condition.isSound || members.isEmpty || chance.next(below: 2) == 0 { members.insert(0, at: 0) }
-        if case .most(_, let former) = legacy, former.contains(0) || disk.condition.isSound { members = former }
+        if !disk.condition.isSound || members.isEmpty || chance.next(below: 2) == 0 {
+            members.insert(0, at: 0)
+        }
+        if case .most(_, let former) = legacy, former.contains(0) || disk.condition.isSound {
+            members = former
+        }
         // Clients write between the starts only where the model knows what they find.
         let isOrdered = if case .most = legacy { true } else { false }
         for member in members {
             cluster.start(member)
             if isOrdered || chance.next(below: 8) == 0 { try awaitService() }
             if isOrdered { clients.write(count: 3, within: .milliseconds(300)) }
-            world.advance(by: chance.duration(in: .zero ... .milliseconds(chance.next(below: 4) == 0 ? 2_500 : 30)))
+            world.advance(
+                by: chance.duration(in: .zero ... .milliseconds(chance.next(below: 4) == 0 ? 2_500 : 30)))
         }
         try awaitService()
         try check(legacy, ofStartAt: startedAt)
@@ -116,7 +123,8 @@ package final class RestartRehearsal {
 
     private func check(_ legacy: Legacy, ofStartAt start: Instant) throws(Violation) {
         func before(_ duration: Duration) -> Instant {
-            .zero + max(start.elapsed(since: .zero) - duration - RestartCluster.maximumAge - .seconds(1), .zero)
+            .zero
+                + max(start.elapsed(since: .zero) - duration - RestartCluster.maximumAge - .seconds(1), .zero)
         }
         switch legacy {
         case .everything:
@@ -125,7 +133,9 @@ package final class RestartRehearsal {
         case .most(let least, _):
             let count = try check(.complete, .exactOrMiss)
             restoredCount += count
-            if disk.condition.isSound { try require(.warm, count >= least, "\(count) keys are back, not \(least)") }
+            if disk.condition.isSound {
+                try require(.warm, count >= least, "\(count) keys are back, not \(least)")
+            }
         case .recent(let lag): restoredCount += try check(.bounded, .since(before(lag)))
         case .partial(let since): restoredCount += try check(.bounded, .since(min(since, before(.zero))))
         }
@@ -167,12 +177,15 @@ package final class RestartRehearsal {
 
     /// Partitions the members or pauses one, and writes meanwhile.
     private func disturb() {
-        let (members, length) = (cluster.running.map(\.life.member), Duration.seconds(1 + chance.next(below: 20)))
+        let (members, length) = (
+            cluster.running.map(\.life.member), Duration.seconds(1 + chance.next(below: 20))
+        )
         let cut = chance.next(below: members.count)
         clients.isDisturbed = true
         world.undergo(
             chance.next(below: 2) == 0
-                ? .partition([Array(members[...cut]), Array(members[(cut + 1)...])]) : .pause([members[cut]], length))
+                ? .partition([Array(members[...cut]), Array(members[(cut + 1)...])])
+                : .pause([members[cut]], length))
         clients.write(count: 10, within: length)
     }
 

@@ -47,7 +47,8 @@ final class SimulatedDisk: ObjectStore {
     /// Flips a bit in some parts.
     func rot() {
         state.withLock { state in
-            for name in state.objects.keys.sorted() where name.hasPrefix("parts/") && state.chance.next(below: 4) == 0 {
+            for name in state.objects.keys.sorted()
+            where name.hasPrefix("parts/") && state.chance.next(below: 4) == 0 {
                 let offset = state.chance.next(below: state.objects[name]?.count ?? 1)
                 state.objects[name]?[offset] ^= 4
             }
@@ -82,7 +83,9 @@ final class SimulatedDisk: ObjectStore {
     func read(_ name: String, in range: Range<Int>?) throws(SnapshotError) -> [UInt8]? {
         try requirePresence()
         // Members that miss each other in the directory found clusters of their own, as they do when the disk is absent.
-        if condition == .throttled, !name.hasPrefix("members/"), state.withLock({ $0.chance.next(below: 8) == 0 }) {
+        if condition == .throttled, !name.hasPrefix("members/"),
+            state.withLock({ $0.chance.next(below: 8) == 0 })
+        {
             throw SnapshotError(.unavailable, "the disk is busy", isTransient: true)
         }
         return state.withLock { $0.objects[name] }.map {

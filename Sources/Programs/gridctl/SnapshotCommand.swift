@@ -29,7 +29,8 @@ struct SnapshotCommand {
         CommandOption("--id", "ID", "The snapshot (default: the one that a restore would choose)."),
         CommandOption("--cluster", "NAME", "The cluster, if the place has snapshots of several."),
     ]
-    static let requiredIDOption = CommandOption("--id", "ID", "The snapshot, as 'gridctl snapshot list' shows it.")
+    static let requiredIDOption = CommandOption(
+        "--id", "ID", "The snapshot, as 'gridctl snapshot list' shows it.")
 
     private let shelf: SnapshotShelf
     private let arguments: CommandArguments
@@ -67,7 +68,9 @@ struct SnapshotCommand {
         Self.warn(of: problems)
         let parts = snapshot.layers.flatMap(\.parts)
         let fields =
-            try listing().fields(of: snapshot) + [.init("tag_fences", .number(snapshot.manifest.tagFences.count))]
+            try listing().fields(of: snapshot) + [
+                .init("tag_fences", .number(snapshot.manifest.tagFences.count))
+            ]
         guard try !arguments.wantsJSON else {
             let listed = parts.map {
                 DocumentValue.map([
@@ -89,7 +92,8 @@ struct SnapshotCommand {
         let (problems, parts) = (try visit(snapshot) { _, _, _ in }, snapshot.layers.flatMap(\.parts))
         let verdict =
             problems.isEmpty
-            ? "is sound: \(parts.reduce(0) { $0 + $1.entryCount }) entries in" : "is damaged: \(problems.count) of"
+            ? "is sound: \(parts.reduce(0) { $0 + $1.entryCount }) entries in"
+            : "is damaged: \(problems.count) of"
         return CommandResult(
             text: (skipped + problems + ["snapshot \(snapshot.id) \(verdict) \(parts.count) parts"]).joined(
                 separator: "\n"), isSuccess: (skipped + problems).isEmpty)
@@ -123,7 +127,9 @@ struct SnapshotCommand {
             let manifest = try shelf.manifest(id)
             let copy = try shelf.promote(manifest, at: arguments.now)
             return CommandResult(
-                text: "snapshot \(id) is saved again as \(copy), which cluster \(manifest.clusterName) restores at its next start")
+                text:
+                    "snapshot \(id) is saved again as \(copy), which cluster \(manifest.clusterName) restores at its next start"
+            )
         }
     }
 
@@ -160,12 +166,15 @@ struct SnapshotCommand {
                 if let named {
                     try shelf.manifest(named)
                 } else {
-                    try shelf.latest { $0 == cluster } skip: { id, error in
+                    try shelf.latest {
+                        $0 == cluster
+                    } skip: { id, error in
                         if cluster.isEmpty || id.mayBelong(to: cluster) { skipped.append(error.description) }
                     }
                 }
             guard let found else {
-                let absence = "there is no snapshot\(cluster.isEmpty ? "" : " of cluster \(cluster)") in \(shelf.store)"
+                let absence =
+                    "there is no snapshot\(cluster.isEmpty ? "" : " of cluster \(cluster)") in \(shelf.store)"
                 throw SnapshotError(.refused, skipped.first ?? absence)
             }
             // An earlier snapshot is shown as 'gridctl snapshot restore' would bring it back.
@@ -182,7 +191,9 @@ struct SnapshotCommand {
         if let name = arguments["--cluster"] { return name }
         let clusters = try listing().clusters
         guard clusters.count < 2 else {
-            throw .misuse("there are snapshots of several clusters (\(clusters.joined(separator: ", "))); use --cluster or --id")
+            throw .misuse(
+                "there are snapshots of several clusters (\(clusters.joined(separator: ", "))); use --cluster or --id"
+            )
         }
         return clusters.first ?? ""
     }
@@ -193,7 +204,9 @@ struct SnapshotCommand {
         for layer in snapshot.layers {
             for part in layer.parts {
                 do {
-                    let problem = try shelf.visit(part) { if !layer.changed.mayContain($0) { body($0, $1, $2) } }
+                    let problem = try shelf.visit(part) {
+                        if !layer.changed.mayContain($0) { body($0, $1, $2) }
+                    }
                     if let problem { problems.append(problem.description) }
                 } catch {
                     throw CommandProblem(message: error.description)

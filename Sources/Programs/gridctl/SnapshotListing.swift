@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridDocument
+import GridRuntime
 import GridSnapshot
 
 /// The snapshots of all clusters in a folder or a bucket, and what a restore and the retention make of each.
@@ -57,7 +58,8 @@ struct SnapshotListing {
                 let manifest = snapshot.manifest
                 let notes = [
                     chosen.contains(id) ? "latest" : nil, held.contains(id) ? "held" : nil,
-                    snapshot.ancestry.layers.isEmpty ? nil : "inherits up to \(Self.inheritedCount(snapshot)) entries",
+                    snapshot.ancestry.layers.isEmpty
+                        ? nil : "inherits up to \(Self.inheritedCount(snapshot)) entries",
                 ]
                 table.append(
                     "\(id)", id.time.timestamp, state(of: manifest), "\(manifest.memberCount)",

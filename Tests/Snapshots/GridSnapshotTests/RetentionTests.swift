@@ -17,14 +17,17 @@ struct RetentionTests {
         _ entryCount: Int, from parent: Snapshot? = nil, mayLack: Bool = false, isFlushed: Bool = false,
         of cluster: String = "c"
     ) throws -> Snapshot {
-        let id = SnapshotID(after: try shelf.ids().first, at: WallTime(milliseconds: 1), ofCluster: cluster, writer: 0)
+        let id = SnapshotID(
+            after: try shelf.ids().first, at: WallTime(milliseconds: 1), ofCluster: cluster, writer: 0)
         var snapshot = Snapshot(manifest: SnapshotManifest(id: id, clusterName: cluster))
         var bytes: [UInt8] = [1]
         let block = EntryBlock(packing: &bytes, count: entryCount, of: 0...0)
         let part = SnapshotPart(fileName: "\(id)-0-0-0", blocks: [block])
         try shelf.put(Envelope.part.header + bytes, to: part.name)
         snapshot.manifest.groups = [.init(slots: .all, digest: 0, parts: [part])]
-        if isFlushed { snapshot.manifest.flushFences = FlushFences(flushing: nil, upTo: .init(packed: id.rawValue)) }
+        if isFlushed {
+            snapshot.manifest.flushFences = FlushFences(flushing: nil, upTo: .init(packed: id.rawValue))
+        }
         if let parent { snapshot.descend(from: parent, mayLack: mayLack) }
         try shelf.publish(snapshot)
         var (retention, limits) = (try Retention(of: cluster, on: shelf), SnapshotConfiguration())
@@ -93,7 +96,9 @@ struct RetentionTests {
         try save(2, from: save(1))
 
         let left = try (shelf.list(.shares) + shelf.list(.manifests)).filter { SnapshotID($0.name) == nil }
-        #expect(left.count == 2 && left.allSatisfy { SnapshotID(beginning: $0.name)?.mayBelong(to: "c") == false })
+        #expect(
+            left.count == 2 && left.allSatisfy { SnapshotID(beginning: $0.name)?.mayBelong(to: "c") == false }
+        )
         #expect(try counts() == [2, 100])
     }
 

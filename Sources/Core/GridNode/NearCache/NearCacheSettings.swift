@@ -12,4 +12,10 @@ package struct NearCacheSettings: Hashable, Sendable {
     package var decodedLimitInBytes: Int?
 
     package init() {}
+
+    /// ``limitInBytes`` as a setting has it; 0 for the default.
+    package var limitInMebibytes: Int {
+        get { (limitInBytes ?? 0) >> 20 }
+        set { limitInBytes = newValue == 0 ? nil : newValue << 20 }
+    }
 }

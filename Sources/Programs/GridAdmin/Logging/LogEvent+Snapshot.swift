@@ -30,7 +30,8 @@ extension LogEvent {
             self = LogEvent(.warn, "snapshot.held").with("ids", ids.map(\.description).joined(separator: ","))
                 .with(
                     "reason",
-                    "no later snapshot has their entries; use 'gridctl snapshot restore' or 'gridctl snapshot remove'")
+                    "no later snapshot has their entries; use 'gridctl snapshot restore' or 'gridctl snapshot remove'"
+                )
         case .notRemoved(let error):
             self = LogEvent(.warn, "snapshot.not_removed").with("reason", error)
         case .failed(let error):

@@ -124,6 +124,9 @@ extension Setting {
             "Maximum number of entries in the near cache, which holds hot keys of other members; 0 "
                 + "disables it."),
         Setting(
+            "hot_cache_max_mb", \.member.nearCache.limitInMebibytes, .mebibytes(in: 0...1 << 20),
+            "Memory limit of the near cache, up to 1/8 of storage.max_memory_mb; 0 for 1/32 of that."),
+        Setting(
             "hot_read_cache_ttl", \.member.nearCache.lifetime,
             .duration(in: .milliseconds(1)...(.seconds(10))),
             "How long near cache entries are served after their owner has last shown that its "

@@ -60,7 +60,8 @@ struct ContainerEndpoint: Hashable, Sendable {
         (call.isDirect, call.authoritiesFile) = (url.hasPrefix("http://"), authoritiesFile)
         return try CredentialLease(from: "the container endpoint", by: call, tokenField: "Token") { body in
             // The problem would quote the answer.
-            (try? JSONDecoder().decode([String: Field].self, from: Data(body)))?.compactMapValues(\.text) ?? [:]
+            (try? JSONDecoder().decode([String: Field].self, from: Data(body)))?.compactMapValues(\.text)
+                ?? [:]
         }
     }
 

@@ -52,7 +52,9 @@ struct Closing {
             {
                 guard phase == .closing, round.outsiders.isEmpty else { return handOver() }
                 if host.now.instant >= since + Self.gatheringTime {
-                    guard !exchange(&isPrepared, with: true) else { return handOver(isUnhurried: Self.isSuccession(round)) }
+                    guard !exchange(&isPrepared, with: true) else {
+                        return handOver(isUnhurried: Self.isSuccession(round))
+                    }
                     await prepareHandoff(after: round)
                     continue
                 }
@@ -83,7 +85,9 @@ struct Closing {
             round = next
         }
         let standings = round.reports.compactMap(\.?.standing)
-        let room = round.answered.filter { $0.phase <= .serving }.reduce(0) { $0 + ($1.standing?.limitInBytes ?? 0) }
+        let room = round.answered.filter { $0.phase <= .serving }.reduce(0) {
+            $0 + ($1.standing?.limitInBytes ?? 0)
+        }
         // The others of a cluster in which each member owns everything get nothing new.
         guard standings.count == round.reports.count, round.base == nil, round.custody.ownedSlots != .all,
             standings.reduce(0, { $0 + $1.usedByteCount }) > room / 100 * Self.usablePercentage,

@@ -137,7 +137,8 @@ struct Opening {
         let serving = round.answered.filter { $0.phase >= .serving }
         return open(ifPlacedAs: nil) {
             let mayLack = serving.contains { $0.standing?.mayLack == true }
-            board.descent.descend(from: serving.compactMap(\.parent).max(), mayLack: mayLack, among: round.custody.hosts)
+            board.descent.descend(
+                from: serving.compactMap(\.parent).max(), mayLack: mayLack, among: round.custody.hosts)
             board.descent.adopt(serving.compactMap(\.standing?.base).max { $0.id < $1.id })
         }
     }
@@ -150,7 +151,9 @@ struct Opening {
         }
         return open(ifPlacedAs: custody.fingerprint) {
             board.descent.descend(from: whole?.id, mayLack: mayLack, among: custody.hosts)
-            guard let whole, mayLack, custody.hosts.count < whole.memberCount else { return board.descent.adopt(nil) }
+            guard let whole, mayLack, custody.hosts.count < whole.memberCount else {
+                return board.descent.adopt(nil)
+            }
             board.descent.note(.filledReplicas, under: custody)
             board.descent.adopt(
                 SnapshotStanding.Base(

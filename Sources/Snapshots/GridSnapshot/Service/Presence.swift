@@ -44,7 +44,8 @@ final class Presence: Sendable {
             guard join(seeds: nil), let store = board.configuration.store else { return }
             note(
                 SnapshotError(
-                    .unavailable, "\(store) does not answer, so the node starts without the seeds from there"))
+                    .unavailable, "\(store) does not answer, so the node starts without the seeds from there")
+            )
         }
     }
 
@@ -70,7 +71,9 @@ final class Presence: Sendable {
             return state.problem == nil
         }
         // An entry that stays behind expires.
-        if let directory, isUsable { _ = await host.work { [host] in try? directory.withdraw(host.identity) } }
+        if let directory, isUsable {
+            _ = await host.work { [host] in try? directory.withdraw(host.identity) }
+        }
     }
 
     func markAsOutdated() async {
@@ -99,7 +102,8 @@ final class Presence: Sendable {
             // Members that started while the store was failing have founded clusters of their own.
             pause = min(
                 pause * 2,
-                state.withLock { $0.problem == nil } ? MemberDirectory.renewalInterval : SnapshotBoard.tick * 8)
+                state.withLock { $0.problem == nil }
+                    ? MemberDirectory.renewalInterval : SnapshotBoard.tick * 8)
             dueAt = host.now.instant + pause
         }
         join(seeds: nil)
@@ -117,7 +121,9 @@ final class Presence: Sendable {
             })
         {
             state.withLock { [now = host.now.instant] in $0.heardAt = now }
-            guard !others.isEmpty, others.allSatisfy(\.isEnding), state.withLock({ !$0.hasJoined }) else { return }
+            guard !others.isEmpty, others.allSatisfy(\.isEnding), state.withLock({ !$0.hasJoined }) else {
+                return
+            }
             if !exchange(&isTold, with: true) { host.report(.waiting(memberCount: others.count)) }
             await host.sleep(for: SnapshotBoard.tick)
         }

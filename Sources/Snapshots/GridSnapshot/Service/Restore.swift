@@ -38,7 +38,8 @@ final class Restore: Sendable {
     /// The snapshot, if it is this cluster's and all that was wanted of it could be read.
     var parent: SnapshotID? {
         let isOwn =
-            snapshot.manifest.clusterName == board.cluster && shelf.store.description == board.shelf?.store.description
+            snapshot.manifest.clusterName == board.cluster
+            && shelf.store.description == board.shelf?.store.description
         return isOwn && state.withLock({ !$0.hasFailed && $0.damaged.isEmpty }) ? snapshot.id : nil
     }
 
@@ -70,12 +71,15 @@ final class Restore: Sendable {
     }
 
     /// Reads the keys that have not changed into a member that serves, for as long as the placement lasts.
-    func refill(_ slots: SlotSet, except changed: KeyFilter, under custody: SlotCustody) async throws(SnapshotError) {
+    func refill(_ slots: SlotSet, except changed: KeyFilter, under custody: SlotCustody)
+        async throws(SnapshotError)
+    {
         let replica = host.replica
         try await read(slots) {
             custody.isCurrent ? slots : SlotSet()
         } merge: { key, slot, metadata, stored, wall in
-            custody.isCurrent && !changed.mayContain(key) && replica.store.metadata(forKey: key, in: slot) == nil
+            custody.isCurrent && !changed.mayContain(key)
+                && replica.store.metadata(forKey: key, in: slot) == nil
                 && replica.refill(key: key, in: slot, metadata: metadata, stored: stored, at: wall)
         }
     }
@@ -121,7 +125,8 @@ final class Restore: Sendable {
 
     /// Returns how many entries were stored.
     private func read(
-        _ stretch: SnapshotPart.Stretch, of slots: SlotSet, inheritedExcept changed: KeyFilter?, _ merge: Merge
+        _ stretch: SnapshotPart.Stretch, of slots: SlotSet, inheritedExcept changed: KeyFilter?,
+        _ merge: Merge
     ) throws(SnapshotError) -> Int {
         let bytes = try shelf.store.read(stretch.name, in: stretch.range)
         let (replica, wall, end) = (host.replica, host.now.wall, snapshot.manifest.end)
@@ -130,7 +135,9 @@ final class Restore: Sendable {
             let slot = KeySlot(of: key)
             guard slots.contains(slot), metadata.isOfUse(stored, at: wall), metadata.version.timestamp <= end
             else { return }
-            if let changed, changed.mayContain(key) || replica.store.metadata(forKey: key, in: slot) != nil { return }
+            if let changed, changed.mayContain(key) || replica.store.metadata(forKey: key, in: slot) != nil {
+                return
+            }
             if merge(key, slot, metadata, stored, wall) { count += 1 }
         }
         if replica.snapshots.survivor != nil { replica.snapshots.discardRestored() }

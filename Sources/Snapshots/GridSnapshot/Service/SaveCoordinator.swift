@@ -21,7 +21,10 @@ struct SaveCoordinator: Sendable {
     private var host: any SnapshotHost { board.host }
     private var hosts: [NodeID] { round.custody.hosts }
 
-    init(on shelf: SnapshotShelf, _ board: SnapshotBoard, after round: SnapshotBoard.Round, until deadline: Instant?) {
+    init(
+        on shelf: SnapshotShelf, _ board: SnapshotBoard, after round: SnapshotBoard.Round,
+        until deadline: Instant?
+    ) {
         self.shelf = shelf
         self.board = board
         self.round = round
@@ -31,7 +34,10 @@ struct SaveCoordinator: Sendable {
     /// Saves while the cluster serves, a base if there is a deadline; `nil` when a later save has taken its place.
     func save() async throws(SnapshotError) -> SnapshotEvent.Summary? {
         let (shelf, cluster, isBase) = (shelf, board.cluster, deadline != nil)
-        board.note(latest: try await host.attempt { () throws(SnapshotError) in try shelf.latest { $0 == cluster }?.id })
+        board.note(
+            latest: try await host.attempt { () throws(SnapshotError) in
+                try shelf.latest { $0 == cluster }?.id
+            })
         let id = round.answered.map(\.proposal).reduce(board.nextID, max)
         do {
             let request = SnapshotRequest.write(id, placement: round.custody.fingerprint, isBase: isBase)
@@ -67,7 +73,9 @@ struct SaveCoordinator: Sendable {
             try shelf.addShares(of: hosts, to: &snapshot.manifest)
             if let (base, changed) = inherited { snapshot.inherit(from: base, changed: changed) }
             for parent in parents {
-                if let parent = try shelf.snapshot(parent) { snapshot.descend(from: parent, mayLack: mayLack) }
+                if let parent = try shelf.snapshot(parent) {
+                    snapshot.descend(from: parent, mayLack: mayLack)
+                }
             }
             try shelf.publish(snapshot)
             return snapshot.manifest
@@ -80,7 +88,9 @@ struct SaveCoordinator: Sendable {
     }
 
     /// The base and the changes since, if the present members lack some of its entries and all changes are known.
-    private func inheritance(for id: SnapshotID) async throws(SnapshotError) -> (base: Snapshot, changed: KeyFilter)? {
+    private func inheritance(for id: SnapshotID) async throws(SnapshotError) -> (
+        base: Snapshot, changed: KeyFilter
+    )? {
         guard let base = round.base, base.needsRefill || hosts.count < base.memberCount else { return nil }
         let (shelf, hosts, end) = (shelf, hosts, host.now.instant + Self.recordTime)
         while true {
@@ -108,12 +118,16 @@ struct SaveCoordinator: Sendable {
             }
             await board.note(held: held)
         } catch {
-            if !board.update({ exchange(&$0.isRemovalFailureTold, with: true) }) { host.report(.notRemoved(error)) }
+            if !board.update({ exchange(&$0.isRemovalFailureTold, with: true) }) {
+                host.report(.notRemoved(error))
+            }
         }
     }
 
     /// Returns how much was written; `nil` when a member has begun a later snapshot.
-    private func awaitShares(_ id: SnapshotID, asking request: SnapshotRequest) async throws(SnapshotError) -> Int? {
+    private func awaitShares(_ id: SnapshotID, asking request: SnapshotRequest) async throws(SnapshotError)
+        -> Int?
+    {
         var (written, heardAt, interval) = (
             [Int?](repeating: nil, count: hosts.count), host.now.instant, SnapshotBoard.pollInterval
         )

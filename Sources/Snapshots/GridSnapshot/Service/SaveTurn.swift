@@ -40,7 +40,8 @@ struct SaveTurn: Sendable {
             begun = begun ?? shares.map(\.id).max() ?? SnapshotID(rawValue: 0)
             await host.sleep(for: Self.gatheringTime)
         }
-        throw SnapshotError(.refused, "members are starting, stopping, silent or handing off; try again later")
+        throw SnapshotError(
+            .refused, "members are starting, stopping, silent or handing off; try again later")
     }
 
     /// Returns when the cluster has a base, or at the deadline; it takes the place of a background save.

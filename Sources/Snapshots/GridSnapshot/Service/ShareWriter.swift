@@ -56,7 +56,9 @@ final class ShareWriter: Sendable {
                     since: HybridTimestamp(wall: id.time - clockMargin, counter: 0),
                     endsAt: id.time + SnapshotStanding.Base.lifetime, isSaved: false, needsRefill: false))
         }
-        board.host.spawn { await ShareWriter(id, under: custody, finalUntil: nil, on: shelf, board).carryOut() }
+        board.host.spawn {
+            await ShareWriter(id, under: custody, finalUntil: nil, on: shelf, board).carryOut()
+        }
     }
 
     /// Tells the outcome through the board, where the share must have been begun.
@@ -65,7 +67,9 @@ final class ShareWriter: Sendable {
             let former = try await step { [shelf, board] (_) throws(SnapshotError) in
                 try shelf.latest { $0 == board.cluster }?.groups ?? []
             }
-            try await host.forEach(GroupWriter.groups(of: custody.primarySlots), width: isPaced ? 1 : host.workerCount) {
+            try await host.forEach(
+                GroupWriter.groups(of: custody.primarySlots), width: isPaced ? 1 : host.workerCount
+            ) {
                 [self] (range) throws(SnapshotError) in
                 let group = try await write(
                     range.slots, numbered: range.number, unlessLike: former.first { $0.slots == range.slots })
@@ -116,7 +120,9 @@ final class ShareWriter: Sendable {
     private func isSound(_ group: SnapshotManifest.Group) async throws(SnapshotError) -> Bool {
         for part in group.parts where !PlantedDefect.uncheckedPart.isPlanted {
             let began = host.now.instant
-            let problem = try await step { [shelf] (_) throws(SnapshotError) in try shelf.visit(part) { _, _, _ in } }
+            let problem = try await step { [shelf] (_) throws(SnapshotError) in
+                try shelf.visit(part) { _, _, _ in }
+            }
             if let problem {
                 board.skip(problem)
                 return false
@@ -129,7 +135,8 @@ final class ShareWriter: Sendable {
     private func pace(_ byteCount: Int, since began: Instant) async {
         guard isPaced else { return }
         let rest =
-            Duration.seconds(byteCount) / board.configuration.bytesPerSecond - host.now.instant.elapsed(since: began)
+            Duration.seconds(byteCount) / board.configuration.bytesPerSecond
+            - host.now.instant.elapsed(since: began)
         if rest > .zero { await host.sleep(for: rest) }
     }
 

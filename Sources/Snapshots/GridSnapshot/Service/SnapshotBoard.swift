@@ -1,9 +1,9 @@
 private import GridCollections
 import GridDeterminism
 import GridIdentity
+private import GridLink
 import GridNode
 import GridReplication
-private import GridLink
 private import GridStore
 private import GridVersioning
 
@@ -117,7 +117,9 @@ final class SnapshotBoard: Sendable {
             report.provenance = replica.snapshots.survivor == nil ? replica.snapshots.provenance : nil
             var standing = descent.standing(under: custody)
             standing.intent = state.intents.max() ?? .none
-            (standing.usedByteCount, standing.limitInBytes) = (usedByteCount, replica.store.memoryLimitInBytes)
+            (standing.usedByteCount, standing.limitInBytes) = (
+                usedByteCount, replica.store.memoryLimitInBytes
+            )
             report.standing = standing
             return report
         }
@@ -144,14 +146,17 @@ final class SnapshotBoard: Sendable {
     }
 
     /// Writes the keys that have changed here since the base; it `isFinal` once the member has left.
-    func publishChanges(since base: SnapshotStanding.Base, isFinal: Bool = false) async throws(SnapshotError) {
+    func publishChanges(since base: SnapshotStanding.Base, isFinal: Bool = false) async throws(SnapshotError)
+    {
         guard let shelf else { return }
         try await insist(onlyIfTransient: true) { [self] () throws(SnapshotError) in
             let time = isFinal ? nil : nextID
             guard let (changed, hosts) = descent.changes(since: base) else {
-                throw SnapshotError(.refused, "the changes since snapshot \(base.id) are not recorded any more")
+                throw SnapshotError(
+                    .refused, "the changes since snapshot \(base.id) are not recorded any more")
             }
-            try ChangeRecords(shelf: shelf, base: base.id).write(changed, of: host.replica.node, seeing: hosts, at: time)
+            try ChangeRecords(shelf: shelf, base: base.id).write(
+                changed, of: host.replica.node, seeing: hosts, at: time)
         }
     }
 
@@ -164,7 +169,8 @@ final class SnapshotBoard: Sendable {
             do {
                 return try await host.attempt(body)
             } catch {
-                guard error.kind == .unavailable, error.isTransient || !onlyIfTransient, host.now.instant < end,
+                guard error.kind == .unavailable, error.isTransient || !onlyIfTransient,
+                    host.now.instant < end,
                     current.closingSince == nil
                 else { throw error }
             }

@@ -16,7 +16,9 @@ struct SnapshotChoice: Sendable {
     /// `favourite` is what other members have chosen, which is taken whatever its age.
     func restore(preferring favourite: SnapshotID?) async -> Restore? {
         do {
-            switch try await board.insist(onlyIfTransient: true, { () throws(SnapshotError) in try choose(favourite) }) {
+            switch try await board.insist(
+                onlyIfTransient: true, { () throws(SnapshotError) in try choose(favourite) })
+            {
             case .snapshot(let snapshot, let shelf): return Restore(of: snapshot, on: shelf, board)
             case .none(let reason): board.host.report(.notRestored(reason: reason))
             }
@@ -61,12 +63,18 @@ struct SnapshotChoice: Sendable {
     private func choose(from source: SnapshotShelf) throws(SnapshotError) -> Outcome {
         if let id = board.configuration.sourceID { return try load(source.manifest(id), from: source) }
         let isShared = source.store.description == board.shelf?.store.description
-        let latest = try source.latest { !isShared || $0 != board.cluster } skip: { board.skip($1) }
+        let latest = try source.latest {
+            !isShared || $0 != board.cluster
+        } skip: {
+            board.skip($1)
+        }
         guard let latest else { throw SnapshotError(.refused, "there is no snapshot in \(source.store)") }
         return try load(latest, from: source)
     }
 
-    private func load(_ manifest: SnapshotManifest, from shelf: SnapshotShelf) throws(SnapshotError) -> Outcome {
+    private func load(_ manifest: SnapshotManifest, from shelf: SnapshotShelf) throws(SnapshotError)
+        -> Outcome
+    {
         .snapshot(try shelf.restorable(manifest, skip: board.skip), on: shelf)
     }
 

@@ -63,6 +63,7 @@ extension SnapshotError {
     static var stopped: SnapshotError { SnapshotError(.refused, "the member is shutting down") }
 
     static var overdue: SnapshotError {
-        SnapshotError(.unavailable, "the snapshot was not written in the time that snapshot.shutdown_timeout allows")
+        SnapshotError(
+            .unavailable, "the snapshot was not written in the time that snapshot.shutdown_timeout allows")
     }
 }

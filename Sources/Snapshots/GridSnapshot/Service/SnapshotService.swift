@@ -101,7 +101,9 @@ package final class SnapshotService: Sendable {
         }
         var ending = Ending.handOff(extraTime: .zero)
         let current = board.current
-        if let shelf = board.shelf, let since = current.closingSince, current.phase == .closing, !current.isForeign {
+        if let shelf = board.shelf, let since = current.closingSince, current.phase == .closing,
+            !current.isForeign
+        {
             ending = await Closing(since: since, on: shelf, board).carryOut()
         } else {
             board.update { if $0.phase == .closing { $0.phase = .leaving } }
@@ -170,7 +172,9 @@ package final class SnapshotService: Sendable {
         // The next save does the same, and reports a failure.
         let held = try? await host.attempt { [board, presence] () throws(SnapshotError) in
             let retention = try Retention(of: board.cluster, on: shelf)
-            if try !presence.seesStrangers() { try? retention.sweep(upTo: bound, sparing: board.descent.base?.id) }
+            if try !presence.seesStrangers() {
+                try? retention.sweep(upTo: bound, sparing: board.descent.base?.id)
+            }
             return retention.held(besides: board.descent.parent).filter { $0 < bound }
         }
         await board.note(held: held ?? [])
@@ -205,7 +209,8 @@ package final class SnapshotService: Sendable {
         case .nothing: break
         case .note(let id, let keepsBase):
             board.note(latest: id)
-            board.descent.note(saved: id, keepsBase: keepsBase, among: SlotCustody(of: host.replica)?.hosts ?? [])
+            board.descent.note(
+                saved: id, keepsBase: keepsBase, among: SlotCustody(of: host.replica)?.hosts ?? [])
             let wall = host.now.wall
             board.update { state in
                 state.statistics.savedCount += 1

@@ -25,7 +25,8 @@ struct FenceRecords: Sendable {
                 series.dropFirst().allSatisfy(\.isHexDigit)
             else { continue }
             do {
-                let record = try shelf.manifest(id, named: SnapshotShelf.Folder.fences.name(name), as: .fences)
+                let record = try shelf.manifest(
+                    id, named: SnapshotShelf.Folder.fences.name(name), as: .fences)
                 seen.insert(series)
                 guard record.clusterName == manifest.clusterName else { continue }
                 manifest.flushFences = FlushFences(

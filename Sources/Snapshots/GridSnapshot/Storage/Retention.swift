@@ -70,7 +70,8 @@ package struct Retention: Sendable {
         let item = items.remove(at: index)
         let parts =
             item.entryCount == nil
-            ? try shelf.list(.parts).map(\.name).filter { SnapshotID(beginning: $0) == id } : item.parts.sorted()
+            ? try shelf.list(.parts).map(\.name).filter { SnapshotID(beginning: $0) == id }
+            : item.parts.sorted()
         for part in parts where !isNeeded(part: part) {
             try shelf.store.remove(SnapshotShelf.Folder.parts.name(part))
         }

@@ -5,7 +5,8 @@ extension SnapshotShelf {
     /// Makes a snapshot the one that its cluster restores next, by saving it again as a clean one; returns the new ID.
     ///
     /// It is refused while the cluster runs, whose next save would be the later one.
-    package func promote(_ manifest: SnapshotManifest, at wall: WallTime) throws(SnapshotError) -> SnapshotID {
+    package func promote(_ manifest: SnapshotManifest, at wall: WallTime) throws(SnapshotError) -> SnapshotID
+    {
         let cluster = manifest.clusterName
         let members = try MemberDirectory(store: store, cluster: cluster).members(besides: [], at: wall)
         guard members.isEmpty else {
