@@ -170,11 +170,16 @@ let programs: [Target] = [
         name: "CGridLua", dependencies: ["CLua", "COpenSSL"], path: "Sources/Programs/CGridLua",
         linkerSettings: ["lua5.1", "lua5.1-bitop", "crypto"].map { .linkedLibrary($0) }),
     module("Sources/Programs", "GridTraces", ["GridDeterminism", "GridDocument"]),
+    .systemLibrary(
+        name: "CLZF", path: "Sources/Programs/CLZF", pkgConfig: "liblzf",
+        providers: [.apt(["liblzf-dev"]), .brew(["liblzf"])]),
+    .target(name: "CGridCRC64", path: "Sources/Programs/CGridCRC64"),
+    module("Sources/Programs", "GridRDB", ["CGridCRC64", "CLZF"]),
     module(
         "Sources/Programs", "GridCommands",
         [
             "CGridLua", "GridCollections", "GridDeterminism", "GridIdentity", "GridNode", "GridPlacement",
-            "GridReplication", "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridWire",
+            "GridRDB", "GridReplication", "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridWire",
         ], [lifetimes]),
     module(
         "Sources/Programs", "GridSidecar",
@@ -235,7 +240,7 @@ let programs: [Target] = [
         dependencies: [
             "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
             "GridFolder", "GridHTTPClient", "GridIdentity", "GridRuntime", "GridS3", "GridSnapshot",
-            "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridYAML",
+            "GridRDB", "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridYAML",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),
 ]
@@ -293,7 +298,8 @@ let benchmarks: [Target] = [
         dependencies: [
             "GridCollections", "GridCommandLine", "GridCommands", "GridDeterminism", "GridIdentity",
             "GridLink", "GridMembership", "GridNode", "GridPlacement", "GridReplication", "GridRuntime",
-            "GridSnapshot", "GridStore", "GridTLS", "GridTransport", "GridVersioning", "GridWire", quic,
+            "GridRDB", "GridSnapshot", "GridStore", "GridTLS", "GridTransport", "GridVersioning", "GridWire",
+            quic,
         ],
         path: "Benchmarks/gridfuzz",
         swiftSettings: memorySafe),
@@ -362,13 +368,14 @@ let testing: [Target] = [
     tests(
         "Programs", "GridConfiguration",
         ["GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity", "GridNode", "GridYAML"]),
+    tests("Programs", "GridRDB", ["GridDeterminism", "GridRDB"]),
     tests("Programs", "GridCommandLine", ["GridCommandLine"]),
     tests("Programs", "GridDocument", ["GridDeterminism", "GridDocument", "GridIdentity", "GridYAML"]),
     tests(
         "Programs", "GridCommands",
         [
             "GridCollections", "GridCommands", "GridDeterminism", "GridIdentity", "GridLink", "GridNode",
-            "GridPlacement", "GridReplication", "GridStore", "GridVersioning",
+            "GridPlacement", "GridRDB", "GridReplication", "GridStore", "GridVersioning",
         ]),
     tests(
         "Programs", "GridSidecar",
@@ -396,7 +403,7 @@ let testing: [Target] = [
         "Programs", "gridctl",
         [
             "GridCommandLine", "GridDeterminism", "GridDocument", "GridIdentity", "GridSnapshot", "GridStore",
-            "GridTLS", "GridVersioning", "GridYAML", "gridctl",
+            "GridHTTPClient", "GridTLS", "GridVersioning", "GridYAML", "gridctl",
         ]),
     .testTarget(
         name: "GridCacheTests",

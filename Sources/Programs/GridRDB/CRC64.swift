@@ -1,0 +1,13 @@
+private import CGridCRC64
+
+/// The checksum at the end of a file or a payload.
+struct CRC64 {
+    private(set) var value: UInt64 = 0
+
+    /// Adds the first `count` of `bytes`.
+    mutating func combine(_ bytes: [UInt8], count: Int) {
+        precondition((0...bytes.count).contains(count), "\(count) of \(bytes.count) bytes")
+        // The array is lent for the call, and has that many bytes.
+        value = unsafe grid_crc64(value, bytes, count)
+    }
+}
