@@ -29,6 +29,8 @@ enum Entrance: String, CaseIterable {
     case redis
     /// Commands on collections, which are made of the words that they know.
     case commands
+    /// A dump of Redis: an RDB file, and the payload of `RESTORE`.
+    case rdb
     /// The text of a script.
     case lua
     /// What clients of memcached ask.
@@ -75,6 +77,9 @@ enum Entrance: String, CaseIterable {
         case .snapshot:
             let store = ShardedStore(Founder.storeConfiguration)
             return { restore($0, into: store) }
+        case .rdb:
+            let host = ClientHost(.redis, keepsEntries: true)
+            return { readDump($0, restoringAt: host) }
         case .redis, .memcached:
             let host = ClientHost(self == .redis ? .redis : .memcached)
             return { host.serve($0) }

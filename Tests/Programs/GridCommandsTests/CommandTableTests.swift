@@ -29,6 +29,10 @@ private let recordedSpecifications = [
     "incrbyfloat 3 [write denyoom fast] 1 1 1 [@write @string @fast]",
     "msetnx -3 [write denyoom] 1 -1 2 [@write @string @slow]",
     "copy -3 [write denyoom] 1 2 1 [@keyspace @write @slow]",
+    "dump 2 [readonly] 1 1 1 [@keyspace @read @slow]",
+    "restore -4 [write denyoom] 1 1 1 [@keyspace @write @slow @dangerous]",
+    // Without the flag `asking`, which has no meaning here.
+    "restore-asking -4 [write denyoom] 1 1 1 [@keyspace @write @slow @dangerous]",
     "rename 3 [write] 1 2 1 [@keyspace @write @slow]",
     "renamenx 3 [write fast] 1 2 1 [@keyspace @write @fast]",
     "object -2 [] 0 0 0 [@slow]",

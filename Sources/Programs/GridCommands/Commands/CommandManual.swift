@@ -57,6 +57,7 @@ struct CommandManual {
         sort_ro key [BY pattern] [LIMIT offset count] [GET pattern] [DESC] [ALPHA]: Sorts elements without storing them.
         copy key newkey [DB index] [REPLACE]: Copies a value to another key.
         del key …: Deletes keys.
+        dump key: Returns a value in the serialization format of Redis.
         exists key …: Counts the given keys that exist.
         expire key seconds [NX | XX | GT | LT]: Sets a key's TTL in seconds.
         expireat key seconds [NX | XX | GT | LT]: Sets a key's expiry as a Unix time in seconds.
@@ -76,6 +77,8 @@ struct CommandManual {
         randomkey: Returns a random key.
         rename key newkey: Renames a key.
         renamenx key newkey: Renames a key only if the new key does not exist.
+        restore key milliseconds payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ number]: Creates a key from the result of DUMP.
+        restore-asking key milliseconds payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ number]: RESTORE, as a node of Redis Cluster sends it.
         scan cursor [MATCH pattern] [COUNT count] [TYPE type]: Iterates over the keys of the whole cluster.
         touch key …: Marks keys as used and counts those that exist.
         ttl key: Returns a key's remaining TTL in seconds.

@@ -4,7 +4,7 @@ extension CommandTable {
         userCommands + connectionCommands + stringCommands + editingCommands + keyCommands + keyspaceCommands
             + expiryCommands
             + serverCommands + transactionCommands + scriptCommands + channelCommands + clusterCommands
-            + collectionCommands)
+            + collectionCommands + DumpCommands.specifications)
 
     private static let collectionCommands: [CommandSpecification] =
         HashCommands.specifications + SetCommands.specifications + SortedSetCommands.specifications

@@ -24,6 +24,8 @@ struct KeyedCommand: Sendable {
     let reply: Reply
     /// The operand, if it is not an argument.
     private(set) var operation: CollectionOperation?
+    /// The same for a value that is stored.
+    private(set) var value: [UInt8]?
 
     static func operate(
         _ operation: CollectionOperation, _ client: borrowing ClientState, then reply: CollectionReply
@@ -50,6 +52,20 @@ struct KeyedCommand: Sendable {
     static func change(_ rule: UpdateRule, operandAt index: Int = 1, then reply: PendingReply) -> KeyedCommand
     {
         KeyedCommand(rule: rule, operandDistance: index - 1, reply: .single(reply))
+    }
+
+    static func change(_ rule: UpdateRule, to value: [UInt8], then reply: PendingReply) -> KeyedCommand {
+        var command = change(rule, then: reply)
+        command.value = value
+        return command
+    }
+
+    static func change(_ rule: UpdateRule, by operation: CollectionOperation, then reply: PendingReply)
+        -> KeyedCommand
+    {
+        var command = change(rule, then: reply)
+        command.operation = operation
+        return command
     }
 
     static func each(_ rule: UpdateRule?, then reply: CombinedReply) -> KeyedCommand {
@@ -99,7 +115,7 @@ struct KeyedCommand: Sendable {
         CacheRequest(
             action(for: client), key: request.bytes(at: index),
             operand: operandDistance == 0
-                ? operation?.bytes ?? [] : request.bytes(at: index + operandDistance))
+                ? operation?.bytes ?? value ?? [] : request.bytes(at: index + operandDistance))
     }
 
     /// The same command as one that waits for its answers before anything else is done.

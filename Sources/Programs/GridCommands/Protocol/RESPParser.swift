@@ -1,4 +1,5 @@
 private import GridCollections
+private import GridRDB
 
 /// Finds the requests in the byte stream of a client, however the stream is cut into pieces.
 ///
@@ -246,13 +247,21 @@ package struct RESPParser: Sendable {
 
     /// Why an argument of this length, which begins at the read position, is not kept; `nil` when it is.
     private func refusal(ofByteCount byteCount: Int) -> RESPRefusal? {
-        if byteCount > limits.maximumKeptBulkByteCount {
+        if byteCount > limits.maximumKeptBulkByteCount, !isPayloadOfLongestValue(byteCount: byteCount) {
             return .bulkTooLong(byteCount: byteCount, maximum: limits.maximumKeptBulkByteCount)
         }
         if position - request.start + byteCount + 2 > limits.maximumRequestByteCount {
             return .requestTooLong(maximum: limits.maximumRequestByteCount)
         }
         return nil
+    }
+
+    /// Whether the next argument is the payload of a `RESTORE`, which is a little longer than its value.
+    @inline(never)
+    private func isPayloadOfLongestValue(byteCount: Int) -> Bool {
+        dialect == .redis && request.count == 3
+            && byteCount - DumpPayload.stringOverheadByteCount <= limits.maximumKeptBulkByteCount
+            && (request.isKeyword("RESTORE", at: 0) || request.isKeyword("RESTORE-ASKING", at: 0))
     }
 
     /// Reads the number of a line `number CRLF`: at most ten digits, which is above every limit.

@@ -285,6 +285,7 @@ struct KeyedRun: ~Copyable {
         _ body: (Span<UInt8>) -> Result
     ) -> Result {
         if command.rule?.operates == true { return body(operation.span) }
+        if let value = command.value { return body(value.span) }
         return body(request.buffer.span.extracting(command.operand(ofKeyAt: index, in: request)))
     }
 

@@ -31,13 +31,15 @@ enum PendingReply: Hashable, Sendable {
     case isApplied
     /// The new number or length, or why there is none.
     case edited
+    /// `OK`, or `BUSYKEY` when the condition did not hold.
+    case restored
     case collectionChange(CollectionReply)
 
     /// Whether the request changes an entry.
     var isOfUpdate: Bool {
         switch self {
         case .value, .valuePart, .valueByteCount, .type, .expiry, .collectionRead: false
-        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .collectionChange: true
+        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .restored, .collectionChange: true
         }
     }
 
@@ -46,7 +48,7 @@ enum PendingReply: Hashable, Sendable {
         switch self {
         case .valuePart(let part): part
         case .valueByteCount, .type, .expiry: .nothing
-        case .value, .okay, .okayOrNull, .previousValue, .isApplied, .edited, .collectionRead,
+        case .value, .okay, .okayOrNull, .previousValue, .isApplied, .edited, .restored, .collectionRead,
             .collectionChange:
             .whole
         }
@@ -77,6 +79,7 @@ enum PendingReply: Hashable, Sendable {
         case .previousValue: writer.writeValue(of: result.previous)
         case .isApplied: writer.writeInteger(result.isApplied ? 1 : 0)
         case .edited: writer.write(result.edit)
+        case .restored: writer.write(restoring: result)
         case .value, .valuePart, .valueByteCount, .type, .expiry:
             preconditionFailure("a read has changed an entry")
         }
@@ -98,7 +101,8 @@ enum PendingReply: Hashable, Sendable {
         case .valueByteCount: writer.writeInteger(0)
         case .type: writer.writeSimpleString("none")
         case .expiry: writer.writeInteger(-2)
-        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .collectionRead, .collectionChange:
+        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .restored, .collectionRead,
+            .collectionChange:
             preconditionFailure("an update is not answered by a miss")
         }
     }
@@ -115,7 +119,8 @@ enum PendingReply: Hashable, Sendable {
         case .valueByteCount: writer.writeInteger(Int64(outline.byteCount))
         case .type: writer.writeSimpleString(outline.kind.typeName)
         case .expiry(let form): writer.writeInteger(form.number(forExpiry: outline.expiry))
-        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .collectionRead, .collectionChange:
+        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .restored, .collectionRead,
+            .collectionChange:
             preconditionFailure("an update is not answered by a value")
         }
     }
@@ -199,6 +204,12 @@ enum TimeUnit: Int64, Hashable, Sendable {
 extension RESPWriter {
     fileprivate mutating func writeValue(of entry: FoundEntry?) {
         if let entry, entry.kind == nil { writeBulk(entry.value) } else { writeNull() }
+    }
+
+    @inline(never)
+    fileprivate mutating func write(restoring result: UpdateResult) {
+        guard !result.isApplied else { return writeOkay() }
+        writeError((result.collection.map { CommandError($0) } ?? .busyKey).message)
     }
 
     fileprivate mutating func write(_ outcome: ValueEdit.Outcome?) {

@@ -10,8 +10,9 @@ struct KeyAccess: OptionSet, Hashable, Sendable {
     private static let blindWrites: Set<String> = [
         "append", "del", "expire", "expireat", "hdel", "hmset", "hset", "hsetnx", "linsert", "lpush",
         "lpushx",
-        "lrem", "lset", "ltrim", "mset", "msetnx", "persist", "pexpire", "pexpireat", "psetex", "rpush",
-        "rpushx", "sadd", "setex", "setnx", "setrange", "srem", "unlink", "zrem", "zremrangebylex",
+        "lrem", "lset", "ltrim", "mset", "msetnx", "persist", "pexpire", "pexpireat", "psetex", "restore",
+        "restore-asking", "rpush", "rpushx", "sadd", "setex", "setnx", "setrange", "srem", "unlink", "zrem",
+        "zremrangebylex",
         "zremrangebyrank", "zremrangebyscore",
     ]
 }

@@ -1,0 +1,74 @@
+import GridRDB
+import GridStore
+
+// Between the values of payloads and the collections of the store.
+extension RedisValue {
+    /// The collection of which ``CollectionOperation/listing(of:)`` has told these items.
+    init(_ kind: CollectionKind, listed items: [[UInt8]]) {
+        let starts = stride(from: 0, to: items.count - 1, by: 2)
+        switch kind {
+        case .list: self = .list(items)
+        case .set: self = .set(items)
+        case .hash: self = .hash(starts.map { Field(name: items[$0], value: items[$0 + 1]) })
+        case .sortedSet:
+            self = .sortedSet(
+                starts.map { index in
+                    let score = items[index + 1]
+                    return ScoredMember(member: items[index], score: Score(bytes: score.span)?.number ?? 0)
+                })
+        }
+    }
+
+    /// The operation that makes a key hold this collection.
+    ///
+    /// - Precondition: it is not a string.
+    /// - Throws: an error when it has a member twice.
+    func replacement() throws(CommandError) -> CollectionOperation {
+        let (kind, filling) = filling
+        var copy = CollectionCopy(kind)
+        let result = copy.carryOut(filling.bytes, limit: .max / 256).result
+        guard result.status == .done else { throw CommandError(result) }
+        guard result.number == elementCount else { throw .badPayload }
+        return CollectionOperation(.replace, of: kind).appending(copy.flatForm)
+    }
+
+    /// The operation that adds all elements.
+    private var filling: (CollectionKind, CollectionOperation) {
+        let kind: CollectionKind =
+            switch self {
+            case .list: .list
+            case .set: .set
+            case .sortedSet: .sortedSet
+            case .hash: .hash
+            case .string: preconditionFailure("a string is no collection")
+            }
+        var operation = CollectionOperation(kind == .list ? .push : .put, of: kind)
+        switch self {
+        case .list(let items), .set(let items):
+            for item in items { operation.append(item.span) }
+        case .sortedSet(let members):
+            for scored in members {
+                let member = scored.member
+                operation.append(member.span)
+                operation.append(Score(scored.score))
+            }
+        case .hash(let fields):
+            for field in fields {
+                let (name, value) = (field.name, field.value)
+                operation.append(name.span)
+                operation.append(value.span)
+            }
+        case .string: break
+        }
+        return (kind, operation)
+    }
+}
+
+extension CollectionOperation {
+    /// Tells all elements, each followed by its value or score if it has one.
+    static func listing(of kind: CollectionKind) -> CollectionOperation {
+        CollectionOperation(
+            kind == .hash || kind == .set ? .list : .range, of: kind,
+            kind == .hash || kind == .sortedSet ? .withValues : [], second: -1)
+    }
+}
