@@ -14,21 +14,24 @@ import GridRuntime
 ///
 /// The entries that it writes begin with ``keyPrefix``, and are gone a minute later.
 struct BenchCommand {
-    static let options = [
+    static let targetOptions = [
         CommandSpecification.Option(
             "--target", "HOST:PORT", "The node's resp.bind_addr (default: 127.0.0.1:6379)."),
         CommandSpecification.Option(
             "--user", "NAME", "User from the node's resp.users_file (default: the user 'default')."),
         CommandSpecification.Option(
             "--password-file", "FILE", "File whose first line is the user's password.", completedBy: .file),
-        CommandSpecification.Option("--clients", "COUNT", "Number of concurrent clients (default: 16)."),
-        CommandSpecification.Option(
-            "--seconds", "SECONDS", "Duration of the benchmark in seconds (default: 5)."),
-        CommandSpecification.Option(
-            "--reads", "PERCENT", "Percentage of requests that are reads (default: 90)."),
-        CommandSpecification.Option("--keys", "COUNT", "Number of distinct keys (default: 10000)."),
-        CommandSpecification.Option("--value-bytes", "COUNT", "Value size in bytes (default: 100)."),
     ]
+    static let options =
+        targetOptions + [
+            CommandSpecification.Option("--clients", "COUNT", "Number of concurrent clients (default: 16)."),
+            CommandSpecification.Option(
+                "--seconds", "SECONDS", "Duration of the benchmark in seconds (default: 5)."),
+            CommandSpecification.Option(
+                "--reads", "PERCENT", "Percentage of requests that are reads (default: 90)."),
+            CommandSpecification.Option("--keys", "COUNT", "Number of distinct keys (default: 10000)."),
+            CommandSpecification.Option("--value-bytes", "COUNT", "Value size in bytes (default: 100)."),
+        ]
     private static let keyPrefix = "gridctl-bench:"
 
     private let host: String

@@ -131,6 +131,14 @@ extension CommandSpecification {
             try NodeCommand(arguments).invalidate(arguments.operand, among: "namespaces")
         },
         CommandSpecification(
+            "import", followedBy: Operand(placeholder: "SOURCE", completion: .file),
+            ImportCommand.options + [output],
+            "Copies the strings, hashes, sets, sorted sets and lists of Redis or Valkey into the cluster, with their "
+                + "TTLs and databases. SOURCE is an RDB file, - for standard input, or a server or any node of a "
+                + "cluster as redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE] (rediss:// for TLS). The summary names "
+                + "what was skipped. Exits with 1 if the import stops early or a server refuses a key."
+        ) { arguments throws(CommandProblem) in try ImportCommand(arguments).run() },
+        CommandSpecification(
             "log-level",
             followedBy: Operand(
                 placeholder: "LEVEL", isRequired: false,
