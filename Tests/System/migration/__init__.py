@@ -1,0 +1,1 @@
+"""Imports from real Redis and Valkey servers and their dumps, and DUMP and RESTORE in both directions."""
