@@ -10,7 +10,9 @@ private import CCURL
 ///
 /// Memory safety: the handle lives as long as the connection, and every other pointer is lent for one call, with its length.
 @safe package final class ServerConnection {
-    /// Paths of files in PEM. The server's certificate must name the host.
+    /// Paths of files in PEM.
+    ///
+    /// The server's certificate must name the host.
     package struct Encryption: Hashable, Sendable {
         /// `nil` for the authorities of the system.
         package let authorities: String?

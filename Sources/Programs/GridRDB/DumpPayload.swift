@@ -8,7 +8,9 @@ package struct DumpPayload {
     package static var stringOverheadByteCount: Int { 16 }
 
     private static var footerByteCount: Int { 10 }
-    /// A server refuses versions above its own. This is that of Redis 5, and every later Redis and Valkey takes it.
+    /// A server refuses versions above its own.
+    ///
+    /// This is that of Redis 5, and every later Redis and Valkey takes it.
     private static var writtenVersion: UInt64 { 9 }
     /// In Redis 8.6 and later, what modules have attached to the key may precede the type.
     private static var keyMetadataOpcode: UInt8 { 243 }

@@ -1,6 +1,8 @@
 private import CLZF
 
-/// A string that Redis has compressed. This is the one file that touches liblzf.
+/// A string that Redis has compressed.
+///
+/// This is the one file that touches liblzf.
 struct LZFBlock {
     /// The longest back reference takes three bytes and stands for 264.
     private static let maximumRatio: UInt64 = 88

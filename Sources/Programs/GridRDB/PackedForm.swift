@@ -1,4 +1,6 @@
-/// A way in which Redis packs the items of a small collection into one string. All numbers are little-endian unless noted.
+/// A way in which Redis packs the items of a small collection into one string.
+///
+/// All numbers are little-endian unless noted.
 enum PackedForm: String {
     case zipmap
     case ziplist

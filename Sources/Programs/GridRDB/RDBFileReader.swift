@@ -50,7 +50,9 @@ package struct RDBFileReader {
     /// Whether something follows the checksum, as commands do in an append-only file; known after the last record.
     package private(set) var hasTrailingBytes = false
 
-    /// Reads the header. `nextChunk` returns the next bytes of the file, and none at its end.
+    /// Reads the header.
+    ///
+    /// `nextChunk` returns the next bytes of the file, and none at its end.
     ///
     /// With a `byteCount`, a length that reaches beyond the end is refused without reading on.
     package init(byteCount: Int?, within limits: RDBLimits, nextChunk: @escaping () -> [UInt8])

@@ -1,4 +1,6 @@
-/// A version of the format. Redis and Valkey share 1 to 11; then Redis counts on from 12, and Valkey from 80.
+/// A version of the format.
+///
+/// Redis and Valkey share 1 to 11; then Redis counts on from 12, and Valkey from 80.
 struct RDBVersion: Hashable, Sendable {
     /// Redis 8.8.
     static let latestOfRedis = 14

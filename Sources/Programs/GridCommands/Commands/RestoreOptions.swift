@@ -1,6 +1,8 @@
 import GridDeterminism
 
-/// What may follow the payload of `RESTORE`. `IDLETIME` and `FREQ` are checked, and have no effect.
+/// What may follow the payload of `RESTORE`.
+///
+/// `IDLETIME` and `FREQ` are checked, and have no effect.
 struct RestoreOptions {
     private(set) var replaces = false
     private var isExpiryAbsolute = false

@@ -26,7 +26,9 @@ struct ImportTarget {
 
     private static let maximumBatchKeyCount = 512
     private static let maximumBatchByteCount = 1 << 20
-    /// Errors after which a `RESTORE` may succeed. After `TIMEOUT` it may have been applied; repeating it is harmless.
+    /// Errors after which a `RESTORE` may succeed.
+    ///
+    /// After `TIMEOUT` it may have been applied; repeating it is harmless.
     private static let passingErrors: [Substring] = ["TRYAGAIN", "CLUSTERDOWN", "LOADING", "BUSY", "TIMEOUT"]
     /// The pauses before the repetitions of a batch; they add up to about a minute.
     private static let pauses: [Duration] = (0..<16).map { .milliseconds(min(50 << $0, 6_000)) }
@@ -71,7 +73,9 @@ struct ImportTarget {
         try sendGathered(&summary)
     }
 
-    /// Waits until every key has its outcome. After a problem, nothing is left to send.
+    /// Waits until every key has its outcome.
+    ///
+    /// After a problem, nothing is left to send.
     mutating func finish(_ summary: inout ImportSummary) throws(CommandProblem) {
         try sendGathered(&summary)
         try settle(exchange(&sent, with: []), &summary)
