@@ -2,7 +2,7 @@ private import CCURL
 
 /// A handle of libcurl, which keeps its connections open from one call to the next.
 ///
-/// This is the one file that touches libcurl.
+/// This is the one file that makes HTTP requests with libcurl.
 ///
 /// Memory safety: the handle lives as long as this object. Every other pointer is valid for the one call to which it is handed,
 /// and the options that name it are reset before the next; the library passes back the pointer to the receiver during that call
