@@ -410,7 +410,7 @@ let testing: [Target] = [
         name: "GridCacheTests",
         dependencies: [
             "GridCache", "GridCollections", "GridDriver", "GridIdentity", "GridLink", "GridNode",
-            "GridPlacement", "GridReplication", "GridRuntime", "GridStore",
+            "GridPlacement", "GridReplication", "GridRuntime", "GridStore", "GridVersioning",
         ],
         path: "Tests/GridCacheTests", exclude: ["Fixtures"],
         swiftSettings: strict),

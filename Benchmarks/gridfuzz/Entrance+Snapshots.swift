@@ -1,15 +1,23 @@
 import GridCollections
 import GridDeterminism
 import GridIdentity
+import GridNode
 import GridSnapshot
 import GridStore
 import GridWire
 
-/// Reads the bytes as a manifest, and as a block that a manifest describes; the checksums are right, or nothing else were tried.
+/// Reads the bytes as a manifest, as an ancestry, and as a block that a manifest describes; the checksums are right, or nothing else were tried.
 func restore(_ bytes: Span<UInt8>, into store: ShardedStore) {
     // Most manifests are malformed.
     _ = try? SnapshotManifest(sealed { $0.writeBytes(bytes) }, named: "fuzzed").parts.map {
         $0.stretches(with: .all)
+    }
+    let ancestry = sealed(asKind: 5) { writer in
+        writer.write(UInt64(1))
+        writer.writeBytes(bytes)
+    }
+    _ = try? SnapshotAncestry(ancestry, named: "fuzzed", of: SnapshotID(rawValue: 1)).layers.map {
+        $0.changed.mayContain(ancestry.span)
     }
     guard bytes.count > 2 else { return }
     let block = bytes.extracting(2...)
@@ -46,9 +54,9 @@ func restore(_ bytes: Span<UInt8>, into store: ShardedStore) {
     }
 }
 
-private func sealed(_ content: (inout WireWriter) -> Void) -> [UInt8] {
+private func sealed(asKind kind: UInt8 = 1, _ content: (inout WireWriter) -> Void) -> [UInt8] {
     var writer = WireWriter()
-    for byte in Array("GRIDSNAP".utf8) + [0, 1, 1] { writer.write(byte) }
+    for byte in Array("GRIDSNAP".utf8) + [0, 1, kind] { writer.write(byte) }
     content(&writer)
     let written = writer.bytes
     writer.write(checksum(of: written.span))

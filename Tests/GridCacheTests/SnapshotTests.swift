@@ -1,5 +1,7 @@
 import Foundation
+import GridNode
 import GridStore
+import GridVersioning
 import Testing
 
 @testable import GridCache
@@ -154,6 +156,70 @@ final class SnapshotTests: Sendable {
         try await cache.invalidate(tag: "kept")
         #expect(try await cache.get(["{f}tagged", "{f}invalidated", "{f}deleted"]) == [nil, nil, nil])
         await cache.shutdown()
+    }
+
+    @Test("A snapshot of release 0.2.0 opens with every type, its tags and its fences, and is then replaced")
+    func releasedFixture() async throws {
+        let fixture = URL(filePath: #filePath).deletingLastPathComponent().appending(
+            path: "Fixtures/snapshot-0.2.0")
+        try FileManager.default.copyItem(at: fixture, to: folder)
+
+        let cache = try await start { ($0.snapshots.maximumAge, $0.snapshots.keptCount) = (.zero, 1) }[0]
+
+        #expect(cache.snapshots.restoredEntryCount == 12 && cache.snapshots.problem == nil)
+        for count in [3, 300] {
+            func texts(_ prefix: String) -> [[UInt8]] { (1...count).map { Array("\(prefix)\($0)".utf8) } }
+            #expect(await Set(cache.items(of: "{f}hash\(count)", as: .hash)) == Set(texts("f") + texts("v")))
+            #expect(await Set(cache.items(of: "{f}set\(count)", as: .set)) == Set(texts("m")))
+            #expect(await cache.items(of: "{f}list\(count)", as: .list) == texts("e"))
+            let ranked = await cache.items(of: "{f}zset\(count)", as: .sortedSet)
+            for (index, member) in texts("m").enumerated() {
+                let score = ranked[2 * index + 1]
+                let number = Score(bytes: score.span)?.number
+                #expect(ranked[2 * index] == member && number == Double(index) + 1.5)
+            }
+        }
+        #expect(try await cache.get("{f}string", as: String.self) == "value")
+        #expect(try await cache.entry("{f}expiring")?.timeToLive != nil)
+        #expect(try await cache.get([0xFF, 5] + "{f}later".utf8) == Array("five".utf8))
+        #expect(cache.replica.store.flushFences.stamps.map { $0.packed > 0 } == (0..<16).map { $0 == 5 })
+        #expect(cache.replica.tags.fences.revision == 1)
+        #expect(try await cache.get(["{f}tagged", "{f}invalidated"]) == [Array("kept".utf8), nil])
+        try await cache.invalidate(tag: "kept")
+        #expect(try await cache.get("{f}tagged") == nil)
+        let saved = try await cache.snapshots.save()
+        #expect(try files(in: "manifests") == [saved.id])
+        await cache.shutdown()
+    }
+
+    @Test("Callers at all members share one save")
+    func sharedSave() async throws {
+        let members = try await start(3)
+
+        let ids = try await withThrowingTaskGroup { group in
+            for member in members + members { group.addTask { try await member.snapshots.save().id } }
+            return try await group.reduce(into: Set<String>()) { $0.insert($1) }
+        }
+
+        // A caller that the scheduler holds back for long needs a second one.
+        #expect(ids.count <= 2 && members.allSatisfy { $0.snapshots.problem == nil })
+        await stop(members)
+    }
+
+    @Test("A cluster does not restore the snapshot of another one, and leaves it clean")
+    func otherCluster() async throws {
+        let production = try await start()
+        try await production[0].set("key", to: "real")
+        await stop(production)
+
+        let staging = try await start { ($0.clusterName, $0.snapshots.keptCount) = ("staging", 1) }
+        #expect(try await staging[0].get("key") == nil)
+        try await staging[0].set("key", to: "test")
+        await stop(staging)
+
+        let again = try await start { $0.snapshots.maximumAge = .zero }
+        #expect(try await again[0].get("key", as: String.self) == "real")
+        await stop(again)
     }
 
     @Test("A start from a source that could not be read does not stand in the way of the next one")

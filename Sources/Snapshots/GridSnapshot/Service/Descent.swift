@@ -23,7 +23,7 @@ final class Descent: Sendable {
 
     var parent: SnapshotID? { state.withLock { $0.standing.parent } }
 
-    var base: SnapshotStanding.Base? { state.withLock { $0.standing.base } }
+    var base: BaseSnapshot? { state.withLock { $0.standing.base } }
 
     func standing(under custody: SlotCustody?) -> SnapshotStanding {
         state.withLock { state in
@@ -57,7 +57,7 @@ final class Descent: Sendable {
     }
 
     /// Takes the base of the cluster that a starting member has found, if any; what it has recorded until now counts.
-    func adopt(_ base: SnapshotStanding.Base?) {
+    func adopt(_ base: BaseSnapshot?) {
         state.withLock { state in
             guard let base else { return dropBase(in: &state) }
             state.standing.base = base
@@ -66,7 +66,7 @@ final class Descent: Sendable {
     }
 
     /// Takes a snapshot that is about to be written as the base.
-    func begin(_ base: SnapshotStanding.Base) {
+    func begin(_ base: BaseSnapshot) {
         state.withLock { state in
             dropBase(in: &state)
             state.standing.base = base
@@ -75,12 +75,12 @@ final class Descent: Sendable {
     }
 
     /// Gives up the base, unless there is another one by now.
-    func drop(_ base: SnapshotStanding.Base) {
+    func drop(_ base: BaseSnapshot) {
         state.withLock { if $0.standing.base?.id == base.id { dropBase(in: &$0) } }
     }
 
     /// The changes since the base, and the members that have seen the others; `nil` if it is not the base any more.
-    func changes(since base: SnapshotStanding.Base) -> (changed: KeyFilter, hosts: [NodeID])? {
+    func changes(since base: BaseSnapshot) -> (changed: KeyFilter, hosts: [NodeID])? {
         let changes = (replica.changedKeys.filter, replica.changedKeys.hosts)
         return self.base?.id == base.id ? changes : nil
     }

@@ -156,9 +156,9 @@ struct Opening {
             }
             board.descent.note(.filledReplicas, under: custody)
             board.descent.adopt(
-                SnapshotStanding.Base(
+                BaseSnapshot(
                     id: whole.id, memberCount: whole.memberCount, since: whole.manifest.end,
-                    endsAt: host.now.wall + SnapshotStanding.Base.lifetime, isSaved: true, needsRefill: true))
+                    endsAt: host.now.wall + BaseSnapshot.lifetime, isSaved: true, needsRefill: true))
         }
     }
 

@@ -38,7 +38,7 @@ struct Refill {
         }
     }
 
-    private mutating func isDue(from base: SnapshotStanding.Base) -> Bool {
+    private mutating func isDue(from base: BaseSnapshot) -> Bool {
         guard let custody = SlotCustody(of: host.replica) else { return false }
         let now = host.now.instant
         if placement?.fingerprint != custody.fingerprint { placement = (custody.fingerprint, now) }
@@ -47,7 +47,7 @@ struct Refill {
                 || now.elapsed(since: placement?.since ?? now) >= Self.steadyTime)
     }
 
-    private func refill(from base: SnapshotStanding.Base) async {
+    private func refill(from base: BaseSnapshot) async {
         guard let round = await board.poll() else { return }
         guard round.outsiders.isEmpty, !round.answered.contains(where: { Self.lacks(base, $0) }) else {
             return board.descent.drop(base)
@@ -63,7 +63,7 @@ struct Refill {
     }
 
     /// Returns `false` when the members have changed meanwhile.
-    private func refill(from base: SnapshotStanding.Base, under custody: SlotCustody)
+    private func refill(from base: BaseSnapshot, under custody: SlotCustody)
         async throws(SnapshotError) -> Bool
     {
         let (shelf, store) = (shelf, host.replica.store)
@@ -97,7 +97,7 @@ struct Refill {
 
     /// Tells the others of a step and waits until all have taken it; returns `false` when the members have changed.
     private func reach(
-        _ step: SnapshotStanding.RefillStep, under custody: SlotCustody, _ base: SnapshotStanding.Base
+        _ step: SnapshotStanding.RefillStep, under custody: SlotCustody, _ base: BaseSnapshot
     ) async throws(SnapshotError) -> Bool {
         guard custody.isCurrent else { return restart(under: custody) }
         board.descent.note(step, under: custody)
@@ -119,12 +119,12 @@ struct Refill {
         return false
     }
 
-    private static func lacks(_ base: SnapshotStanding.Base, _ report: SnapshotReport) -> Bool {
+    private static func lacks(_ base: BaseSnapshot, _ report: SnapshotReport) -> Bool {
         report.phase >= .serving && report.standing?.base?.id != base.id
             && report.standing?.refillStep != .filledReplicas
     }
 
-    private static func failure(of base: SnapshotStanding.Base, _ reason: String) -> SnapshotError {
+    private static func failure(of base: BaseSnapshot, _ reason: String) -> SnapshotError {
         SnapshotError(.refused, "the rest of snapshot \(base.id) is not restored, because \(reason)")
     }
 }

@@ -51,10 +51,10 @@ final class ShareWriter: Sendable {
         }
         if isBase {
             board.descent.begin(
-                SnapshotStanding.Base(
+                BaseSnapshot(
                     id: id, memberCount: custody.hosts.count,
                     since: HybridTimestamp(wall: id.time - clockMargin, counter: 0),
-                    endsAt: id.time + SnapshotStanding.Base.lifetime, isSaved: false, needsRefill: false))
+                    endsAt: id.time + BaseSnapshot.lifetime, isSaved: false, needsRefill: false))
         }
         board.host.spawn {
             await ShareWriter(id, under: custody, finalUntil: nil, on: shelf, board).carryOut()

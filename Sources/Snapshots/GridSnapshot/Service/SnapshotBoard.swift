@@ -51,7 +51,7 @@ final class SnapshotBoard: Sendable {
         var intent: SnapshotStanding.Intent { answered.compactMap(\.standing?.intent).max() ?? .none }
 
         /// The base, if it is saved and all hosts have recorded the changes since.
-        var base: SnapshotStanding.Base? {
+        var base: BaseSnapshot? {
             let bases = reports.map { $0?.standing?.base }
             guard let base = bases.first ?? nil, bases.allSatisfy({ $0?.id == base.id }) else { return nil }
             return bases.contains { $0?.isSaved == true } ? base : nil
@@ -146,8 +146,7 @@ final class SnapshotBoard: Sendable {
     }
 
     /// Writes the keys that have changed here since the base; it `isFinal` once the member has left.
-    func publishChanges(since base: SnapshotStanding.Base, isFinal: Bool = false) async throws(SnapshotError)
-    {
+    func publishChanges(since base: BaseSnapshot, isFinal: Bool = false) async throws(SnapshotError) {
         guard let shelf else { return }
         try await insist(onlyIfTransient: true) { [self] () throws(SnapshotError) in
             let time = isFinal ? nil : nextID

@@ -3,7 +3,7 @@ private import GridWire
 /// What comes with the question for a ``SnapshotReport``; what is not understood counts as nothing.
 enum SnapshotRequest: Hashable, Sendable {
     case nothing
-    /// To write a share, if the member sees this placement; for a ``SnapshotStanding/Base`` it records changes from now on.
+    /// To write a share, if the member sees this placement; for a ``BaseSnapshot`` it records changes from now on.
     case write(SnapshotID, placement: UInt64, isBase: Bool)
     /// The snapshot is complete; unless it `keepsBase`, an earlier base is of no more use.
     case note(SnapshotID, keepsBase: Bool)

@@ -14,6 +14,11 @@ package final class SnapshotService: Sendable {
         case handOff(extraTime: Duration)
     }
 
+    private struct State {
+        var isClosing = false
+        var ending: Ending?
+    }
+
     /// How soon a periodic save is repeated that has failed.
     private static let retryInterval = Duration.seconds(30)
     /// How long the last member that a snapshot needs refuses its users for a refill that has not begun.
@@ -21,7 +26,7 @@ package final class SnapshotService: Sendable {
 
     private let board: SnapshotBoard
     private let presence: Presence
-    private let closing = Locked((hasBegun: false, ending: Ending?.none))
+    private let state = Locked(State())
 
     private var host: any SnapshotHost { board.host }
     private var configuration: SnapshotConfiguration { board.configuration }
@@ -95,8 +100,8 @@ package final class SnapshotService: Sendable {
     /// Saves if the whole cluster ends; otherwise ``noteDeparture()`` has to follow the handoff.
     package func close() async -> Ending {
         announceEnd()
-        while closing.withLock({ exchange(&$0.hasBegun, with: true) }) {
-            if let ending = closing.withLock({ $0.ending }) { return ending }
+        while state.withLock({ exchange(&$0.isClosing, with: true) }) {
+            if let ending = state.withLock({ $0.ending }) { return ending }
             await host.sleep(for: SnapshotBoard.tick)
         }
         var ending = Ending.handOff(extraTime: .zero)
@@ -109,7 +114,7 @@ package final class SnapshotService: Sendable {
             board.update { if $0.phase == .closing { $0.phase = .leaving } }
         }
         await presence.withdraw()
-        closing.withLock { $0.ending = ending }
+        state.withLock { $0.ending = ending }
         return ending
     }
 

@@ -4,22 +4,6 @@ import GridWire
 
 /// How a member's entries relate to the snapshots, and what it is about to do with them; a part of its ``SnapshotReport``.
 struct SnapshotStanding: Hashable, Sendable {
-    /// A snapshot that has entries which the members have no room for; they record which keys change after it.
-    struct Base: Hashable, Sendable {
-        /// How long the members may take to stop, or to start, one after the other.
-        static let lifetime = Duration.seconds(1_800)
-
-        let id: SnapshotID
-        /// How many members hold all of it.
-        let memberCount: Int
-        /// An entry with a later stamp is a change.
-        let since: HybridTimestamp
-        let endsAt: WallTime
-        var isSaved: Bool
-        /// Whether it was restored by too few members, and is read again when more have come.
-        let needsRefill: Bool
-    }
-
     /// Of two members that want to coordinate a save, the one with the higher intent goes first.
     enum Intent: UInt8, Comparable, Sendable {
         case none, wantsSave, saving, wantsBase, savingBase
@@ -38,7 +22,7 @@ struct SnapshotStanding: Hashable, Sendable {
     var parent: SnapshotID?
     /// Whether members have gone, or run out of room during a restore, since then.
     var mayLack = false
-    var base: Base?
+    var base: BaseSnapshot?
     var intent = Intent.none
     var refillStep = RefillStep.none
     var usedByteCount = 0
@@ -69,7 +53,7 @@ extension SnapshotStanding {
         let (parentID, baseID) = (try reader.readUInt64(), try reader.readUInt64())
         if parentID > 0 { parent = SnapshotID(rawValue: parentID) }
         guard baseID > 0 else { return }
-        base = Base(
+        base = BaseSnapshot(
             id: SnapshotID(rawValue: baseID),
             memberCount: try reader.readCount(of: "members", maximum: Int(UInt16.max)),
             since: HybridTimestamp(packed: try reader.readUInt64()),
