@@ -1,4 +1,4 @@
-"""What operators and their storage do to snapshots: wrong folders, damage, flushes, crashes and cron jobs."""
+"""What happens to snapshots in operation: wrong folders, damage, flushes, crashes and cron jobs."""
 
 import http.client
 import json
@@ -52,7 +52,7 @@ def unread(site: Site) -> str:
 
 
 def lost_members(site: Site) -> str:
-    """The saves of a cluster that has lost most of its keys to crashes do not displace the last full snapshot."""
+    """A cluster that has lost most of its keys to crashes does not displace its last full snapshot."""
     with site.cluster(1, "--snapshot-keep", "1") as cluster:
         nodes = site.start(cluster, "abc")
         site.fill(nodes[0])
@@ -90,7 +90,7 @@ def two_clusters(site: Site) -> str:
 
 
 def mended(site: Site) -> str:
-    """The next save replaces damaged parts and removes leftovers; gridctl passes a damaged manifest as a restore does."""
+    """A save replaces damaged parts and removes leftovers; gridctl and a restore skip a damaged manifest."""
     with site.cluster(1) as cluster:
         nodes = site.start(cluster, "ab")
         site.fill(nodes[0])
@@ -107,7 +107,9 @@ def mended(site: Site) -> str:
         sound = site.listing()[0]["id"]
         cluster.leave(*nodes)
     flip(max((site.folder / "manifests").iterdir()))
-    require(json.loads(site.control("inspect", "-o", "json").stdout)["id"] == sound, "gridctl chooses another")
+    require(
+        json.loads(site.control("inspect", "-o", "json").stdout)["id"] == sound, "gridctl chooses another"
+    )
     with site.cluster(1) as cluster:
         site.check(site.start(cluster, "a"))
         require(sound in cluster.nodes[0].log, "the restore chooses another")
@@ -130,7 +132,9 @@ def fences(site: Site) -> str:
             with closing(nodes[1].resp()) as client:
                 client.call(*command)
                 found = client.pipeline(("GET", key) for key in site.expected)
-            gone = [key for key, value in zip(site.expected, found, strict=True) if site.expected[key] != value]
+            gone = [
+                key for key, value in zip(site.expected, found, strict=True) if site.expected[key] != value
+            ]
             require(gone, f"{command[0]} has removed nothing")
             site.expected |= dict.fromkeys(gone)
             time.sleep(FENCE_DELAY)

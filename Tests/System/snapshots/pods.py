@@ -37,7 +37,7 @@ def change_some(site: Site, node: Node, hashes: list[str], emptied: list[str]) -
 
 def in_order(copies: int) -> Callable[[Site], str]:
     def ordered(site: Site) -> str:
-        """Four nodes without an earlier snapshot stop one by one and start one by one, while clients change keys."""
+        """Four nodes that have never saved stop and start one by one, while clients change keys."""
         site.expected = {f"key:{n}": site.chance.randbytes(2_000) for n in range(ENTRY_COUNT // copies)}
         hashes = [f"hash:{number}" for number in range(HASH_COUNT)]
         emptied: list[str] = []
@@ -72,7 +72,7 @@ def in_order(copies: int) -> Callable[[Site], str]:
 
 
 def replaced(site: Site) -> str:
-    """Three nodes get SIGTERM, and three others start shortly after that, at the same time, or shortly before."""
+    """Three nodes get SIGTERM, and three others start shortly after that, with it, or shortly before."""
     notes = []
     with site.cluster(3, "--http-drain-delay", "2s") as cluster:
         site.fill(site.start(cluster, "abc")[0])
