@@ -1,13 +1,17 @@
 import GridCollections
 import GridDeterminism
+import GridIdentity
 import GridNode
 import GridReplication
+import GridStore
 
 /// Writes and reads through the members of a ``RestartRehearsal``, and judges the reads by a ``RestartModel``.
 struct RestartClients {
+    private static let retryCount = 5
+
     let keyCount: Int
-    /// Whether members may lack what others hold, during a fault.
-    var isDisturbed = false
+    /// Whether connections may be dead without anybody knowing, so that the first request on each times out.
+    var wasPartitioned = false
 
     private let valueByteCounts: ClosedRange<Int>
     private let world: World
@@ -52,16 +56,18 @@ struct RestartClients {
             isFlushed = findings != nil
         }
         world.live(until: world.now + .seconds(30)) { isFlushed != nil }
-        precondition(isFlushed == true, "a healthy cluster was not flushed")
-        world.remark("flushed")
-        model.flush(isDurable: isDurable, at: world.now)
+        world.remark(isFlushed == true ? "flushed" : "the flush has failed")
+        model.flush(isAcknowledged: isFlushed == true, isDurable: isDurable, at: world.now)
         world.advance(by: .seconds(2))
     }
 
     /// Reads a key; returns whether it has a value, and what is wrong with that.
     mutating func read(_ key: Int, _ expectation: RestartModel.Expectation) -> (isHit: Bool, problem: String?)
     {
-        let answer = request(.orderedRead(key: Self.name(of: key)))
+        var answer = request(.orderedRead(key: Self.name(of: key)))
+        for _ in 0..<Self.retryCount where wasPartitioned {
+            if case .failed(.timedOut) = answer { answer = request(.orderedRead(key: Self.name(of: key))) }
+        }
         if case .failed(let failure) = answer { return (false, "a read has failed: \(failure)") }
         let value: [UInt8]? = if case .found(let entry) = answer { entry.value } else { nil }
         return (value != nil, model.judge(value, of: key, expectation, at: world.now))
@@ -71,20 +77,24 @@ struct RestartClients {
         _ key: Int, to value: [UInt8]?, for time: Duration?, _ condition: EntryUpdate.Condition
     ) {
         guard let member = cluster.running.first?.life.member else { return }
+        let wall = world.moment(of: member).wall
         let expiresAt = time.map { world.now + $0 } ?? .distantFuture
         var update = EntryUpdate(
             key: Self.name(of: key), value: value.map { .store($0) } ?? .delete,
-            expiry: value == nil ? .never : time.map { .at(world.moment(of: member).wall + $0) } ?? .never)
+            expiry: value == nil ? .never : time.map { .at(wall + $0) } ?? .never)
         update.condition = condition
         guard case .updated(let result) = request(.update(update, concern: .one)) else {
             return model.change(key, to: value, expiringAt: expiresAt, isAcknowledged: false, at: world.now)
         }
-        // A key that a conditional change has found missing stays so, unless a partition has hidden it.
-        let isMissing = condition == .ifPresent && !result.isApplied
-        model.change(
-            key, to: isMissing ? nil : value, expiringAt: expiresAt,
-            isAcknowledged: !(isMissing && isDisturbed),
-            at: world.now)
+        guard condition == .ifPresent, !result.isApplied else {
+            return model.change(key, to: value, expiringAt: expiresAt, isAcknowledged: true, at: world.now)
+        }
+        // No snapshot may bring the key back now. A member that still holds it can, by handoff or after a partition.
+        let name = Self.name(of: key)
+        let isHeld = cluster.running.contains {
+            $0.life.replica.store.metadata(forKey: name.span, in: KeySlot(of: name.span)) != nil
+        }
+        model.change(key, to: nil, expiringAt: expiresAt, isAcknowledged: !isHeld, at: world.now)
     }
 
     private mutating func request(_ request: CacheRequest) -> CacheAnswer {

@@ -49,8 +49,8 @@ final class RestartCluster {
     func terminate(_ process: Process) {
         let stage = Stage()
         process.host.spawn { [host = process.host, service = process.service] in
-            if await service.close() != .saved {
-                stage.value.withLock { $0 = .beginningToLeave }
+            if case .handOff(let extraTime) = await service.close() {
+                stage.value.withLock { $0 = .beginningToLeave(within: Stage.leaveTimeout + extraTime) }
                 while stage.value.withLock({ $0 != .left }) { await host.sleep(for: Stage.interval) }
                 await service.noteDeparture()
             }
@@ -60,13 +60,13 @@ final class RestartCluster {
         func look(_: World) {
             switch stage.value.withLock({ $0 }) {
             case .closing, .left: break
-            case .beginningToLeave:
+            case .beginningToLeave(let timeout):
                 stage.value.withLock { $0 = .leaving }
-                end = world.now + Stage.leaveTimeout
+                end = world.now + timeout
                 guard !process.life.isOver else { break }
                 world.driveNode(of: process.life) { node, moment, effects in
                     node.leave(
-                        handingOverFor: Node.handoffTime(within: Stage.leaveTimeout), at: moment,
+                        handingOverFor: Node.handoffTime(within: timeout), at: moment,
                         into: &effects)
                 }
             case .leaving:
@@ -100,7 +100,11 @@ final class RestartCluster {
 
 /// How far a process has come with its end, for its task and the world.
 private final class Stage: Sendable {
-    enum Value { case closing, beginningToLeave, leaving, left, over }
+    enum Value: Equatable {
+        case closing
+        case beginningToLeave(within: Duration)
+        case leaving, left, over
+    }
 
     static let interval = Duration.milliseconds(5)
     static let leaveTimeout = Duration.seconds(10)

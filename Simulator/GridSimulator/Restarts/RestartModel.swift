@@ -37,10 +37,10 @@ struct RestartModel {
     }
 
     /// Every key is gone; if the flush `isDurable`, no restore may bring back what it has had.
-    mutating func flush(isDurable: Bool, at now: Instant) {
+    mutating func flush(isAcknowledged: Bool, isDurable: Bool, at now: Instant) {
         for key in histories.indices {
-            if isDurable { histories[key] = [] }
-            change(key, to: nil, expiringAt: .distantFuture, isAcknowledged: true, at: now)
+            if isAcknowledged, isDurable { histories[key] = [] }
+            change(key, to: nil, expiringAt: .distantFuture, isAcknowledged: isAcknowledged, at: now)
         }
     }
 

@@ -165,7 +165,6 @@ package final class RestartRehearsal {
                 world.undergo(.heal)
                 try awaitService()
                 world.advance(by: .seconds(30))
-                clients.isDisturbed = false
                 try check(.living, .exactOrMiss)
             case 4:
                 world.remark("the disk rots")
@@ -181,11 +180,12 @@ package final class RestartRehearsal {
             cluster.running.map(\.life.member), Duration.seconds(1 + chance.next(below: 20))
         )
         let cut = chance.next(below: members.count)
-        clients.isDisturbed = true
-        world.undergo(
-            chance.next(below: 2) == 0
-                ? .partition([Array(members[...cut]), Array(members[(cut + 1)...])])
-                : .pause([members[cut]], length))
+        if chance.next(below: 2) == 0 {
+            clients.wasPartitioned = true
+            world.undergo(.partition([Array(members[...cut]), Array(members[(cut + 1)...])]))
+        } else {
+            world.undergo(.pause([members[cut]], length))
+        }
         clients.write(count: 10, within: length)
     }
 
@@ -197,7 +197,7 @@ package final class RestartRehearsal {
         if isDisturbed { disturb() }
         defer {
             world.undergo(.heal)
-            clients.isDisturbed = false
+            clients.wasPartitioned = false
         }
         guard way >= 3 else {
             if way == 0, !isDisturbed { clients.flush(isDurable: disk.condition.isSound) }

@@ -85,6 +85,18 @@ struct RetentionTests {
         #expect(try counts() == [0, 1, 80, 70, 100])
     }
 
+    @Test("Losses of members do not push out a snapshot that was never restored")
+    func limitOfRelatives() throws {
+        try save(5)
+        var latest = try save(6_400)
+
+        for count in [3_200, 1_600, 800, 400, 200, 100] {
+            latest = try save(count, from: latest, mayLack: true)
+        }
+
+        #expect(try counts() == [100, 200, 1_600, 3_200, 6_400, 5])
+    }
+
     @Test("Leftovers are removed, but not the snapshots and the unfinished saves of another cluster")
     func clusters() throws {
         try save(100, of: "other")

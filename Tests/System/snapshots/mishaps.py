@@ -37,6 +37,7 @@ def unread(site: Site) -> str:
             save(cluster.nodes[0])
             wait_for("the gauge", lambda: cluster.nodes[0].metrics()["snapshot_held"] > 0)
             require(number > 0 or good in cluster.nodes[0].log, "the held snapshot is not logged")
+            wait_for("the node's entry", lambda: any(site.folder.glob("members/*")))
             refusal = site.control("restore", "--id", good)
             require("is running" in refusal.stderr, "a restore under a running cluster is not refused")
             cluster.leave(*cluster.nodes)

@@ -10,7 +10,10 @@ package struct Retention: Sendable {
         let isOwn: Bool
         var entryCount: Int?
         var parts: Set<String> = []
-        var replaced: [SnapshotID] = []
+        var ancestry = SnapshotAncestry()
+
+        /// Itself and its ancestors.
+        var line: Set<SnapshotID> { Set(ancestry.ancestors.map(\.id) + [id]) }
     }
 
     /// After this long a leftover is removed whichever cluster has written it.
@@ -33,15 +36,15 @@ package struct Retention: Sendable {
                 Item(
                     id: id, isOwn: snapshot.manifest.clusterName == cluster, entryCount: snapshot.entryCount,
                     parts: Set(snapshot.layers.flatMap(\.parts).map(\.fileName)),
-                    replaced: snapshot.ancestry.ancestors.map(\.id).filter(snapshot.ancestry.replaces)))
+                    ancestry: SnapshotAncestry(ancestors: snapshot.ancestry.ancestors)))
         }
     }
 
     /// The snapshots that `latest` has not replaced, newest first; all of them if the cluster has started cold.
     package func held(besides latest: SnapshotID?) -> [SnapshotID] {
-        let replaced = items.first { $0.id == latest }?.replaced ?? []
+        let ancestry = items.first { $0.id == latest }?.ancestry ?? SnapshotAncestry()
         return items.filter {
-            $0.isOwn && $0.id != latest && $0.entryCount != 0 && !replaced.contains($0.id)
+            $0.isOwn && $0.id != latest && $0.entryCount != 0 && !ancestry.replaces($0.id)
                 && !PlantedDefect.displacedSnapshot.isPlanted
         }.map(\.id)
     }
@@ -51,9 +54,9 @@ package struct Retention: Sendable {
         throws(SnapshotError)
     {
         guard let latest = items.first(where: { $0.id == saved && $0.entryCount != nil }) else { return }
-        let ancestors = items.filter { $0.isOwn && $0.entryCount != nil && latest.replaced.contains($0.id) }
+        let ancestors = items.filter { $0.isOwn && $0.entryCount != nil && latest.ancestry.replaces($0.id) }
         let kept = ancestors.prefix(limits.keptCount - 1).map(\.id)
-        let spared = kept + worthHolding(besides: saved, limit: limits.maximumHeldCount) + [base ?? saved]
+        let spared = kept + worthHolding(besides: latest, limit: limits.maximumHeldCount) + [base ?? saved]
         for item in items where item.isOwn && item.id < saved && !spared.contains(item.id) {
             try remove(item.id)
         }
@@ -105,15 +108,21 @@ package struct Retention: Sendable {
         return items.contains { $0.parts.contains(name) || $0.entryCount == nil && $0.id == id }
     }
 
-    /// The newest held snapshot, and the largest others; those that another held one has replaced come last.
-    private func worthHolding(besides latest: SnapshotID, limit: Int) -> [SnapshotID] {
-        let ids = held(besides: latest).filter { $0 < latest }
-        let held = items.filter { ids.contains($0.id) }
-        let replaced = Set(held.flatMap(\.replaced))
-        let newest = limit > 1 ? held.first { $0.entryCount != nil }?.id : nil
-        func rank(_ item: Item) -> (Int, Int, Int, SnapshotID) {
-            (item.id == newest ? 1 : 0, replaced.contains(item.id) ? 0 : 1, item.entryCount ?? -1, item.id)
+    /// The newest held snapshot and the largest others; those that another held one has replaced come last.
+    ///
+    /// Relatives of `latest` count apart: partitions and crashes make many, which must not push out one that nobody has read.
+    private func worthHolding(besides latest: Item, limit: Int) -> [SnapshotID] {
+        let ids = held(besides: latest.id).filter { $0 < latest.id }
+        return [true, false].flatMap { areRelatives in
+            let held = items.filter {
+                ids.contains($0.id) && $0.line.isDisjoint(with: latest.line) != areRelatives
+            }
+            let newest = limit > 1 ? held.first { $0.entryCount != nil }?.id : nil
+            func rank(_ item: Item) -> (Int, Int, Int, SnapshotID) {
+                let isReplaced = held.contains { $0.ancestry.replaces(item.id) }
+                return (item.id == newest ? 1 : 0, isReplaced ? 0 : 1, item.entryCount ?? -1, item.id)
+            }
+            return held.sorted { rank($0) > rank($1) }.prefix(limit).map(\.id)
         }
-        return held.sorted { rank($0) > rank($1) }.prefix(limit).map(\.id)
     }
 }
