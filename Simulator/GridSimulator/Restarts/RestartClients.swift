@@ -10,7 +10,7 @@ struct RestartClients {
     private static let retryCount = 5
 
     let keyCount: Int
-    /// Whether connections may be dead without anybody knowing, so that the first request on each times out.
+    /// Whether connections may be dead without anybody knowing, so that the first request on each fails.
     var wasPartitioned = false
 
     private let valueByteCounts: ClosedRange<Int>
@@ -66,7 +66,7 @@ struct RestartClients {
     {
         var answer = request(.orderedRead(key: Self.name(of: key)))
         for _ in 0..<Self.retryCount where wasPartitioned {
-            if case .failed(.timedOut) = answer { answer = request(.orderedRead(key: Self.name(of: key))) }
+            if case .failed = answer { answer = request(.orderedRead(key: Self.name(of: key))) }
         }
         if case .failed(let failure) = answer { return (false, "a read has failed: \(failure)") }
         let value: [UInt8]? = if case .found(let entry) = answer { entry.value } else { nil }

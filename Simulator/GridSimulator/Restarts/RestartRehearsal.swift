@@ -200,7 +200,9 @@ package final class RestartRehearsal {
             clients.wasPartitioned = false
         }
         guard way >= 3 else {
-            if way == 0, !isDisturbed { clients.flush(isDurable: disk.condition.isSound) }
+            if way == 0, !isDisturbed {
+                clients.flush(isDurable: disk.condition.isSound && disk.condition != .throttled)
+            }
             _ = cluster.running.first?.service.beginSave()
             clients.write(count: 3, within: chance.duration(in: .zero ... .milliseconds(300)))
             cluster.running.forEach(cluster.kill)

@@ -18,7 +18,7 @@ final class SimulatedDisk: ObjectStore {
         case undeletable
 
         /// Whether every save succeeds.
-        var isSound: Bool { self == .healthy || self == .slow || self == .undeletable }
+        var isSound: Bool { [.healthy, .slow, .throttled, .undeletable].contains(self) }
     }
 
     private struct State {

@@ -69,7 +69,7 @@ def lost_members(site: Site) -> str:
 
 
 def two_clusters(site: Site) -> str:
-    """Clusters that share a folder keep apart, unless one names it as its source."""
+    """Clusters that share a folder keep apart, unless one names it as its source; its flush counts."""
     run_once(site)
     production = dict(site.expected)
     site.cluster_name, site.expected = "staging", dict.fromkeys(production)
@@ -82,8 +82,13 @@ def two_clusters(site: Site) -> str:
     require("--cluster" in site.control("verify").stderr, "gridctl chooses among the clusters")
     require(site.control("verify", "--cluster", "staging").returncode == 0, "staging's snapshot is damaged")
     site.cluster_name = "copy"
-    with site.cluster(1, "--snapshot-source-url", site.url) as cluster:
-        site.check(site.start(cluster, "a"))
+    for _ in range(2):
+        with site.cluster(1, "--snapshot-source-url", site.url) as cluster:
+            site.check(site.start(cluster, "a"))
+            with closing(cluster.nodes[0].resp()) as client:
+                client.expect("OK", "FLUSHALL")
+            site.expected = dict.fromkeys(production)
+            time.sleep(FENCE_DELAY)
     site.cluster_name, site.expected = None, production
     with site.cluster(1, "--snapshot-max-age", "0") as cluster:
         site.check(site.start(cluster, "a"))
@@ -175,7 +180,7 @@ def in_bucket(local: Site, proxy: bucket.Proxy) -> Site:
 
 
 def throttled(local: Site) -> str:
-    """A restore waits out 503s and expired credentials, whichever objects they hit."""
+    """A restore and a final save wait out 503s and expired credentials, whichever objects they hit."""
     with bucket.in_memory() as proxy:
         site = in_bucket(local, proxy)
         run_once(site)
@@ -183,7 +188,11 @@ def throttled(local: Site) -> str:
             fail(8, part)
             with site.cluster(1) as cluster:
                 site.check(site.start(cluster, "a"))
+                site.fill(cluster.nodes[0])
+                fail(6, part)
                 cluster.leave(*cluster.nodes)
+        with site.cluster(1) as cluster:
+            site.check(site.start(cluster, "a"))
     return f"{proxy.counts['refused']} refused requests, no key lost"
 
 

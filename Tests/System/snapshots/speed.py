@@ -188,6 +188,7 @@ def main() -> list[str]:
     rival = parser.add_mutually_exclusive_group(required=True)
     rival.add_argument("--valkey", type=Path, help="the program valkey-server")
     rival.add_argument("--https", action="store_true", help="compare HTTPS with HTTP instead")
+    parser.add_argument("--rate", default="0", help="snapshot.mb_per_sec (default: 0, for no limit)")
     options = parser.parse_args()
     limit = max(64, options.operations * BYTES_PER_KEY >> 20)
 
@@ -207,6 +208,7 @@ def main() -> list[str]:
             "--snapshot-interval",
             "0",
         ]
+        command += ["--snapshot-mb-per-sec", options.rate]
         url = f"s3://{bucket.BUCKET}/speed" if options.https else f"file://{folder}"
         return [*command, "--storage-max-memory-mb", str(limit), "--snapshot-url", url]
 

@@ -91,9 +91,11 @@ struct Closing {
         // The others of a cluster in which each member owns everything get nothing new.
         guard standings.count == round.reports.count, round.base == nil, round.custody.ownedSlots != .all,
             standings.reduce(0, { $0 + $1.usedByteCount }) > room / 100 * Self.usablePercentage,
-            board.current.statistics.problem == nil
+            board.current.isStoreUsable
         else { return }
-        do { try await SaveTurn(shelf: shelf, board: board).saveBase(until: end) } catch { board.fail(error) }
+        do { try await SaveTurn(shelf: shelf, board: board).saveBase(until: end) } catch {
+            if error.kind != .refused { board.fail(error) }
+        }
     }
 
     /// Whether all members answer and at least half of them end, so that an unfinished handoff would lose much.

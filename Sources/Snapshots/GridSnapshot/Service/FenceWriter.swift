@@ -26,6 +26,7 @@ struct FenceWriter {
 
     /// Returns when the member has stopped.
     mutating func carryOut() async {
+        var failure: SnapshotError?
         while !board.current.isStopped, !PlantedDefect.unsavedFence.isPlanted {
             await host.sleep(for: SnapshotBoard.tick)
             let current = (host.replica.store.flushFences, host.replica.tags.fences.revision)
@@ -35,7 +36,9 @@ struct FenceWriter {
             do {
                 try await write()
                 written = current
+                board.recover(from: exchange(&failure, with: nil))
             } catch {
+                failure = error
                 board.fail(error)
             }
             await host.sleep(for: Self.pause)

@@ -10,8 +10,6 @@ final class Presence: Sendable {
         var hasJoined = false
         /// When the store last answered, before the member has joined.
         var heardAt: Instant
-        /// Why the directory could not be used the last time.
-        var problem: String?
         var isWithdrawn = false
     }
 
@@ -25,6 +23,7 @@ final class Presence: Sendable {
     private var directory: MemberDirectory? {
         board.shelf.map { MemberDirectory(store: $0.store, cluster: board.cluster) }
     }
+    private var isUsable: Bool { board.current.directoryProblem == nil }
     private var isRunning: Bool { board.current.closingSince == nil && !board.current.isStopped }
 
     init(_ board: SnapshotBoard) {
@@ -51,7 +50,7 @@ final class Presence: Sendable {
 
     /// Tells new members to wait with their start, until ``withdraw()``, because a final snapshot may come.
     func announceEnd() {
-        guard let directory, board.current.statistics.problem == nil else { return }
+        guard let directory, board.current.isStoreUsable else { return }
         host.spawn { [self] in
             while state.withLock({ !$0.isWithdrawn }), !board.current.isStopped {
                 // Without the entry, new members join and get their slots by handoff.
@@ -66,12 +65,9 @@ final class Presence: Sendable {
     }
 
     func withdraw() async {
-        let isUsable = state.withLock { state in
-            state.isWithdrawn = true
-            return state.problem == nil
-        }
+        state.withLock { $0.isWithdrawn = true }
         // An entry that stays behind expires.
-        if let directory, isUsable {
+        if let directory, board.current.isStoreUsable {
             _ = await host.work { [host] in try? directory.withdraw(host.identity) }
         }
     }
@@ -79,7 +75,7 @@ final class Presence: Sendable {
     func markAsOutdated() async {
         guard let shelf = board.shelf, !board.current.isForeign else { return }
         do {
-            try await board.insist(onlyIfTransient: true) { [board] () throws(SnapshotError) in
+            try await board.insist { [board] () throws(SnapshotError) in
                 try shelf.markAsOutdated(ofCluster: board.cluster) { board.current.phase < .resigned }
             }
         } catch {
@@ -102,7 +98,7 @@ final class Presence: Sendable {
             // Members that started while the store was failing have founded clusters of their own.
             pause = min(
                 pause * 2,
-                state.withLock { $0.problem == nil }
+                isUsable
                     ? MemberDirectory.renewalInterval : SnapshotBoard.tick * 8)
             dueAt = host.now.instant + pause
         }
@@ -140,9 +136,9 @@ final class Presence: Sendable {
     /// `nil` when the store cannot be used.
     private func discover() async -> [NodeAddress]? {
         guard let directory, let shelf = board.shelf else { return nil }
-        let needsCheck = state.withLock { !$0.hasJoined || $0.problem != nil }
+        let needsCheck = state.withLock { !$0.hasJoined } || !isUsable
         do {
-            let (seeds, outcome) = try await host.attempt { [self] () throws(SnapshotError) in
+            let (seeds, outcome) = try await board.insist { [self] () throws(SnapshotError) in
                 if needsCheck { board.note(latest: try shelf.latest { $0 == board.cluster }?.id) }
                 let isServing = { self.board.current.phase == .serving }
                 // Of two members that start together, at least one finds the other.
@@ -172,11 +168,7 @@ final class Presence: Sendable {
     }
 
     private func note(_ error: SnapshotError?) {
-        let former = state.withLock { exchange(&$0.problem, with: error?.description) }
-        board.update { state in
-            state.isForeign = error?.kind == .newerFormat
-            if error == nil, state.statistics.problem == former { state.statistics.problem = nil }
-        }
-        if let error { board.fail(error) }
+        let former = board.update { exchange(&$0.directoryProblem, with: error) }
+        if let error { board.fail(error) } else { board.recover(from: former) }
     }
 }

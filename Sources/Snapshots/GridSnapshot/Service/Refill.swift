@@ -67,7 +67,7 @@ struct Refill {
         async throws(SnapshotError) -> Bool
     {
         let (shelf, store) = (shelf, host.replica.store)
-        let snapshot = try await board.insist { [board] () throws(SnapshotError) in
+        let snapshot = try await board.insist(throughOutages: true) { [board] () throws(SnapshotError) in
             try shelf.snapshot(of: shelf.manifest(base.id), skip: board.skip)
         }
         // The owners have these entries by now, and the cleanup after a handoff would free their memory too late.
@@ -84,7 +84,7 @@ struct Refill {
         ] {
             try await board.publishChanges(since: base)
             guard try await reach(step, under: custody, base) else { return false }
-            let changed = try await board.insist { () throws(SnapshotError) in
+            let changed = try await board.insist(throughOutages: true) { () throws(SnapshotError) in
                 try ChangeRecords(shelf: shelf, base: base.id).read(of: custody.hosts, after: base.id)
             }
             guard let changed else { throw Self.failure(of: base, "a member has crashed") }

@@ -111,7 +111,7 @@ final class Restore: Sendable {
             let ((stretch, changed), wanted) = (piece, stillWanted())
             var count = 0
             if board.current.closingSince == nil, host.replica.snapshots.survivor == nil, !wanted.isEmpty {
-                count = try await board.insist { () throws(SnapshotError) in
+                count = try await board.insist(throughOutages: true) { () throws(SnapshotError) in
                     try self.read(stretch, of: wanted, inheritedExcept: changed, merge)
                 }
             }

@@ -35,7 +35,7 @@ struct SaveCoordinator: Sendable {
     func save() async throws(SnapshotError) -> SnapshotEvent.Summary? {
         let (shelf, cluster, isBase) = (shelf, board.cluster, deadline != nil)
         board.note(
-            latest: try await host.attempt { () throws(SnapshotError) in
+            latest: try await attempt { () throws(SnapshotError) in
                 try shelf.latest { $0 == cluster }?.id
             })
         let id = round.answered.map(\.proposal).reduce(board.nextID, max)
@@ -63,8 +63,10 @@ struct SaveCoordinator: Sendable {
     {
         let inherited = try await inheritance(for: id)
         let parents = Set(round.answered.compactMap(\.parent)).sorted()
-        let mayLack = round.answered.contains { $0.standing?.mayLack == true }
-        let manifest = try await host.attempt { [self] () throws(SnapshotError) in
+        let mayLack = round.answered.contains {
+            $0.standing?.mayLack == true || $0.standing?.base?.needsRefill == true
+        }
+        let manifest = try await attempt { [self] () throws(SnapshotError) in
             var snapshot = Snapshot(manifest: SnapshotManifest(id: id, clusterName: board.cluster))
             (snapshot.manifest.isFinal, snapshot.manifest.memberCount) = (isFinal, hosts.count)
             // They are read last, so that they cover what was flushed or invalidated during the save.
@@ -94,11 +96,11 @@ struct SaveCoordinator: Sendable {
         guard let base = round.base, base.needsRefill || hosts.count < base.memberCount else { return nil }
         let (shelf, hosts, end) = (shelf, hosts, host.now.instant + Self.recordTime)
         while true {
-            let changed = try await host.attempt { () throws(SnapshotError) in
+            let changed = try await attempt { () throws(SnapshotError) in
                 try ChangeRecords(shelf: shelf, base: base.id).read(of: hosts, after: id)
             }
             if let changed {
-                return try await host.attempt { () throws(SnapshotError) in
+                return try await attempt { () throws(SnapshotError) in
                     try shelf.snapshot(base.id).map { ($0, changed) }
                 }
             }
@@ -124,6 +126,12 @@ struct SaveCoordinator: Sendable {
         }
     }
 
+    private func attempt<Output: Sendable>(_ body: @escaping @Sendable () throws(SnapshotError) -> Output)
+        async throws(SnapshotError) -> Output
+    {
+        try await board.insist(until: deadline, body)
+    }
+
     /// Returns how much was written; `nil` when a member has begun a later snapshot.
     private func awaitShares(_ id: SnapshotID, asking request: SnapshotRequest) async throws(SnapshotError)
         -> Int?
@@ -145,7 +153,7 @@ struct SaveCoordinator: Sendable {
                 guard let share = report?.share, share.id == id else {
                     // A member may end as soon as all have written.
                     if request == .nothing,
-                        try await host.attempt({ [shelf] () throws(SnapshotError) in
+                        try await attempt({ [shelf] () throws(SnapshotError) in
                             try shelf.hasShare(id, of: position)
                         })
                     {

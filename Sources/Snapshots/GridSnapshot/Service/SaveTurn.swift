@@ -27,7 +27,7 @@ struct SaveTurn: Sendable {
                 if let id = round.answered.compactMap(\.parent).max(), id > begun,
                     shares.contains(where: { $0.id >= id })
                 {
-                    return try await host.attempt { [host] () throws(SnapshotError) in
+                    return try await board.insist { [host] () throws(SnapshotError) in
                         SnapshotEvent.Summary(of: try shelf.manifest(id), at: host.now.wall)
                     }
                 }

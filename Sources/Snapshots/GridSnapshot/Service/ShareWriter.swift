@@ -145,7 +145,7 @@ final class ShareWriter: Sendable {
     ) async throws(SnapshotError) -> Output {
         try checkIsWanted()
         let wall = host.now.wall
-        return try await host.attempt { () throws(SnapshotError) in try body(wall) }
+        return try await board.insist(until: deadline) { () throws(SnapshotError) in try body(wall) }
     }
 
     private func checkIsWanted() throws(SnapshotError) {

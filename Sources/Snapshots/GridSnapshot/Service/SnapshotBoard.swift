@@ -19,12 +19,18 @@ final class SnapshotBoard: Sendable {
         var restoredUnder: UInt64 = 0
         var closingSince: Instant?
         var isStopped = false
-        /// Whether the store belongs to a later release, and is left alone.
-        var isForeign = false
+        /// Why the directory of members could not be used the last time.
+        var directoryProblem: SnapshotError?
         var isRemovalFailureTold = false
         /// One for each caller that wants or coordinates a save.
         var intents: [SnapshotStanding.Intent] = []
         var statistics = SnapshotStatistics()
+
+        /// Whether the store belongs to a later release, and is left alone.
+        var isForeign: Bool { directoryProblem?.kind == .newerFormat }
+
+        /// Whether the store has worked lately, or was only overloaded.
+        var isStoreUsable: Bool { directoryProblem?.isTransient ?? true }
 
         /// Returns `false` when another caller has this intent, or a higher one.
         mutating func take(_ intent: SnapshotStanding.Intent) -> Bool {
@@ -68,8 +74,10 @@ final class SnapshotBoard: Sendable {
     static let pollInterval = Duration.milliseconds(20)
     /// How often a member looks whether something is due.
     static let tick = Duration.milliseconds(250)
-    /// How long a failing store is tried again for what a restore needs.
+    /// How long a failing store is tried again.
     private static let storePatience = Duration.seconds(30)
+    /// The same for a record of changes, which a member also writes on its way out.
+    private static let recordPatience = Duration.seconds(5)
 
     let host: any SnapshotHost
     let configuration: SnapshotConfiguration
@@ -148,7 +156,7 @@ final class SnapshotBoard: Sendable {
     /// Writes the keys that have changed here since the base; it `isFinal` once the member has left.
     func publishChanges(since base: BaseSnapshot, isFinal: Bool = false) async throws(SnapshotError) {
         guard let shelf else { return }
-        try await insist(onlyIfTransient: true) { [self] () throws(SnapshotError) in
+        try await insist(until: host.now.instant + Self.recordPatience) { [self] () throws(SnapshotError) in
             let time = isFinal ? nil : nextID
             guard let (changed, hosts) = descent.changes(since: base) else {
                 throw SnapshotError(
@@ -159,18 +167,21 @@ final class SnapshotBoard: Sendable {
         }
     }
 
-    /// Runs `body` where it may block, and again while the store fails, unless the member is shutting down.
+    /// Runs `body` where it may block, and again while the store is overloaded, or `throughOutages` while it fails in any way.
     func insist<Output: Sendable>(
-        onlyIfTransient: Bool = false, _ body: @escaping @Sendable () throws(SnapshotError) -> Output
+        throughOutages: Bool = false, until deadline: Instant? = nil,
+        _ body: @escaping @Sendable () throws(SnapshotError) -> Output
     ) async throws(SnapshotError) -> Output {
-        var (end, pause) = (host.now.instant + Self.storePatience, Self.tick)
+        let end = min(host.now.instant + Self.storePatience, deadline ?? .distantFuture)
+        var pause = Self.tick / 2
         while true {
             do {
                 return try await host.attempt(body)
             } catch {
-                guard error.kind == .unavailable, error.isTransient || !onlyIfTransient,
+                // Of a member that was told to end, only the work with a deadline goes on.
+                guard error.isTransient || throughOutages && error.kind == .unavailable,
                     host.now.instant < end,
-                    current.closingSince == nil
+                    current.closingSince == nil || deadline != nil
                 else { throw error }
             }
             await host.sleep(for: pause)
@@ -186,6 +197,11 @@ final class SnapshotBoard: Sendable {
             return exchange(&state.statistics.problem, with: error.description) != error.description
         }
         if isNews { host.report(.failed(error)) }
+    }
+
+    /// What has failed with `error` has succeeded now.
+    func recover(from error: SnapshotError?) {
+        update { if $0.statistics.problem == error?.description { $0.statistics.problem = nil } }
     }
 
     func skip(_ error: SnapshotError) {

@@ -16,9 +16,8 @@ struct SnapshotChoice: Sendable {
     /// `favourite` is what other members have chosen, which is taken whatever its age.
     func restore(preferring favourite: SnapshotID?) async -> Restore? {
         do {
-            switch try await board.insist(
-                onlyIfTransient: true, { () throws(SnapshotError) in try choose(favourite) })
-            {
+            let outcome = try await board.insist { () throws(SnapshotError) in try choose(favourite) }
+            switch outcome {
             case .snapshot(let snapshot, let shelf): return Restore(of: snapshot, on: shelf, board)
             case .none(let reason): board.host.report(.notRestored(reason: reason))
             }
@@ -44,7 +43,7 @@ struct SnapshotChoice: Sendable {
             let age = board.host.now.wall.elapsed(since: own.id.time)
             let isClean = try shelf.cleanIDs().contains(own.id) && own.isFinal && isLatest
             guard !isClean, age >= board.configuration.maximumAge, own.id != favourite else {
-                return try load(own, from: shelf)
+                return .snapshot(try shelf.restorable(own, skip: board.skip), on: shelf)
             }
             let cause = own.isFinal ? "a cluster has served since it" : "it was not saved by a clean shutdown"
             return .none(
@@ -52,7 +51,9 @@ struct SnapshotChoice: Sendable {
                     "snapshot \(own.id) is \(age.components.seconds) s old, which snapshot.max_age does not permit because \(cause)"
             )
         }
-        if let source = board.configuration.source { return try choose(from: SnapshotShelf(source)) }
+        if let source = board.configuration.source.map(SnapshotShelf.init) {
+            return .snapshot(try choose(from: source), on: source)
+        }
         guard !others.isEmpty else { return .none(reason: "there is no snapshot") }
         return .none(
             reason:
@@ -60,22 +61,26 @@ struct SnapshotChoice: Sendable {
         )
     }
 
-    private func choose(from source: SnapshotShelf) throws(SnapshotError) -> Outcome {
-        if let id = board.configuration.sourceID { return try load(source.manifest(id), from: source) }
-        let isShared = source.store.description == board.shelf?.store.description
-        let latest = try source.latest {
-            !isShared || $0 != board.cluster
-        } skip: {
-            board.skip($1)
+    private func choose(from source: SnapshotShelf) throws(SnapshotError) -> Snapshot {
+        var snapshot: Snapshot
+        if let id = board.configuration.sourceID {
+            snapshot = try source.snapshot(of: source.manifest(id), skip: board.skip)
+        } else {
+            let isShared = source.store.description == board.shelf?.store.description
+            let latest = try source.latest {
+                !isShared || $0 != board.cluster
+            } skip: {
+                board.skip($1)
+            }
+            guard let latest else { throw SnapshotError(.refused, "there is no snapshot in \(source.store)") }
+            snapshot = try source.restorable(latest, skip: board.skip)
         }
-        guard let latest else { throw SnapshotError(.refused, "there is no snapshot in \(source.store)") }
-        return try load(latest, from: source)
-    }
-
-    private func load(_ manifest: SnapshotManifest, from shelf: SnapshotShelf) throws(SnapshotError)
-        -> Outcome
-    {
-        .snapshot(try shelf.restorable(manifest, skip: board.skip), on: shelf)
+        // This cluster may have flushed what it took from the source, and crashed before its first save.
+        if let shelf = board.shelf {
+            snapshot.manifest = try FenceRecords(shelf: shelf).adding(
+                to: snapshot.manifest, ofCluster: board.cluster, skip: board.skip)
+        }
+        return snapshot
     }
 
     /// Whether a snapshot is what a cluster leaves that could not read its source, and was never used.

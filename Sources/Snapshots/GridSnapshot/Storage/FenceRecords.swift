@@ -14,9 +14,9 @@ struct FenceRecords: Sendable {
         return name
     }
 
-    /// The manifest with the fences that its cluster has recorded later; `skip` hears of damaged records.
-    func adding(to manifest: SnapshotManifest, skip: (SnapshotError) -> Void) throws(SnapshotError)
-        -> SnapshotManifest
+    /// The manifest with the fences that a cluster has recorded later; `skip` hears of damaged records.
+    func adding(to manifest: SnapshotManifest, ofCluster cluster: String, skip: (SnapshotError) -> Void)
+        throws(SnapshotError) -> SnapshotManifest
     {
         var (manifest, seen) = (manifest, Set<Substring>())
         for name in try shelf.list(.fences).map(\.name).sorted(by: >) {
@@ -28,7 +28,7 @@ struct FenceRecords: Sendable {
                 let record = try shelf.manifest(
                     id, named: SnapshotShelf.Folder.fences.name(name), as: .fences)
                 seen.insert(series)
-                guard record.clusterName == manifest.clusterName else { continue }
+                guard record.clusterName == cluster else { continue }
                 manifest.flushFences = FlushFences(
                     stamps: zip(manifest.flushFences.stamps, record.flushFences.stamps).map(max))
                 manifest.tagFences += record.tagFences

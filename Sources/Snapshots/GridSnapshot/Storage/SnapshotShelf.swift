@@ -94,7 +94,9 @@ package struct SnapshotShelf: Sendable {
     package func restorable(_ manifest: SnapshotManifest, skip: (SnapshotError) -> Void) throws(SnapshotError)
         -> Snapshot
     {
-        try snapshot(of: FenceRecords(shelf: self).adding(to: manifest, skip: skip), skip: skip)
+        let fenced = try FenceRecords(shelf: self).adding(
+            to: manifest, ofCluster: manifest.clusterName, skip: skip)
+        return try snapshot(of: fenced, skip: skip)
     }
 
     /// Gives `body` every entry of the sound blocks of a part; returns what is wrong with the rest.
