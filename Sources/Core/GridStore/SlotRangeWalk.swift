@@ -23,7 +23,11 @@ package struct SlotRangeWalk: Sendable {
         self.store = store
         self.slots = slots
         self.tag = tag
-        shardNumbers = isNeeded.indices.reversed().filter { isNeeded[$0] }
+        // Walks through neighbouring ranges begin far apart, or each would wait for the other's lock at every shard.
+        let first = Int(sorted.first?.index ?? 0) / 256 * (store.shardCount * 3 / 8 + 1)
+        shardNumbers = isNeeded.indices.reversed().map { ($0 + first) % isNeeded.count }.filter {
+            isNeeded[$0]
+        }
     }
 
     package var isOver: Bool { shardNumbers.isEmpty }
@@ -38,19 +42,29 @@ package struct SlotRangeWalk: Sendable {
         guard let number = shardNumbers.last else { return }
         let (store, slots, tag, shard) = (store, slots, tag, store.shards[number])
         var (next, byteCount) = (Optional(cursor), 0)
+        var found: [(entry: Entry, bucket: ScanCursor)] = []
+        found.reserveCapacity(Self.bucketCount)
         shard.withLock { _ in
+            // All entries are asked for before the first is read, so that their cache misses overlap.
             for _ in 0..<Self.bucketCount {
-                guard let cursor = next, byteCount < byteLimit else { return }
+                guard let bucket = next else { break }
                 next = shard.directory.visitBucket(
-                    at: cursor, tag: tag, mask: KeyFingerprint.slotMask, hiding: store.shared.fences
+                    at: bucket, tag: tag, mask: KeyFingerprint.slotMask, hiding: store.shared.fences
                 ) { entry, _ in
-                    let slot = KeySlot(index: entry.slotIndex)
-                    guard slots.contains(slot) else { return }
-                    byteCount += entry.byteCount
-                    // The key stays in place while the shard is locked.
-                    entry.visitPortableForm(store.settings.dictionary, store.shared.tags) {
-                        body(unsafe entry.keyBytes.span, slot, $0, $1)
-                    }
+                    entry.prefetch()
+                    found.append((entry, bucket))
+                }
+            }
+            found.removeAll { !slots.contains(KeySlot(index: $0.entry.slotIndex)) }
+            for (entry, _) in found { entry.prefetchRest() }
+            for (index, (entry, bucket)) in found.enumerated() {
+                if byteCount >= byteLimit, index > 0, found[index - 1].bucket != bucket {
+                    return next = bucket
+                }
+                byteCount += entry.byteCount
+                // The key stays in place while the shard is locked.
+                entry.visitPortableForm(store.settings.dictionary, store.shared.tags) {
+                    body(unsafe entry.keyBytes.span, KeySlot(index: entry.slotIndex), $0, $1)
                 }
             }
         }

@@ -42,9 +42,7 @@ struct ExportedLines {
     /// The type, and the elements as objects with a member or field and its value or score.
     private static func fields(ofCollection flat: [UInt8], _ kind: CollectionKind) -> [DocumentValue.Field] {
         let hasValues = kind == .hash || kind == .sortedSet
-        let listing = CollectionOperation(
-            kind == .hash || kind == .set ? .list : .range, of: kind, hasValues ? .withValues : [], second: -1
-        )
+        let listing = CollectionOperation.listing(of: kind)
         var copy = CollectionCopy(kind, flat: flat)
         let items = copy?.carryOut(listing.bytes, limit: Int(UInt32.max)).result.copiedItems ?? []
         let elements = stride(from: 0, to: items.count, by: hasValues ? 2 : 1).map { index -> DocumentValue in

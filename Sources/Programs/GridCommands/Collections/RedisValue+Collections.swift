@@ -63,12 +63,3 @@ extension RedisValue {
         return (kind, operation)
     }
 }
-
-extension CollectionOperation {
-    /// Tells all elements, each followed by its value or score if it has one.
-    static func listing(of kind: CollectionKind) -> CollectionOperation {
-        CollectionOperation(
-            kind == .hash || kind == .set ? .list : .range, of: kind,
-            kind == .hash || kind == .sortedSet ? .withValues : [], second: -1)
-    }
-}

@@ -22,12 +22,17 @@ package struct EntryBlock: Hashable, Sendable {
     private let expandedByteCount: Int
     private let checksum: UInt32
 
+    var isCompressed: Bool { byteCount != expandedByteCount }
+
     /// Describes `entries`, and makes them what is stored.
-    init(packing entries: inout [UInt8], count: Int, of slots: ClosedRange<UInt16>) {
+    init(packing entries: inout [UInt8], count: Int, of slots: ClosedRange<UInt16>, compressing: Bool = true)
+    {
         self.slots = slots
         entryCount = count
         expandedByteCount = entries.count
-        if entries.count <= Self.maximumCompressedByteCount, let block = LZ4Bytes.compress(entries) {
+        if compressing, entries.count <= Self.maximumCompressedByteCount,
+            let block = LZ4Bytes.compress(entries)
+        {
             entries = block
         }
         byteCount = entries.count
@@ -58,7 +63,7 @@ package struct EntryBlock: Hashable, Sendable {
     func visit(_ stored: Span<UInt8>, _ body: Visitor) -> String? {
         guard stored.count == byteCount else { return "it is cut short" }
         guard CRC32C.value(of: stored) == checksum else { return "a checksum is wrong" }
-        guard byteCount != expandedByteCount else { return visit(entries: stored, body) }
+        guard isCompressed else { return visit(entries: stored, body) }
         guard let entries = LZ4Bytes.expand(stored, toByteCount: expandedByteCount) else {
             return "a block is not LZ4"
         }

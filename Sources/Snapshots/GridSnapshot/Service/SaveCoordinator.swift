@@ -7,7 +7,6 @@ private import GridVersioning
 struct SaveCoordinator: Sendable {
     /// How long a save waits for a member that does not answer.
     private static let patience = Duration.seconds(20)
-    private static let longestPollInterval = Duration.milliseconds(100)
     /// How long a member that has just left may take to write its last changes.
     private static let recordTime = Duration.seconds(2)
 
@@ -136,9 +135,8 @@ struct SaveCoordinator: Sendable {
     private func awaitShares(_ id: SnapshotID, asking request: SnapshotRequest) async throws(SnapshotError)
         -> Int?
     {
-        var (written, heardAt, interval) = (
-            [Int?](repeating: nil, count: hosts.count), host.now.instant, SnapshotBoard.pollInterval
-        )
+        let began = host.now.instant
+        var (written, heardAt) = ([Int?](repeating: nil, count: hosts.count), began)
         while !board.current.isStopped, let round = await board.poll(request) {
             var absentee: NodeID?
             for (position, member) in hosts.enumerated() where written[position] == nil {
@@ -177,8 +175,9 @@ struct SaveCoordinator: Sendable {
                 throw SnapshotError(.refused, "\(absentee.name) does not write its share")
             }
             if let deadline, deadline <= now { throw .overdue }
-            await host.sleep(for: interval)
-            if deadline == nil { interval = min(interval * 9 / 8, Self.longestPollInterval) }
+            // The end is noticed within 2 % of the save's time.
+            await host.sleep(
+                for: min(max(now.elapsed(since: began) / 50, SnapshotBoard.pollInterval), SnapshotBoard.tick))
         }
         throw .stopped
     }

@@ -6,7 +6,7 @@ private import GridNode
 ///
 /// The first member among those that want a save coordinates it. If two begin all the same, the later ID wins.
 struct SaveTurn: Sendable {
-    /// How long callers are gathered; the others also learn of this one meanwhile.
+    /// How long callers are gathered; the other members, if there are any, also learn of this one meanwhile.
     private static let gatheringTime = Duration.milliseconds(100)
     /// How long a save waits for a handoff, or for a member that does not answer.
     private static let patience = Duration.seconds(20)
@@ -38,7 +38,7 @@ struct SaveTurn: Sendable {
                 }
             }
             begun = begun ?? shares.map(\.id).max() ?? SnapshotID(rawValue: 0)
-            await host.sleep(for: Self.gatheringTime)
+            await host.sleep(for: round.reports.count > 1 ? Self.gatheringTime : SnapshotBoard.pollInterval)
         }
         throw SnapshotError(
             .refused, "members are starting, stopping, silent or handing off; try again later")

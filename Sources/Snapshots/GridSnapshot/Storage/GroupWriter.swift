@@ -18,6 +18,8 @@ struct GroupWriter: Sendable {
     private static let blockByteCount = 8 << 10
     /// So much of one slot is a block by itself.
     private static let longBlockByteCount = 64 << 10
+    /// After so many blocks in a row that did not compress, only one in so many is tried.
+    private static let trialCount = 8
     private static let slotsPerRange = KeySlot.count / rangeCount
 
     /// Entries in the form of a block.
@@ -32,6 +34,7 @@ struct GroupWriter: Sendable {
     private let firstSlot: Int
     private var walk: SlotRangeWalk
     private var digest: UInt64 = 0
+    private var plainCount = 0
     private var parts: [SnapshotPart] = []
 
     init(of slots: SlotSet, in store: ShardedStore, namePrefix: String) {
@@ -79,9 +82,11 @@ struct GroupWriter: Sendable {
             }
             count += pile.count
             guard entries.count >= Self.blockByteCount || piles.isEmpty else { continue }
-            part.blocks.append(
-                EntryBlock(
-                    packing: &entries, count: exchange(&count, with: 0), of: UInt16(first)...UInt16(slot)))
+            let block = EntryBlock(
+                packing: &entries, count: exchange(&count, with: 0), of: UInt16(first)...UInt16(slot),
+                compressing: plainCount < Self.trialCount || plainCount.isMultiple(of: Self.trialCount))
+            plainCount = block.isCompressed ? 0 : plainCount + 1
+            part.blocks.append(block)
             bytes += entries
         }
         guard !part.blocks.isEmpty else { return nil }

@@ -1,5 +1,6 @@
 private import GridDeterminism
 import GridIdentity
+private import GridWire
 
 /// The snapshots in one ``ObjectStore``, which several clusters may share.
 package struct SnapshotShelf: Sendable {
@@ -120,7 +121,10 @@ package struct SnapshotShelf: Sendable {
     func put(_ bytes: [UInt8], to name: String) throws(SnapshotError) {
         for _ in 0..<Self.attemptCount {
             try store.write(bytes, to: name)
-            if try store.read(name, in: nil) == bytes || PlantedDefect.uncheckedPart.isPlanted { return }
+            let found = try store.read(name, in: nil) ?? []
+            let isSame =
+                found.count == bytes.count && CRC32C.value(of: found.span) == CRC32C.value(of: bytes.span)
+            if isSame || PlantedDefect.uncheckedPart.isPlanted { return }
         }
         // The error says more than a failed removal would.
         try? store.remove(name)

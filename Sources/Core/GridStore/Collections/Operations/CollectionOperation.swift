@@ -192,3 +192,12 @@ package struct OperationHead: Hashable, Sendable {
         code.rawValue < CollectionOperation.Code.put.rawValue && !options.contains(.removes)
     }
 }
+
+extension CollectionOperation {
+    /// Tells all elements, each followed by its value or score if it has one.
+    package static func listing(of kind: CollectionKind) -> CollectionOperation {
+        CollectionOperation(
+            kind == .hash || kind == .set ? .list : .range, of: kind,
+            kind == .hash || kind == .sortedSet ? .withValues : [], second: -1)
+    }
+}
