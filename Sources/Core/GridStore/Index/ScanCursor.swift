@@ -45,13 +45,14 @@ extension ShardDirectory {
         _ body: (Entry, EntryReference) -> Void
     ) -> ScanCursor? {
         guard homeCount > 0 else { return nil }
-        let (number, following) = step(from: cursor)
+        let ((number, following), fence) = (step(from: cursor), unsweptFence)
         var next: HashBucket? = homes.bucket(number)
         while let bucket = next {
             for lane in bucket.lanes(matching: tag, mask: mask) {
                 let reference = bucket.reference(at: lane)
                 let entry = entry(at: reference)
-                if !fences.hides(entry, behind: unsweptFence) { body(entry, reference) }
+                // Without a fence the entry is not read here, so that a caller can prefetch it.
+                if fence == 0 || !fences.hides(entry, behind: fence) { body(entry, reference) }
             }
             next = overflow(of: bucket)
         }
@@ -61,6 +62,7 @@ extension ShardDirectory {
     /// The home bucket of the hash at `cursor`, and where the next bucket begins.
     ///
     /// - Precondition: there is a home bucket.
+    @inline(__always)
     private func step(from cursor: ScanCursor) -> (homeNumber: Int, next: ScanCursor?) {
         let homeCount = homeCount
         let number = Self.homeNumber(of: cursor.reversedHash.bitsReversed, among: homeCount)
