@@ -73,7 +73,9 @@ package final class NodeDriver: Sendable {
             (snapshots, snapshotWorkers) = (nil, nil)
             return
         }
-        let workers = EventLoopGroup(count: min(max(configuration.loopCount, 2), 8), name: "grid-snapshot")
+        // One more than the loops, because a worker waits for the disk for about a third of its time.
+        let workers = EventLoopGroup(
+            count: min(max(configuration.loopCount, 2) + 1, 8), name: "grid-snapshot")
         let driver = SnapshotDriver(
             of: replica, as: configuration.node.identity, workers: workers, plane: planes[0], control: control
         ) {
