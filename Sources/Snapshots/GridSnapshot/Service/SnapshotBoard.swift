@@ -178,10 +178,10 @@ final class SnapshotBoard: Sendable {
             do {
                 return try await host.attempt(body)
             } catch {
-                // Of a member that was told to end, only the work with a deadline goes on.
+                // Only restores wait through outages, and a member that was told to end has no use for one.
                 guard error.isTransient || throughOutages && error.kind == .unavailable,
                     host.now.instant < end,
-                    current.closingSince == nil || deadline != nil
+                    current.closingSince == nil || !throughOutages
                 else { throw error }
             }
             await host.sleep(for: pause)
