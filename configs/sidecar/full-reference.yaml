@@ -103,6 +103,10 @@ read_repair_rate_limit_per_sec: 1000
 # Allowed: an integer from 0 to 1000000.
 hot_cache_size: 0
 
+# Memory limit of the near cache, up to 1/8 of storage.max_memory_mb; 0 for 1/32 of that.
+# Allowed: a size from 0 to 1048576 MiB.
+hot_cache_max_mb: 0
+
 # How long near cache entries are served after their owner has last shown that its invalidations
 # arrive.
 # Allowed: a duration from 1ms to 10s.
@@ -317,6 +321,10 @@ snapshot:
   # Allowed: an integer from 1 to 1000.
   keep: 2
 
+  # Number of further snapshots held because no later one has their entries, as after a cold start.
+  # Allowed: an integer from 1 to 1000.
+  max_held: 4
+
   # Write rate limit per node, except at shutdown; 0 for no limit.
   # Allowed: a size from 0 to 65536 MiB.
   mb_per_sec: 64
@@ -325,7 +333,7 @@ snapshot:
   # Allowed: a duration from 1s to 1d.
   shutdown_timeout: 1m
 
-  # Snapshots of another cluster to start from when snapshot.url has none; never written to.
+  # Snapshots of another cluster to start from when this one has none; they are never changed.
   # Allowed: file:///absolute/folder or s3://bucket/prefix.
   source_url: ""
 
