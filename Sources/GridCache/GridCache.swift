@@ -105,8 +105,8 @@ public final class GridCache: Sendable {
     /// Tells the others that this member leaves, then ends its threads and closes its port.
     ///
     /// Its slots are handed off to their next owners within `timeout`. Requests are served
-    /// meanwhile; afterwards they fail with ``GridCacheError/shutDown``. Repeated calls do nothing. If all members
-    /// shut down together and keep snapshots, they save one instead, within ``SnapshotOptions/shutdownTimeout``.
+    /// meanwhile; afterwards they fail with ``GridCacheError/shutDown``. Repeated calls do nothing. Snapshots can
+    /// add up to ``SnapshotOptions/shutdownTimeout``: members that shut down together save one instead of handing off.
     ///
     /// - Parameter timeout: the time allowed for the handoff and for notifying the others (default:
     ///   ``Options/leaveTimeout``).

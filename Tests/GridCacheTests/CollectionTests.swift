@@ -18,7 +18,7 @@ extension GridCache {
     /// The members and values of a collection; those of a hash or a set in the order of their bytes.
     func items(of key: String, as kind: CollectionKind) async -> [[UInt8]] {
         let isOrdered = kind == .list || kind == .sortedSet
-        let listing = CollectionOperation(isOrdered ? .range : .list, of: kind, .withValues, second: -1)
+        let listing = CollectionOperation.listing(of: kind)
         let answer = await perform(.update(EntryUpdate(key: Array(key.utf8), listing), concern: .one))
         guard case .updated(let result) = answer, let items = result.collection?.copiedItems else {
             return []
