@@ -91,9 +91,11 @@ struct SnapshotCommand {
         let (snapshot, skipped) = try chosen()
         let (problems, parts) = (try visit(snapshot) { _, _, _ in }, snapshot.layers.flatMap(\.parts))
         let verdict =
-            problems.isEmpty
-            ? "is sound: \(parts.reduce(0) { $0 + $1.entryCount }) entries in"
-            : "is damaged: \(problems.count) of"
+            !problems.isEmpty
+            ? "is damaged: \(problems.count) of"
+            : snapshot.isImpaired
+                ? "cannot be restored whole, although nothing is wrong with its"
+                : "is sound: \(parts.reduce(0) { $0 + $1.entryCount }) entries in"
         return CommandResult(
             text: (skipped + problems + ["snapshot \(snapshot.id) \(verdict) \(parts.count) parts"]).joined(
                 separator: "\n"), isSuccess: (skipped + problems).isEmpty)

@@ -44,15 +44,13 @@ struct ChangedKeysTests {
         #expect(attempts == [false, true] && !isRefilled("key") && isRefilled("other"))
     }
 
-    @Test(
-        "Of the entries of peers only an old one of a handoff is no change",
-        arguments: [(10, false, true), (11, false, false), (10, true, false)] as [(UInt64, Bool, Bool)])
-    func peers(stamp: UInt64, isSynced: Bool, isUnchanged: Bool) {
+    @Test("An entry of a peer is a change only if it is new", arguments: [10, 11] as [UInt64])
+    func peers(stamp: UInt64) {
         let key = Array("key".utf8)
 
-        keys.note(key.span, stamped: HybridTimestamp(packed: stamp), isSynced: isSynced)
+        keys.note(key.span, stamped: HybridTimestamp(packed: stamp))
 
-        #expect(isRefilled("key") == isUnchanged)
+        #expect(isRefilled("key") == (stamp == 10))
     }
 
     @Test("Without a recording nothing is refilled, and former members are forgotten")

@@ -129,7 +129,7 @@ def flip(path: Path) -> None:
 
 
 def fences(site: Site) -> str:
-    """A crash of all nodes undoes neither an invalidation nor a flush."""
+    """A crash of all nodes undoes neither an invalidation nor a flush, even if its record is damaged."""
     for command in (("TAG.INVALIDATE", "kept"), ("FLUSHALL",)):
         with site.cluster(2) as cluster:
             nodes = site.start(cluster, "ab")
@@ -148,6 +148,10 @@ def fences(site: Site) -> str:
         require(len(site.control("export").stdout.splitlines()) == live_count, "the export differs")
         with site.cluster(1) as cluster:
             site.check(site.start(cluster, "a"))
+    flip(max((site.folder / "fences").iterdir()))
+    with site.cluster(1) as cluster:
+        site.check(site.start(cluster, "a"))
+        require("snapshot.damaged" in cluster.nodes[0].log, "a damaged record is not logged")
     return f"nothing comes back after {FENCE_DELAY} s"
 
 

@@ -9,10 +9,11 @@ from Tests.System.rig.resp import Command
 from Tests.System.snapshots.site import Site, require
 
 SMALL_MEMORY = ("--storage-max-memory-mb", "32", "--storage-max-value-mb", "1")
-# So many values of 2,000 bytes fill four such nodes to 60 %.
-ENTRY_COUNT = 36_000
+# For each number of copies, so many values of 2,000 bytes fit into four such nodes but not into one.
+ENTRY_COUNTS = {1: 32_000, 3: 17_000}
 HASH_COUNT = 400
 CHANGE_COUNT = 50
+CLEANUP_TIME = 13
 
 
 def change_some(site: Site, node: Node, hashes: list[str], emptied: list[str]) -> None:
@@ -38,7 +39,7 @@ def change_some(site: Site, node: Node, hashes: list[str], emptied: list[str]) -
 def in_order(copies: int) -> Callable[[Site], str]:
     def ordered(site: Site) -> str:
         """Four nodes that have never saved stop and start one by one, while clients change keys."""
-        site.expected = {f"key:{n}": site.chance.randbytes(2_000) for n in range(ENTRY_COUNT // copies)}
+        site.expected = {f"key:{n}": site.chance.randbytes(2_000) for n in range(ENTRY_COUNTS[copies])}
         hashes = [f"hash:{number}" for number in range(HASH_COUNT)]
         emptied: list[str] = []
         with site.cluster(copies, *SMALL_MEMORY) as cluster:
@@ -58,6 +59,11 @@ def in_order(copies: int) -> Callable[[Site], str]:
                 if cluster.nodes:
                     change_some(site, cluster.nodes[-1], hashes, emptied)
                 site.start(cluster, name)
+            # The first node has evicted during its restore, and must still take a handoff.
+            if copies == 1:
+                time.sleep(CLEANUP_TIME)
+                cluster.leave(cluster.nodes[-1])
+                site.start(cluster, "d")
             outcomes = [site.differences(node) for node in cluster.nodes]
             with closing(cluster.nodes[0].resp()) as client:
                 require(not any(client.perform(("EXISTS", key) for key in emptied)), "a field is back")
@@ -99,4 +105,4 @@ def replaced(site: Site) -> str:
     return ", ".join(notes)
 
 
-CASES = (in_order(1), in_order(2), replaced)
+CASES = (in_order(1), in_order(3), replaced)

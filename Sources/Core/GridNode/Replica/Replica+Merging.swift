@@ -47,7 +47,7 @@ extension Replica {
         guard key.count > 0 else { return .refusedEntries }
         let slot = slot ?? KeySlot(of: key)
         if _slowPath(changedKeys.isRecording) {
-            changedKeys.note(key, stamped: metadata.version.timestamp, isSynced: isSettled(slot))
+            changedKeys.note(key, stamped: metadata.version.timestamp)
         }
         return admit(key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, at: wall)
     }

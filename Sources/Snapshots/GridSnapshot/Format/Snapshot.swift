@@ -9,6 +9,8 @@ package struct Snapshot: Sendable {
 
     package var manifest: SnapshotManifest
     package var ancestry = SnapshotAncestry()
+    /// Whether its ancestry or a later record of fences is damaged, so that entries of it are left out.
+    package var isImpaired = false
 
     package var id: SnapshotID { manifest.id }
 

@@ -2,6 +2,7 @@ import GridDeterminism
 private import GridIdentity
 import GridNode
 private import GridStore
+private import GridVersioning
 
 /// Reads the base again when more members have come, which is how members that start one after the other get all of a snapshot.
 ///
@@ -70,11 +71,16 @@ struct Refill {
         let snapshot = try await board.insist(throughOutages: true) { [board] () throws(SnapshotError) in
             try shelf.snapshot(of: shelf.manifest(base.id), skip: board.skip)
         }
-        // The owners have these entries by now, and the cleanup after a handoff would free their memory too late.
         _ = await host.work {
+            // The owners have these entries by now, and the cleanup after a handoff would free their memory too late.
             store.removeAll(
                 in: SlotSet.all.subtracting(custody.ownedSlots),
                 stampedBefore: snapshot.manifest.endTime + .milliseconds(1))
+            // An evicted entry of the snapshot has replaced nothing, so it is no reason to refuse a later handoff.
+            for slot in SlotSet.all.sorted where store.evictedStamp(in: slot) <= snapshot.manifest.end.packed
+            {
+                store.forgetEvictions(in: slot)
+            }
         }
         let restore = Restore(of: snapshot, on: shelf, board)
         let primarySlots = custody.primarySlots

@@ -16,6 +16,8 @@ final class Restore: Sendable {
         var reportedAt = Instant.zero
         var damaged: Set<String> = []
         var hasFailed = false
+        var entryCount = 0
+        var byteCount = 0
     }
 
     private static let reportInterval = Duration.seconds(2)
@@ -40,7 +42,8 @@ final class Restore: Sendable {
         let isOwn =
             snapshot.manifest.clusterName == board.cluster
             && shelf.store.description == board.shelf?.store.description
-        return isOwn && state.withLock({ !$0.hasFailed && $0.damaged.isEmpty }) ? snapshot.id : nil
+        return isOwn && !snapshot.isImpaired && state.withLock({ !$0.hasFailed && $0.damaged.isEmpty })
+            ? snapshot.id : nil
     }
 
     var hasLackedRoom: Bool { hasRefused.withLock { $0 } || host.replica.store.statistics.evictionCount > 0 }
@@ -86,13 +89,13 @@ final class Restore: Sendable {
 
     /// Tells what was restored, if anything was read.
     func finish() {
-        guard let beganAt = state.withLock({ $0.beganAt }) else { return }
-        let statistics = board.current.statistics
+        let current = state.withLock { $0 }
+        guard let beganAt = current.beganAt else { return }
         host.report(
             .restored(
                 SnapshotEvent.Summary(
-                    id: snapshot.id, entryCount: statistics.restoredEntryCount,
-                    byteCount: statistics.restoredByteCount,
+                    id: snapshot.id, entryCount: current.entryCount,
+                    byteCount: current.byteCount,
                     duration: host.now.instant.elapsed(since: beganAt))))
     }
 
@@ -118,6 +121,10 @@ final class Restore: Sendable {
             board.update { state in
                 state.statistics.restoredEntryCount += count
                 state.statistics.restoredByteCount += stretch.range.count
+            }
+            state.withLock { [count] in
+                $0.entryCount += count
+                $0.byteCount += stretch.range.count
             }
             reportProgress()
         }

@@ -38,6 +38,8 @@ struct SaveCoordinator: Sendable {
                 try shelf.latest { $0 == cluster }?.id
             })
         let id = round.answered.map(\.proposal).reduce(board.nextID, max)
+        // A final save may have begun meanwhile; with a later ID, this one would take its parts for leftovers.
+        guard board.current.phase.mayWriteShare else { throw .stopped }
         do {
             let request = SnapshotRequest.write(id, placement: round.custody.fingerprint, isBase: isBase)
             guard let writtenByteCount = try await awaitShares(id, asking: request) else { return nil }

@@ -77,8 +77,7 @@ struct SnapshotChoice: Sendable {
         }
         // This cluster may have flushed what it took from the source, and crashed before its first save.
         if let shelf = board.shelf {
-            snapshot.manifest = try FenceRecords(shelf: shelf).adding(
-                to: snapshot.manifest, ofCluster: board.cluster, skip: board.skip)
+            try FenceRecords(shelf: shelf).add(to: &snapshot, ofCluster: board.cluster, skip: board.skip)
         }
         return snapshot
     }

@@ -38,7 +38,7 @@ package final class SnapshotService: Sendable {
         guard !configuration.isGuest else { return }
         host.replica.snapshots.hold = .restoring
         // Peers may have it decide changes before it has heard of a base.
-        host.replica.changedKeys.record(since: .zero)
+        host.replica.changedKeys.record(since: HybridTimestamp(wall: host.now.wall, counter: 0))
     }
 
     package var statistics: SnapshotStatistics {

@@ -14,29 +14,33 @@ struct FenceRecords: Sendable {
         return name
     }
 
-    /// The manifest with the fences that a cluster has recorded later; `skip` hears of damaged records.
-    func adding(to manifest: SnapshotManifest, ofCluster cluster: String, skip: (SnapshotError) -> Void)
-        throws(SnapshotError) -> SnapshotManifest
+    /// Adds the fences that a cluster has recorded after a snapshot.
+    ///
+    /// A damaged record, of which `skip` hears, may have had any fence, so it counts as a flush of everything.
+    func add(to snapshot: inout Snapshot, ofCluster cluster: String, skip: (SnapshotError) -> Void)
+        throws(SnapshotError)
     {
-        var (manifest, seen) = (manifest, Set<Substring>())
+        var seen = Set<Substring>()
         for name in try shelf.list(.fences).map(\.name).sorted(by: >) {
-            let series = name.drop { $0 != "-" }
-            guard let id = SnapshotID(beginning: name), id > manifest.id, !seen.contains(series),
-                series.dropFirst().allSatisfy(\.isHexDigit)
+            let (series, object) = (name.drop { $0 != "-" }, SnapshotShelf.Folder.fences.name(name))
+            guard let id = SnapshotID(beginning: name), id > snapshot.id, id.mayBelong(to: cluster),
+                series.dropFirst().allSatisfy(\.isHexDigit), !seen.contains(series),
+                let bytes = try shelf.store.read(object, in: nil)
             else { continue }
+            seen.insert(series)
+            var record = SnapshotManifest(id: id, clusterName: cluster)
             do {
-                let record = try shelf.manifest(
-                    id, named: SnapshotShelf.Folder.fences.name(name), as: .fences)
-                seen.insert(series)
-                guard record.clusterName == cluster else { continue }
-                manifest.flushFences = FlushFences(
-                    stamps: zip(manifest.flushFences.stamps, record.flushFences.stamps).map(max))
-                manifest.tagFences += record.tagFences
+                record = try SnapshotManifest(bytes, named: object, as: .fences)
             } catch {
                 guard error.kind == .damaged else { throw error }
-                skip(error)
+                skip(SnapshotError(.damaged, "\(error); it may record a flush, so no entry before it counts"))
+                record.flushFences = FlushFences(flushing: nil, upTo: HybridTimestamp(packed: id.rawValue))
+                snapshot.isImpaired = true
             }
+            guard record.clusterName == cluster else { continue }
+            snapshot.manifest.flushFences = FlushFences(
+                stamps: zip(snapshot.manifest.flushFences.stamps, record.flushFences.stamps).map(max))
+            snapshot.manifest.tagFences += record.tagFences
         }
-        return manifest
     }
 }

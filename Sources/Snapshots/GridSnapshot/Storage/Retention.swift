@@ -96,7 +96,7 @@ package struct Retention: Sendable {
                     case .parts: isNeeded(part: name)
                     case .shares: false
                     case .fences: oldest.map { id >= $0 || !id.mayBelong(to: cluster) } ?? true
-                    case .changes: id == base
+                    case .changes: id == base || id == bound
                     }
                 if !isInUse { try shelf.store.remove(folder.name(name)) }
             }

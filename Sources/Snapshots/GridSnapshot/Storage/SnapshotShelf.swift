@@ -77,6 +77,7 @@ package struct SnapshotShelf: Sendable {
         } catch {
             guard error.kind == .damaged else { throw error }
             skip(error)
+            snapshot.isImpaired = true
         }
         return snapshot
     }
@@ -95,9 +96,9 @@ package struct SnapshotShelf: Sendable {
     package func restorable(_ manifest: SnapshotManifest, skip: (SnapshotError) -> Void) throws(SnapshotError)
         -> Snapshot
     {
-        let fenced = try FenceRecords(shelf: self).adding(
-            to: manifest, ofCluster: manifest.clusterName, skip: skip)
-        return try snapshot(of: fenced, skip: skip)
+        var snapshot = try snapshot(of: manifest, skip: skip)
+        try FenceRecords(shelf: self).add(to: &snapshot, ofCluster: manifest.clusterName, skip: skip)
+        return snapshot
     }
 
     /// Gives `body` every entry of the sound blocks of a part; returns what is wrong with the rest.
@@ -186,7 +187,7 @@ package struct SnapshotShelf: Sendable {
         }
     }
 
-    func manifest(_ id: SnapshotID, named name: String, as kind: Envelope) throws(SnapshotError)
+    private func manifest(_ id: SnapshotID, named name: String, as kind: Envelope) throws(SnapshotError)
         -> SnapshotManifest
     {
         guard let bytes = try store.read(name, in: nil) else {
