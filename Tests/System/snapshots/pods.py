@@ -13,7 +13,6 @@ SMALL_MEMORY = ("--storage-max-memory-mb", "32", "--storage-max-value-mb", "1")
 ENTRY_COUNTS = {1: 32_000, 3: 17_000}
 HASH_COUNT = 400
 CHANGE_COUNT = 50
-CLEANUP_TIME = 13
 
 
 def change_some(site: Site, node: Node, hashes: list[str], emptied: list[str]) -> None:
@@ -61,7 +60,6 @@ def in_order(copies: int) -> Callable[[Site], str]:
                 site.start(cluster, name)
             # The first node has evicted during its restore, and must still take a handoff.
             if copies == 1:
-                time.sleep(CLEANUP_TIME)
                 cluster.leave(cluster.nodes[-1])
                 site.start(cluster, "d")
             outcomes = [site.differences(node) for node in cluster.nodes]

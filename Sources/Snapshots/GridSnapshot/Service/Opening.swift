@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridIdentity
 import GridNode
+private import GridStore
 private import GridVersioning
 
 /// Decides whether a new member restores, and lets it serve when that is over.
@@ -129,6 +130,10 @@ struct Opening {
         let bound = min(first, max(first - Self.startWindow, manifest.endTime))
         desk.provenance = SnapshotDesk.Provenance(end: manifest.endTime, firstEpoch: bound.milliseconds)
         host.replica.changedKeys.record(since: manifest.end)
+        // Only with digests does a store remember which stamps it evicts; a refill needs that.
+        if hosts.count < restore.snapshot.memberCount {
+            _ = host.replica.store.prepareDigests(at: host.now.wall)
+        }
         return true
     }
 
