@@ -5,7 +5,7 @@ import Testing
 struct RestartTests {
     @Test("A rehearsal restores values, and is the same each time")
     func determinism() throws {
-        let rehearsals = [RestartRehearsal(seed: 3), RestartRehearsal(seed: 3)]
+        let rehearsals = [RestartRehearsal(seed: 8), RestartRehearsal(seed: 8)]
 
         for rehearsal in rehearsals { try rehearsal.run() }
 
