@@ -349,7 +349,10 @@ let testing: [Target] = [
         ]),
     tests(
         "Snapshots", "GridSnapshot",
-        ["GridCollections", "GridDeterminism", "GridIdentity", "GridSnapshot", "GridStore", "GridVersioning"]),
+        [
+            "GridCollections", "GridDeterminism", "GridIdentity", "GridReplication", "GridSnapshot",
+            "GridStore", "GridVersioning", "GridWire",
+        ]),
     tests("Snapshots", "GridFolder", ["GridFolder", "GridSnapshot"]),
     tests("Snapshots", "GridS3", ["GridS3", "GridSnapshot"]),
     tests("Runtime", "GridTLS", ["GridDeterminism", "GridIdentity", "GridTLS"]),

@@ -179,8 +179,9 @@ extension CommandSpecification {
             "Prints the live entries of a snapshot as JSON Lines. It needs no node."
         ) { arguments throws(CommandProblem) in try SnapshotCommand(arguments).export() },
         CommandSpecification(
-            "snapshot restore", followedBy: SnapshotCommand.operand, ofNamedSnapshot,
-            "Makes a snapshot the one that its cluster restores at the next start. Stop all nodes first."
+            "snapshot restore", followedBy: SnapshotCommand.operand,
+            ofNamedSnapshot + [SnapshotCommand.skipOption],
+            "Verifies a snapshot and makes it the one that its cluster restores at the next start. Stop all nodes first."
         ) { arguments throws(CommandProblem) in try SnapshotCommand(arguments).restore() },
         CommandSpecification(
             "snapshot remove", followedBy: SnapshotCommand.operand, ofNamedSnapshot,

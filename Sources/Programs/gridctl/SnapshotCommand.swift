@@ -31,6 +31,8 @@ struct SnapshotCommand {
     ]
     static let requiredIDOption = CommandOption(
         "--id", "ID", "The snapshot, as 'gridctl snapshot list' shows it.")
+    static let skipOption = CommandOption(
+        "--skip-damaged", "", "Leave out damaged and missing parts instead of refusing the snapshot.")
 
     private let shelf: SnapshotShelf
     private let arguments: CommandArguments
@@ -127,7 +129,9 @@ struct SnapshotCommand {
         let id = try requiredID()
         return try Self.attempt { () throws(SnapshotError) in
             let manifest = try shelf.manifest(id)
-            let copy = try shelf.promote(manifest, at: arguments.now)
+            let (copy, skipped) = try shelf.promote(
+                manifest, skipsDamaged: arguments.contains(Self.skipOption.name), at: arguments.now)
+            Self.warn(of: skipped.map { "left out: \($0)" })
             return CommandResult(
                 text:
                     "snapshot \(id) is saved again as \(copy), which cluster \(manifest.clusterName) restores at its next start"

@@ -1,8 +1,10 @@
 import GridCollections
 import GridDeterminism
 import GridIdentity
+import GridReplication
 import GridStore
 import GridVersioning
+import GridWire
 import Testing
 
 @testable import GridSnapshot
@@ -20,7 +22,14 @@ struct RetentionTests {
         let id = SnapshotID(
             after: try shelf.ids().first, at: WallTime(milliseconds: 1), ofCluster: cluster, writer: 0)
         var snapshot = Snapshot(manifest: SnapshotManifest(id: id, clusterName: cluster))
-        var bytes: [UInt8] = [1]
+        var writer = WireWriter()
+        for number in 0..<max(entryCount, 1) {
+            let key = Array("key \(number)".utf8)
+            let version = Version(timestamp: .init(packed: 1), origin: .init(rawValue: 1))
+            writer.writeEntry(
+                key: key.span, metadata: EntryMetadata(version: version, expiry: nil), stored: key.span)
+        }
+        var bytes = writer.takeBytes()
         let block = EntryBlock(packing: &bytes, count: entryCount, of: 0...0)
         let part = SnapshotPart(fileName: "\(id)-0-0-0", blocks: [block])
         try shelf.put(Envelope.part.header + bytes, to: part.name)
@@ -118,11 +127,49 @@ struct RetentionTests {
     func promotion() throws {
         let (unread, cold) = (try save(100), try save(1))
 
-        let id = try shelf.promote(unread.manifest, at: WallTime(milliseconds: 1))
+        let id = try shelf.promote(unread.manifest, at: WallTime(milliseconds: 1)).id
 
         #expect(try shelf.latest { $0 == "c" }?.entryCount == 100)
         #expect(try shelf.cleanIDs() == [id])
         #expect(try Retention(of: "c", on: shelf).held(besides: id) == [cold.id])
+    }
+
+    @Test(
+        "A snapshot with a missing or damaged object is not promoted",
+        arguments: [SnapshotShelf.Folder.parts, .ancestry], [true, false])
+    func refusedPromotion(folder: SnapshotShelf.Folder, isMissing: Bool) throws {
+        let snapshot = try save(100)
+        let name = folder.name(try #require(try shelf.list(folder).first).name)
+        if isMissing { try shelf.store.remove(name) } else { try damage(name) }
+
+        let error = #expect(throws: SnapshotError.self) {
+            try shelf.promote(shelf.manifest(snapshot.id), at: WallTime(milliseconds: 1))
+        }
+
+        #expect(error?.description.contains("in memory is not restored: \(name) is") == true)
+        #expect(try shelf.ids() == [snapshot.id])
+    }
+
+    @Test("On request a promotion leaves out a damaged part and names it, and the original is held")
+    func partialPromotion() throws {
+        var snapshot = try save(100)
+        let sound = try save(7)
+        let name = snapshot.manifest.parts[0].name
+        snapshot.manifest.groups[0].parts += sound.manifest.parts
+        try damage(name)
+
+        let (id, skipped) = try shelf.promote(
+            snapshot.manifest, skipsDamaged: true, at: WallTime(milliseconds: 1))
+
+        #expect(skipped.map(\.description) == ["\(name) is damaged: a checksum is wrong (100 entries)"])
+        #expect(try shelf.manifest(id).parts == sound.manifest.parts)
+        #expect(try Retention(of: "c", on: shelf).held(besides: id).contains(snapshot.id))
+    }
+
+    private func damage(_ name: String) throws {
+        var bytes = try #require(try shelf.store.read(name, in: nil))
+        bytes[bytes.count - 1] ^= 1
+        try shelf.store.write(bytes, to: name)
     }
 }
 

@@ -11,7 +11,7 @@ package struct SnapshotManifest: Hashable, Sendable {
         package let slots: SlotSet
         /// Of the keys and versions, whatever their order.
         let digest: UInt64
-        package let parts: [SnapshotPart]
+        package var parts: [SnapshotPart]
     }
 
     /// More of anything fit into no memory.

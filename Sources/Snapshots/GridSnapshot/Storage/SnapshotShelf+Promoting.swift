@@ -2,10 +2,14 @@ package import GridDeterminism
 private import GridIdentity
 
 extension SnapshotShelf {
-    /// Makes a snapshot the one that its cluster restores next, by saving it again as a clean one; returns the new ID.
+    /// Verifies a snapshot and saves it again as a clean one, which its cluster restores next.
     ///
-    /// It is refused while the cluster runs, whose next save would be the later one.
-    package func promote(_ manifest: SnapshotManifest, at wall: WallTime) throws(SnapshotError) -> SnapshotID
+    /// It is refused while the cluster runs, whose next save would be the later one. A damaged snapshot is refused unless it
+    /// `skipsDamaged` objects; the copy then lacks them, and the original stays held.
+    ///
+    /// - Returns: the new ID, and what is wrong with each object that is left out.
+    package func promote(_ manifest: SnapshotManifest, skipsDamaged: Bool = false, at wall: WallTime)
+        throws(SnapshotError) -> (id: SnapshotID, skipped: [SnapshotError])
     {
         let cluster = manifest.clusterName
         let members = try MemberDirectory(store: store, cluster: cluster).members(besides: [], at: wall)
@@ -16,15 +20,32 @@ extension SnapshotShelf {
                 "cluster \(cluster) is running (\(names)); stop all its nodes first, or wait 45 s if they have crashed"
             )
         }
-        let original = try snapshot(of: manifest)
-        let present = Set(try list(.parts))
+        var (skipped, damaged) = ([SnapshotError](), Set<String>())
+        let original = try snapshot(of: manifest) { skipped.append($0) }
+        for part in original.layers.flatMap(\.parts) {
+            guard let problem = try visit(part, { _, _, _ in }) else { continue }
+            skipped.append(SnapshotError(.damaged, "\(problem) (\(part.entryCount) entries)"))
+            damaged.insert(part.name)
+        }
+        if let first = skipped.first, !skipsDamaged {
+            let others = skipped.count > 1 ? ", and \(skipped.count - 1) more" : ""
+            throw SnapshotError(
+                .damaged,
+                "snapshot \(manifest.id) in \(store) is not restored: \(first)\(others); 'gridctl snapshot verify' lists the damage. Put the objects back, choose another snapshot, or pass --skip-damaged to restore the rest"
+            )
+        }
         var copy = original
         copy.manifest.id = SnapshotID(after: try ids().first, at: wall, ofCluster: cluster, writer: 0)
         copy.manifest.isFinal = true
-        copy.manifest.groups.removeAll { group in !group.parts.allSatisfy { present.contains($0.listing) } }
+        for index in copy.manifest.groups.indices {
+            copy.manifest.groups[index].parts.removeAll { damaged.contains($0.name) }
+        }
+        for index in copy.ancestry.layers.indices {
+            copy.ancestry.layers[index].parts.removeAll { damaged.contains($0.name) }
+        }
         copy.ancestry.ancestors = []
-        copy.descend(from: original, mayLack: false)
+        if skipped.isEmpty { copy.descend(from: original, mayLack: false) }
         try publish(copy)
-        return copy.id
+        return (copy.id, skipped)
     }
 }
