@@ -433,8 +433,9 @@ let testing: [Target] = [
         name: "SimulationTests",
         dependencies: [
             "GridConfiguration", "GridDeterminism", "GridDocument", "GridIdentity", "GridMembership",
-            "GridNode", "GridPlanner", "GridReplication", "GridScenarioFiles", "GridSimulator", "GridTraces",
-            "GridVersioning", "GridYAML",
+            "GridNode", "GridPlanner", "GridReplication", "GridScenarioFiles", "GridSimulator",
+            "GridSnapshot",
+            "GridStore", "GridTraces", "GridVersioning", "GridYAML",
         ],
         path: "Tests/SimulationTests", swiftSettings: strict),
     .testTarget(

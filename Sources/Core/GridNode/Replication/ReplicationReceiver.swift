@@ -62,6 +62,11 @@ struct ReplicationReceiver: ~Copyable {
                 (isRelayed, isPatch) = (!relay.comesFromOwner(of: slot), true)
             }
             let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
+            if _slowPath(replica.changedKeys.isRecording) {
+                // What precedes the slots of a handoff or a repair is a write, however old its stamp is.
+                if slotStart == nil { slotStart = WireReader.firstSlotEntry(inBatch: entries) }
+                if let slotStart, position < slotStart { replica.changedKeys.note(key) }
+            }
             let outcome = replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)
             if case .lacksBase = outcome { return missing.append(Self.refusal(of: key, at: replica)) }
             if outcome.rawValue > receipt.rawValue { receipt = outcome }

@@ -38,7 +38,7 @@ package final class ChangedKeys: Sendable {
         return filter
     }
 
-    /// Begins or continues to record; an entry that a peer sends counts as a change if it is stamped after `stamp`.
+    /// Begins or continues to record; an entry of a handoff or a repair counts as a change if it is stamped after `stamp`.
     package func record(since stamp: HybridTimestamp) { since.store(stamp.packed, ordering: .releasing) }
 
     /// Stops, and forgets what was recorded.
@@ -81,7 +81,7 @@ package final class ChangedKeys: Sendable {
         }
     }
 
-    /// Notes an entry of a peer, unless it is so old that a handoff or a repair must have brought it.
+    /// Notes an entry of a peer, unless it is so old that a handoff or a repair may have brought it.
     @inline(never)
     func note(_ key: Span<UInt8>, stamped stamp: HybridTimestamp) {
         if stamp.packed > since.load(ordering: .acquiring) { note(key) }
