@@ -123,6 +123,18 @@ struct RetentionTests {
         #expect(try counts() == [2, 100])
     }
 
+    @Test("Only the change records of the base stay, also when that is the snapshot just saved")
+    func changeRecords() throws {
+        let former = try save(1)
+        let base = try save(2, from: former)
+        for id in [former.id, base.id] { try shelf.put([1], to: "changes/\(id)-1") }
+        var retention = try Retention(of: "c", on: shelf)
+
+        try retention.apply(after: base.id, SnapshotConfiguration(), sparing: base.id)
+
+        #expect(try shelf.list(.changes).map(\.name) == ["\(base.id)-1"])
+    }
+
     @Test("A promoted snapshot is the latest and clean, and the one that it supersedes is held")
     func promotion() throws {
         let (unread, cold) = (try save(100), try save(1))

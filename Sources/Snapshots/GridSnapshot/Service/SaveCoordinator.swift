@@ -19,6 +19,8 @@ struct SaveCoordinator: Sendable {
 
     private var host: any SnapshotHost { board.host }
     private var hosts: [NodeID] { round.custody.hosts }
+    /// Of a save that is not final.
+    private var isBase: Bool { deadline != nil }
 
     init(
         on shelf: SnapshotShelf, _ board: SnapshotBoard, after round: SnapshotBoard.Round,
@@ -32,7 +34,7 @@ struct SaveCoordinator: Sendable {
 
     /// Saves while the cluster serves, a base if there is a deadline; `nil` when a later save has taken its place.
     func save() async throws(SnapshotError) -> SnapshotEvent.Summary? {
-        let (shelf, cluster, isBase) = (shelf, board.cluster, deadline != nil)
+        let (shelf, cluster) = (shelf, board.cluster)
         board.note(
             latest: try await attempt { () throws(SnapshotError) in
                 try shelf.latest { $0 == cluster }?.id
@@ -86,7 +88,8 @@ struct SaveCoordinator: Sendable {
         let summary = SnapshotEvent.Summary(of: manifest, at: host.now.wall)
         host.report(.saved(summary, writtenByteCount: writtenByteCount, isFinal: isFinal))
         if !isFinal { _ = await board.poll(.note(id, keepsBase: inherited != nil)) }
-        await removeReplaced(by: id, sparing: isFinal ? nil : inherited?.base.id)
+        // A member may have left since the note, and written its changes for a new base.
+        await removeReplaced(by: id, sparing: isFinal ? nil : isBase ? id : inherited?.base.id)
         return summary
     }
 

@@ -96,7 +96,7 @@ package struct Retention: Sendable {
                     case .parts: isNeeded(part: name)
                     case .shares: false
                     case .fences: oldest.map { id >= $0 || !id.mayBelong(to: cluster) } ?? true
-                    case .changes: id == base || id == bound
+                    case .changes: id == base
                     }
                 if !isInUse { try shelf.store.remove(folder.name(name)) }
             }
