@@ -28,14 +28,7 @@ package struct SlotCustody: Sendable {
     }
 
     /// The same at members that see the same hosts.
-    package var fingerprint: UInt64 {
-        var hash = StableHash()
-        for host in hosts {
-            hash.combine(host.name)
-            hash.combine(host.epoch)
-        }
-        return hash.value
-    }
+    package var fingerprint: UInt64 { StableHash(of: hosts).value }
 
     /// Whether the slots have not been placed anew since.
     package var isCurrent: Bool { !ownership.isReplaced.load(ordering: .acquiring) }
@@ -48,6 +41,17 @@ package struct SlotCustody: Sendable {
 
     /// Whether every change that was made here has reached the other owners.
     package var isDelivered: Bool { ownership.outboxes.allSatisfy { ($0?.missing.keyCount ?? 0) == 0 } }
+}
+
+extension StableHash {
+    /// Begins with the name and the epoch of each member; snapshots store such hashes.
+    package init(of members: [NodeID]) {
+        self.init()
+        for member in members {
+            combine(member.name)
+            combine(member.epoch)
+        }
+    }
 }
 
 extension Replica {

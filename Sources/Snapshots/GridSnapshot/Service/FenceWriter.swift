@@ -48,9 +48,7 @@ struct FenceWriter {
     private mutating func write() async throws(SnapshotError) {
         let (parent, replica, id) = (board.descent.parent, host.replica, board.nextID)
         let since = parent.map { $0.time - Self.overlap } ?? WallTime(milliseconds: 0)
-        var hash = StableHash()
-        hash.combine(replica.node.name)
-        hash.combine(replica.node.epoch)
+        var hash = StableHash(of: [replica.node])
         hash.combine(parent?.rawValue ?? 0)
         previous = try await host.attempt {
             [records, previous, series = hash.value, cluster = board.cluster] () throws(SnapshotError) in

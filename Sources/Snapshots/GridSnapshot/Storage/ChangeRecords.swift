@@ -61,10 +61,5 @@ struct ChangeRecords: Sendable {
         SnapshotShelf.Folder.changes.name("\(base)-\(String(member, radix: 16))")
     }
 
-    private static func hash(of member: NodeID) -> UInt64 {
-        var hash = StableHash()
-        hash.combine(member.name)
-        hash.combine(member.epoch)
-        return hash.value
-    }
+    private static func hash(of member: NodeID) -> UInt64 { StableHash(of: [member]).value }
 }
