@@ -56,19 +56,10 @@ final class Descent: Sendable {
         state.withLock { ($0.standing.refillStep, $0.refillPlacement) = (step, custody.fingerprint) }
     }
 
-    /// Takes the base of the cluster that a starting member has found, if any; what it has recorded until now counts.
+    /// Takes a base, for which what is recorded until now counts; `nil` gives up the base and forgets that.
     func adopt(_ base: BaseSnapshot?) {
         state.withLock { state in
             guard let base else { return dropBase(in: &state) }
-            state.standing.base = base
-            replica.changedKeys.record(since: base.since)
-        }
-    }
-
-    /// Takes a snapshot that is about to be written as the base.
-    func begin(_ base: BaseSnapshot) {
-        state.withLock { state in
-            dropBase(in: &state)
             state.standing.base = base
             replica.changedKeys.record(since: base.since)
         }

@@ -16,6 +16,7 @@ final class Restore: Sendable {
         var reportedAt = Instant.zero
         var damaged: Set<String> = []
         var hasFailed = false
+        var hasRefused = false
         var entryCount = 0
         var byteCount = 0
     }
@@ -27,7 +28,6 @@ final class Restore: Sendable {
     private let shelf: SnapshotShelf
     private let board: SnapshotBoard
     private let state = Locked(State())
-    private let hasRefused = Locked(false)
 
     private var host: any SnapshotHost { board.host }
 
@@ -46,7 +46,9 @@ final class Restore: Sendable {
             ? snapshot.id : nil
     }
 
-    var hasLackedRoom: Bool { hasRefused.withLock { $0 } || host.replica.store.statistics.evictionCount > 0 }
+    var hasLackedRoom: Bool {
+        state.withLock { $0.hasRefused } || host.replica.store.statistics.evictionCount > 0
+    }
 
     /// Returns the slots that need not be read again: those that the member has owned throughout, or all if the store fails.
     func read(_ slots: SlotSet) async -> SlotSet {
@@ -61,7 +63,7 @@ final class Restore: Sendable {
                     return outcome == .applied || outcome == .alreadyHeld
                 } catch {
                     // What exceeds a limit of this member is a miss.
-                    if error == .outOfMemory { hasRefused.withLock { $0 = true } }
+                    if error == .outOfMemory { state.withLock { $0.hasRefused = true } }
                     return false
                 }
             }

@@ -50,7 +50,8 @@ final class ShareWriter: Sendable {
             return board.update { $0.share = SnapshotReport.Share(id: id, stage: .failed, problem: problem) }
         }
         if isBase {
-            board.descent.begin(
+            board.descent.adopt(nil)
+            board.descent.adopt(
                 BaseSnapshot(
                     id: id, memberCount: custody.hosts.count,
                     since: HybridTimestamp(wall: id.time - clockMargin, counter: 0),
