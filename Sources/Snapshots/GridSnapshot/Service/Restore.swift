@@ -54,7 +54,7 @@ final class Restore: Sendable {
     func read(_ slots: SlotSet) async -> SlotSet {
         let (wanted, replica) = (SharedSlots(slots), host.replica)
         do {
-            try await read(slots) {
+            try await read(slots, isRefill: false) {
                 wanted.keep(SlotCustody(of: replica)?.ownedSlots ?? SlotSet())
             } merge: { [self, store = replica.store] key, slot, metadata, stored, wall in
                 do throws(StoreError) {
@@ -80,11 +80,10 @@ final class Restore: Sendable {
         async throws(SnapshotError)
     {
         let replica = host.replica
-        try await read(slots) {
+        try await read(slots, isRefill: true) {
             custody.isCurrent ? slots : SlotSet()
         } merge: { key, slot, metadata, stored, wall in
             custody.isCurrent && !changed.mayContain(key)
-                && replica.store.metadata(forKey: key, in: slot) == nil
                 && replica.refill(key: key, in: slot, metadata: metadata, stored: stored, at: wall)
         }
     }
@@ -101,11 +100,15 @@ final class Restore: Sendable {
                     duration: host.now.instant.elapsed(since: beganAt))))
     }
 
+    /// Inherited entries, and all those of a refill, are only for keys that the store does not hold.
     private func read(
-        _ slots: SlotSet, stillWanted: @escaping @Sendable () -> SlotSet, merge: @escaping Merge
+        _ slots: SlotSet, isRefill: Bool, stillWanted: @escaping @Sendable () -> SlotSet,
+        merge: @escaping Merge
     ) async throws(SnapshotError) {
         let pieces = snapshot.layers.enumerated().flatMap { index, layer in
-            layer.parts.flatMap { $0.stretches(with: slots) }.map { ($0, index == 0 ? nil : layer.changed) }
+            layer.parts.flatMap { $0.stretches(with: slots) }.map {
+                ($0, index == 0 && !isRefill ? nil : layer.changed)
+            }
         }
         board.update { state in
             state.statistics.restoredID = snapshot.id
@@ -117,7 +120,7 @@ final class Restore: Sendable {
             var count = 0
             if board.current.closingSince == nil, host.replica.snapshots.survivor == nil, !wanted.isEmpty {
                 count = try await board.insist(throughOutages: true) { () throws(SnapshotError) in
-                    try self.read(stretch, of: wanted, inheritedExcept: changed, merge)
+                    try self.read(stretch, of: wanted, ifAbsentExcept: changed, merge)
                 }
             }
             board.update { state in
@@ -134,7 +137,7 @@ final class Restore: Sendable {
 
     /// Returns how many entries were stored.
     private func read(
-        _ stretch: SnapshotPart.Stretch, of slots: SlotSet, inheritedExcept changed: KeyFilter?,
+        _ stretch: SnapshotPart.Stretch, of slots: SlotSet, ifAbsentExcept changed: KeyFilter?,
         _ merge: Merge
     ) throws(SnapshotError) -> Int {
         let bytes = try shelf.store.read(stretch.name, in: stretch.range)
