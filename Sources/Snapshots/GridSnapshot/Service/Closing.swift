@@ -39,7 +39,7 @@ struct Closing {
 
     func carryOut() async -> SnapshotService.Ending {
         var isPrepared = false
-        while host.now.instant < deadline, !board.current.isStopped, let round = await board.poll() {
+        while host.now.instant < deadline, !board.current.isStopped, let round = await board.poll(.measure) {
             let phase = board.current.phase
             if phase == .resigned, let id = agreedID(in: round) {
                 await save(id, after: round)
@@ -81,7 +81,7 @@ struct Closing {
         var round = round
         while Self.isSuccession(round), !round.isUnanimous({ $0.phase >= .serving && $0.isSettled }) {
             await host.sleep(for: SnapshotBoard.pollInterval)
-            guard host.now.instant < end, let next = await board.poll() else { return }
+            guard host.now.instant < end, let next = await board.poll(.measure) else { return }
             round = next
         }
         let standings = round.reports.compactMap(\.?.standing)

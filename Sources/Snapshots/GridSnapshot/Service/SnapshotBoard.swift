@@ -110,7 +110,6 @@ final class SnapshotBoard: Sendable {
     /// What this member tells the others; the placement is read within the lock, so that it belongs to the phase.
     var report: SnapshotReport {
         let replica = host.replica
-        let usedByteCount = replica.store.statistics.accountedByteCount
         return update { state in
             var report = SnapshotReport(phase: state.phase)
             let custody = SlotCustody(of: replica)
@@ -125,9 +124,7 @@ final class SnapshotBoard: Sendable {
             report.provenance = replica.snapshots.survivor == nil ? replica.snapshots.provenance : nil
             var standing = descent.standing(under: custody)
             standing.intent = state.intents.max() ?? .none
-            (standing.usedByteCount, standing.limitInBytes) = (
-                usedByteCount, replica.store.memoryLimitInBytes
-            )
+            standing.limitInBytes = replica.store.memoryLimitInBytes
             report.standing = standing
             return report
         }

@@ -8,6 +8,8 @@ enum SnapshotRequest: Hashable, Sendable {
     /// The snapshot is complete; unless it `keepsBase`, an earlier base is of no more use.
     case note(SnapshotID, keepsBase: Bool)
     case noteHeld(count: Int)
+    /// To report the used bytes, which takes the lock of every shard.
+    case measure
 
     init(_ bytes: [UInt8]) {
         var reader = WireReader(bytes.span)
@@ -20,6 +22,7 @@ enum SnapshotRequest: Hashable, Sendable {
                 case 1: .write(id, placement: placement, isBase: flag)
                 case 2: .note(id, keepsBase: flag)
                 case 3: .noteHeld(count: Int(clamping: number))
+                case 4: .measure
                 default: .nothing
                 }
         } catch {
@@ -42,6 +45,9 @@ enum SnapshotRequest: Hashable, Sendable {
         case .noteHeld(let count):
             writer.write(UInt8(3))
             writer.write(UInt64(count))
+        case .measure:
+            writer.write(UInt8(4))
+            writer.write(UInt64(0))
         }
         return writer.takeBytes()
     }

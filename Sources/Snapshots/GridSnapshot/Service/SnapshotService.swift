@@ -2,6 +2,7 @@ private import GridCollections
 private import GridDeterminism
 private import GridIdentity
 private import GridNode
+private import GridStore
 private import GridVersioning
 
 /// The snapshots of one member, from its start to its end; see the article "Snapshots and restarts" for the design.
@@ -212,6 +213,10 @@ package final class SnapshotService: Sendable {
     private func answer(_ request: SnapshotRequest) -> [UInt8] {
         switch request {
         case .nothing: break
+        case .measure:
+            var report = board.report
+            report.standing?.usedByteCount = host.replica.store.statistics.accountedByteCount
+            return report.bytes
         case .note(let id, let keepsBase):
             board.note(latest: id)
             board.descent.note(

@@ -25,6 +25,7 @@ struct SnapshotStanding: Hashable, Sendable {
     var base: BaseSnapshot?
     var intent = Intent.none
     var refillStep = RefillStep.none
+    /// Zero unless ``SnapshotRequest/measure`` has asked for it.
     var usedByteCount = 0
     var limitInBytes = 0
 
