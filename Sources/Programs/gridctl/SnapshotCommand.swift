@@ -66,11 +66,12 @@ struct SnapshotCommand {
     }
 
     func inspect() throws(CommandProblem) -> CommandResult {
-        let (snapshot, problems) = try chosen()
+        let listing = try listing()
+        let (snapshot, problems) = try chosen(in: listing)
         Self.warn(of: problems)
         let parts = snapshot.layers.flatMap(\.parts)
         let fields =
-            try listing().fields(of: snapshot) + [
+            listing.fields(of: snapshot) + [
                 .init("tag_fences", .number(snapshot.manifest.tagFences.count))
             ]
         guard try !arguments.wantsJSON else {
@@ -163,9 +164,11 @@ struct SnapshotCommand {
     }
 
     /// The named snapshot or the one that a restore would choose, and what a restore would skip on its way there.
-    private func chosen() throws(CommandProblem) -> (Snapshot, skipped: [String]) {
+    private func chosen(in listing: SnapshotListing? = nil) throws(CommandProblem) -> (
+        Snapshot, skipped: [String]
+    ) {
         let named = arguments["--id"] == nil ? nil : try requiredID()
-        let cluster = named == nil ? try cluster() : ""
+        let cluster = named == nil ? try cluster(in: listing) : ""
         var skipped: [String] = []
         let snapshot = try Self.attempt { () throws(SnapshotError) in
             let found: SnapshotManifest? =
@@ -184,7 +187,7 @@ struct SnapshotCommand {
                 throw SnapshotError(.refused, skipped.first ?? absence)
             }
             // An earlier snapshot is shown as 'gridctl snapshot restore' would bring it back.
-            let isLatest = try shelf.latest { $0 == found.clusterName }?.id == found.id
+            let isLatest = named == nil ? true : try shelf.latest { $0 == found.clusterName }?.id == found.id
             return try isLatest
                 ? shelf.restorable(found) { skipped.append($0.description) }
                 : shelf.snapshot(of: found) { skipped.append($0.description) }
@@ -193,9 +196,9 @@ struct SnapshotCommand {
     }
 
     /// Empty when there is no sound snapshot.
-    private func cluster() throws(CommandProblem) -> String {
+    private func cluster(in listing: SnapshotListing?) throws(CommandProblem) -> String {
         if let name = arguments["--cluster"] { return name }
-        let clusters = try listing().clusters
+        let clusters = if let listing { listing.clusters } else { try self.listing().clusters }
         guard clusters.count < 2 else {
             throw .misuse(
                 "there are snapshots of several clusters (\(clusters.joined(separator: ", "))); use --cluster or --id"

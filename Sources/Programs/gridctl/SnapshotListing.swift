@@ -29,9 +29,10 @@ struct SnapshotListing {
                 chosen.append(id)
             }
         }
+        let known = rows.compactMap { try? $0.content.get() }
         // With a snapshot of a later release in the place, this one removes nothing and so holds nothing.
         for (cluster, id) in zip(clusters, chosen) {
-            held += (try? Retention(of: cluster, on: shelf).held(besides: id)) ?? []
+            held += (try? Retention(of: cluster, on: shelf, known: known).held(besides: id)) ?? []
         }
     }
 

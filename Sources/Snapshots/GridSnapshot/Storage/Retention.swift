@@ -23,12 +23,14 @@ package struct Retention: Sendable {
     private let cluster: String
     private var items: [Item] = []
 
-    /// Reads every manifest.
-    package init(of cluster: String, on shelf: SnapshotShelf) throws(SnapshotError) {
+    /// Reads every snapshot that is not `known`.
+    package init(of cluster: String, on shelf: SnapshotShelf, known: [Snapshot] = []) throws(SnapshotError) {
         self.shelf = shelf
         self.cluster = cluster
         for id in try shelf.ids() {
-            guard let snapshot = try shelf.snapshot(id) else {
+            let found: Snapshot? =
+                if let read = known.first(where: { $0.id == id }) { read } else { try shelf.snapshot(id) }
+            guard let snapshot = found else {
                 items.append(Item(id: id, isOwn: id.mayBelong(to: cluster)))
                 continue
             }
