@@ -185,12 +185,8 @@ def through_s3(weed: Path) -> Callable[[Site], str]:
     def s3(local: Site) -> str:
         """The same through SeaweedFS, with short pages, 503s and cut connections; then without the server."""
         local.folder.mkdir()
-        credentials = local.folder / "credentials"
-        credentials.write_text(f"aws_access_key_id={bucket.KEY_ID}\naws_secret_access_key={bucket.SECRET}\n")
-        credentials.chmod(0o600)
         with bucket.seaweed(weed, local.folder, local.chance.getrandbits(32)) as proxy:
-            access = ["--endpoint", proxy.url, "--credentials-file", str(credentials)]
-            site = Site(local.binaries, local.key_count, 1, f"s3://{bucket.BUCKET}/a b/c+d", access)
+            site = local.in_bucket(proxy, "a b/c+d")
             proxy.failure_rate = 0.1
             outcome = resize(site)
             require(

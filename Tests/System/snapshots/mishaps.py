@@ -14,6 +14,7 @@ from Tests.System.snapshots.site import Site, require, save
 HELD_LIMIT = 4
 COLD_START_COUNT = 7
 FENCE_DELAY = 1.5
+PAGE_SIZE = 1_000
 
 
 def run_once(site: Site, *flags: str) -> None:
@@ -174,19 +175,10 @@ def shared_save(site: Site) -> str:
     return "six callers, one save"
 
 
-def in_bucket(local: Site, proxy: bucket.Proxy) -> Site:
-    credentials = local.folder.with_name("credentials")
-    credentials.write_text(f"aws_access_key_id={bucket.KEY_ID}\naws_secret_access_key={bucket.SECRET}\n")
-    credentials.chmod(0o600)
-    proxy.page_size = 1_000
-    access = ["--endpoint", proxy.url, "--credentials-file", str(credentials)]
-    return Site(local.binaries, local.key_count, 1, f"s3://{bucket.BUCKET}/cache", access)
-
-
 def throttled(local: Site) -> str:
     """A restore and a final save wait out 503s and expired credentials, whichever objects they hit."""
     with bucket.in_memory() as proxy:
-        site = in_bucket(local, proxy)
+        site, proxy.page_size = local.in_bucket(proxy), PAGE_SIZE
         run_once(site)
         for fail, part in ((proxy.throttle, "parts/"), (proxy.throttle, ""), (proxy.expire_tokens, "parts/")):
             fail(8, part)
@@ -203,7 +195,7 @@ def throttled(local: Site) -> str:
 def undeletable(local: Site) -> str:
     """In a bucket that denies removals, saves succeed and a clean snapshot is outdated all the same."""
     with bucket.in_memory() as proxy:
-        site, proxy.denies_delete = in_bucket(local, proxy), True
+        site, proxy.page_size, proxy.denies_delete = local.in_bucket(proxy), PAGE_SIZE, True
         run_once(site)
         with site.cluster(1, "--snapshot-max-age", "0") as cluster:
             site.check(site.start(cluster, "a"))

@@ -13,6 +13,7 @@ from typing import Any
 from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.node import ANY_PORT, LOOPBACK, Node, wait_for
 from Tests.System.rig.resp import CheckError, Command
+from Tests.System.snapshots import bucket
 
 # Keys of the kinds before are deleted, expired, invalidated or never written.
 FIRST_LIVE_KIND = 4
@@ -34,6 +35,14 @@ class Site:
         self.chance = random.Random(seed)
         self.expected: dict[str, bytes | None] = {}
         self.cluster_name: str | None = None
+
+    def in_bucket(self, proxy: bucket.Proxy, prefix: str = "cache") -> "Site":
+        """A site behind the proxy, whose credentials lie beside this one's folder."""
+        credentials = self.folder.with_name("credentials")
+        credentials.write_text(f"aws_access_key_id={bucket.KEY_ID}\naws_secret_access_key={bucket.SECRET}\n")
+        credentials.chmod(0o600)
+        access = ["--endpoint", proxy.url, "--credentials-file", str(credentials)]
+        return Site(self.binaries, self.key_count, 1, f"s3://{bucket.BUCKET}/{prefix}", access)
 
     def cluster(self, copies: int, *flags: str) -> Cluster:
         drain = [] if "--http-drain-delay" in flags else ["--http-drain-delay", "0s"]
