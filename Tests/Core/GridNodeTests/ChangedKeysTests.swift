@@ -6,7 +6,7 @@ import Testing
 @testable import GridNode
 
 @Suite("Changed keys")
-struct ChangedKeysTests {
+final class ChangedKeysTests {
     private let keys = ChangedKeys()
 
     init() { keys.record(since: HybridTimestamp(packed: 10)) }

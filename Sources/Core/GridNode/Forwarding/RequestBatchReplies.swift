@@ -29,9 +29,9 @@ struct RequestBatchReplies {
 
     /// Has the entries fetched from memory that the copies in the next replies replace.
     func prefetch(for items: Span<RequestBatch.Item>) {
-        var fingerprints = PrefetchGroup()
+        var fingerprints = PrefetchGroup(repeating: .placeholder)
         var count = 0
-        for index in items.extracting(first: PrefetchGroup.maximumCount).indices
+        for index in items.extracting(first: PrefetchGroup.count).indices
         where items[index].task.wantsCopy {
             fingerprints[count] = items[index].request.fingerprint
             count += 1

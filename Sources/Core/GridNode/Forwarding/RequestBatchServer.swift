@@ -34,11 +34,11 @@ struct RequestBatchServer: ~Copyable {
         // The deadline is compared with the hybrid clock, which follows the wall clock only when it stamps.
         _ = replica.clock.stamp(at: now.wall)
         let authority = message.isClockAcceptable ? Authority(deadline: deadline, now: now.instant) : nil
-        var fingerprints = PrefetchGroup()
+        var fingerprints = PrefetchGroup(repeating: .placeholder)
         replies.removeAll()
         (marks, hasToldMarks) = (replica.kinship.marks, false)
         while count > 0 {
-            let groupCount = min(count, PrefetchGroup.maximumCount)
+            let groupCount = min(count, PrefetchGroup.count)
             var ahead = keys
             for index in 0..<groupCount {
                 fingerprints[index] = replica.fingerprint(of: try ahead.readBatchedKey())

@@ -219,7 +219,7 @@ struct RequestBatcher: ~Copyable {
             pending.batch.items, pending.batch.keys, pending.batch.fields
         )
         while index < items.count {
-            if index.isMultiple(of: PrefetchGroup.maximumCount) {
+            if index.isMultiple(of: PrefetchGroup.count) {
                 replies.prefetch(for: items.span.extracting(droppingFirst: index))
             }
             let (item, fate) = (items[index], pending.fates.isEmpty ? .batched : pending.fates[index])

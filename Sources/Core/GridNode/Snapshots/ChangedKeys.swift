@@ -7,7 +7,7 @@ private import Synchronization
 /// Records the keys that somebody changes or tries to change at this node, so that a snapshot can supply the others later.
 ///
 /// Tombstones cannot do that: they are collected and evicted, and an `HDEL` or a `SET … XX` of a missing key leaves none.
-package final class ChangedKeys: Sendable {
+package struct ChangedKeys: ~Copyable, Sendable {
     private struct Stripe {
         /// Every ``stripeCount``-th word of a ``KeyFilter``; empty before the first key.
         var words: [UInt64] = []

@@ -73,7 +73,7 @@ struct BatchComposer {
     /// Adds the entries of changed keys until the batch is full; returns how many.
     mutating func add(_ group: borrowing KeyLog.Group, from store: ShardedStore) -> Int {
         let (changes, keys) = (group.changes, group.keys)
-        var fingerprints = PrefetchGroup()
+        var fingerprints = PrefetchGroup(repeating: .placeholder)
         for index in changes.indices {
             fingerprints[index] = store.fingerprint(
                 of: keys.span.extracting(changes[index].key), in: changes[index].change.slot)
@@ -250,7 +250,7 @@ extension WireReader {
         let bytes = rest
         var entries = InlineArray<16, (key: Range<Int>, metadata: EntryMetadata, stored: Range<Int>)?>(
             repeating: nil)
-        var fingerprints = PrefetchGroup()
+        var fingerprints = PrefetchGroup(repeating: .placeholder)
         while entryCount > 0 {
             let count = min(entryCount, entries.count)
             for index in 0..<count {

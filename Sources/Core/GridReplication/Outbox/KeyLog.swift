@@ -42,7 +42,7 @@ struct KeyChange: Sendable {
 struct KeyLog: Sendable {
     /// Copies of consecutive keys, to be read outside the lock of the outbox.
     struct Group: Sendable {
-        static var maximumCount: Int { PrefetchGroup.maximumCount }
+        static var maximumCount: Int { PrefetchGroup.count }
 
         fileprivate(set) var changes: [(change: KeyChange, key: Range<Int>)] = []
         fileprivate(set) var keys = ByteBuffer()

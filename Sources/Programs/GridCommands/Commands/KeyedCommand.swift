@@ -17,21 +17,33 @@ struct KeyedCommand: Sendable {
         case combined(CombinedReply)
     }
 
+    /// Indirect, because few commands have one, and all are copied.
+    private indirect enum Operand: Sendable {
+        case operation(CollectionOperation)
+        case value([UInt8])
+    }
+
     /// `nil` for a read.
     let rule: UpdateRule?
     /// How far behind its key the operand lies; 0 without one.
     let operandDistance: Int
     let reply: Reply
     /// The operand, if it is not an argument.
-    private(set) var operation: CollectionOperation?
-    /// The same for a value that is stored.
-    private(set) var value: [UInt8]?
+    private var ownOperand: Operand?
+
+    var operation: CollectionOperation? { if case .operation(let own) = ownOperand { own } else { nil } }
+
+    var value: [UInt8]? { if case .value(let own) = ownOperand { own } else { nil } }
+
+    private init(rule: UpdateRule?, operandDistance: Int, reply: Reply) {
+        (self.rule, self.operandDistance, self.reply) = (rule, operandDistance, reply)
+    }
 
     static func operate(
         _ operation: CollectionOperation, _ client: borrowing ClientState, then reply: CollectionReply
     ) -> KeyedCommand {
         var command = operate(isRead: operation.isRead, client, then: reply)
-        command.operation = operation
+        command.ownOperand = .operation(operation)
         return command
     }
 
@@ -56,7 +68,7 @@ struct KeyedCommand: Sendable {
 
     static func change(_ rule: UpdateRule, to value: [UInt8], then reply: PendingReply) -> KeyedCommand {
         var command = change(rule, then: reply)
-        command.value = value
+        command.ownOperand = .value(value)
         return command
     }
 
@@ -64,7 +76,7 @@ struct KeyedCommand: Sendable {
         -> KeyedCommand
     {
         var command = change(rule, then: reply)
-        command.operation = operation
+        command.ownOperand = .operation(operation)
         return command
     }
 
