@@ -71,6 +71,12 @@ extension ShardedStore {
         shard(of: fingerprint.slot).withLock { $0.evict(key, fingerprint, olderThan: next) }
     }
 
+    /// Refuses absent keys of a slot up to `stamp` from now on, as if an entry with that stamp had been evicted here.
+    package func adoptEvictions(upTo stamp: HybridTimestamp, in slot: KeySlot) {
+        let version = Version(timestamp: stamp, origin: OriginTag(rawValue: 0))
+        shard(of: slot).withLock { $0.table.noteRefusal(of: version, slotIndex: slot.index) }
+    }
+
     /// The node wants everything of a slot that it has lost, because it has become an owner.
     package func forgetEvictions(in slot: KeySlot) {
         shard(of: slot).withLock { $0.table.digests.forgetEvictions(slotIndex: slot.index) }

@@ -1,5 +1,6 @@
 import GridDeterminism
 import GridIdentity
+import GridLink
 import GridReplication
 import GridStore
 import GridVersioning
@@ -23,7 +24,7 @@ struct DiscardTests {
         let (outbox, slot) = (
             try #require(cluster.replicas[0].ownership.outboxes[1]), SlotSet([KeySlot(of: common.span)])
         )
-        if hasMissed { outbox.noteMissed(slot) }
+        if hasMissed { outbox.noteMissed(slot, since: .zero) }
 
         _ = outbox.enqueue(slot, for: .repair)
         cluster.wire.run(0) { $0.outboxWoke(outbox, at: $1, into: &$2) }
@@ -35,28 +36,77 @@ struct DiscardTests {
     }
 
     @Test(
-        "A new owner that was handed such a value gives it up, too",
-        arguments: [(true, nil), (false, "old")] as [(Bool, String?)])
-    func handedOver(isNew: Bool, expected: String?) throws {
+        "An owner refuses such a value from any member once it has had a handoff or repair with a veto",
+        arguments: [(45, .handOver, nil), (45, .repair, nil), (15, .handOver, "old")]
+            as [(Int, RepairReason, String?)])
+    func inherited(missedFor: Int, reason: RepairReason, expected: String?) throws {
         let cluster = PlaneCluster(3, replicaCount: 3)
         let key = bytes("key")
-        let slot = SlotSet([KeySlot(of: key.span)])
-        func compare(from source: Int, to target: Int, for reason: RepairReason) throws {
-            let outbox = try #require(cluster.replicas[source].ownership.outboxes[target])
-            if source == 0 { outbox.noteMissed(slot) }
-            _ = outbox.enqueue(slot, for: reason)
-            cluster.wire.run(source) { $0.outboxWoke(outbox, at: $1, into: &$2) }
-            cluster.wire.advance(by: .seconds(1))
-        }
         cluster.plant("old", key, at: 1, age: .seconds(60))
         cluster.plant("new", key, at: 0, age: .seconds(30))
         cluster.evict(key, at: 0)
-        try compare(from: 1, to: 2, for: isNew ? .handOver : .repair)
-        try #require(cluster.held(key, at: 2) == "old")
 
-        try compare(from: 0, to: 1, for: .repair)
+        try cluster.noteMissed(key, at: 0, by: 2, for: .seconds(missedFor))
+        try cluster.compare(key, from: 0, to: 2, for: reason)
+        try cluster.compare(key, from: 1, to: 2, for: .handOver)
 
         #expect(cluster.held(key, at: 2) == expected)
+    }
+
+    @Test("A change reaches a new owner while the handoff of its slot still waits")
+    func changeBeforeHandoff() throws {
+        let outbox = Outbox(peer: identity(1).node, address: identity(1).address, number: 0)
+        let key = bytes("key")
+        _ = outbox.enqueue(SlotSet([KeySlot(of: key.span)]), for: .handOver)
+
+        _ = outbox.enqueue(key.span, in: KeySlot(of: key.span))
+
+        #expect(outbox.isSending(key))
+    }
+
+    @Test(
+        "The veto of a witness removes the value at the primary and at a third owner",
+        arguments: [[0], [2], [0, 2]])
+    func witnessVeto(holders: [Int]) throws {
+        let cluster = PlaneCluster(3, replicaCount: 3)
+        let key = cluster.key(ownedBy: [0, 1, 2])
+        for holder in holders { cluster.plant("41", key, at: holder, age: .seconds(60)) }
+        cluster.plant("deleted", key, at: 1, age: .seconds(30))
+        cluster.evict(key, at: 1)
+        try cluster.noteMissed(key, at: 1, by: 2, for: .seconds(45))
+        cluster.replicas[0].primacy.doubt(nil, at: cluster.replicas[0].clock.latest)
+
+        let answer = cluster.wait(for: setting(key, to: "changed", .ifPresent), at: 0)?.answer
+
+        #expect(answer == skipped)
+        #expect((0..<3).map { cluster.held(key, at: $0) } == [nil, nil, nil])
+    }
+
+    @Test("A slot stays unconfirmed until a check has ended the veto of a witness")
+    func confirmation() throws {
+        let cluster = PlaneCluster(2)
+        let (key, slot) = (cluster.key(ownedBy: [0, 1]), KeySlot(of: cluster.key(ownedBy: [0, 1]).span))
+        let outbox = try #require(cluster.replicas[1].ownership.outboxes[0])
+        cluster.plant("old", key, at: 0, age: .seconds(60))
+        cluster.plant("new", key, at: 1, age: .seconds(30))
+        cluster.evict(key, at: 1)
+        try cluster.noteMissed(key, at: 1, by: 0, for: .seconds(45))
+        cluster.replicas[0].primacy.doubt(nil, at: .zero)
+        func isConfirmedByChange() -> Bool {
+            cluster.wait(for: incrementing(key), at: 0)
+            cluster.wire.advance(by: .seconds(1))
+            return cluster.replicas[0].primacy.confirmed.contains(slot)
+        }
+        #expect(!isConfirmedByChange())
+
+        for _ in 0..<2 {
+            _ = outbox.requestCheck()
+            cluster.wire.run(1) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+            cluster.wire.advance(by: .seconds(1))
+        }
+
+        #expect(outbox.missed.slots.isEmpty)
+        #expect(isConfirmedByChange())
     }
 
     @Test("A poll does not take such a value back from an owner that has missed changes")
@@ -90,6 +140,33 @@ struct DiscardTests {
         cluster.wait(for: incrementing(key), at: 0)
 
         #expect(cluster.held(key, at: 0) == expected)
+    }
+
+    @Test("A poll that rejects the newest value, of a former owner, does not take an older one instead")
+    func olderThanFormerOwner() throws {
+        let cluster = PlaneCluster(3)
+        let key = cluster.key(ownedBy: [0, 1])
+        cluster.plant("7", key, at: 1, age: .seconds(60))
+        for holder in [0, 2] { cluster.plant("41", key, at: holder, age: .seconds(30)) }
+        cluster.evict(key, at: 0)
+        cluster.replicas[0].primacy.doubt(nil, at: cluster.replicas[0].clock.latest)
+
+        cluster.wait(for: incrementing(key), at: 0)
+
+        #expect(cluster.held(key, at: 0) == "1")
+    }
+
+    @Test("A poll leaves a former owner the value that it does not believe")
+    func formerOwnerKeepsValue() {
+        let cluster = PlaneCluster(3)
+        let key = cluster.key(ownedBy: [0, 1])
+        for holder in [0, 2] { cluster.plant("hot", key, at: holder, age: .seconds(30)) }
+        cluster.evict(key, at: 0)
+        cluster.replicas[0].primacy.doubt(nil, at: cluster.replicas[0].clock.latest)
+
+        cluster.wait(for: .orderedRead(key: key), at: 0)
+
+        #expect(cluster.held(key, at: 2) == "hot")
     }
 
     @Test(
@@ -129,5 +206,23 @@ struct DiscardTests {
         cluster.wire.advance(by: .seconds(1))
 
         #expect(cluster.held(key, at: 1) == nil)
+    }
+}
+
+extension PlaneCluster {
+    /// Member `source` takes `target` to have missed the changes of a key's slot for so long.
+    fileprivate func noteMissed(_ key: [UInt8], at source: Int, by target: Int, for time: Duration) throws {
+        try #require(replicas[source].ownership.outboxes[target]).noteMissed(
+            SlotSet([KeySlot(of: key.span)]),
+            since: HybridTimestamp(wall: wire.moment(of: source).wall - time, counter: 0))
+    }
+
+    fileprivate func compare(_ key: [UInt8], from source: Int, to target: Int, for reason: RepairReason)
+        throws
+    {
+        let outbox = try #require(replicas[source].ownership.outboxes[target])
+        _ = outbox.enqueue(SlotSet([KeySlot(of: key.span)]), for: reason)
+        wire.run(source) { $0.outboxWoke(outbox, at: $1, into: &$2) }
+        wire.advance(by: .seconds(1))
     }
 }

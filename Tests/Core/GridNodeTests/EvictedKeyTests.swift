@@ -70,6 +70,25 @@ struct EvictedKeyTests {
         #expect(cluster.held(key, at: 1) == nil)
     }
 
+    @Test("The key exists behind a tombstone that stands for an evicted change", arguments: [false, true])
+    func lossTombstone(isTransaction: Bool) throws {
+        let other = cluster.key(ownedBy: [1, 0])
+        cluster.plant("41", other, at: 0)
+        let version = try #require(
+            cluster.replicas[0].store.metadata(forKey: other.span, in: KeySlot(of: other.span))?.version)
+        _ = cluster.replicas[1].merge(
+            key: other.span, metadata: .tombstone(version: version.predecessor), stored: Span(),
+            at: cluster.wire.moment(of: 1).wall)
+        let transaction = SlotTransaction(
+            requiring: [.init(key: other, version: nil)], steps: [.read(key: other)])
+
+        let answer = cluster.ask(
+            isTransaction ? .transaction(transaction, concern: .one) : setting(other, to: "twice", .ifAbsent),
+            at: 2)
+
+        #expect(answer == (isTransaction ? .decided(nil) : skipped))
+    }
+
     @Test("An older value that comes late does not take the place of an evicted one")
     func lateEntry() {
         cluster.plant("older", key, at: 0, age: .seconds(1))

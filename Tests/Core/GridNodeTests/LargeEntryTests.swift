@@ -90,6 +90,8 @@ struct LargeEntryTests {
                 next += 1
             }
             if let number { cluster.place(number, on: 4) }
+            // Once node 0 has let go, node 3 waits for the other owner and exchanges views with it.
+            if number == 0, order.first == 0 { cluster.place(1, on: 4) }
         }
         cluster.wire.advance(by: .seconds(1))
 

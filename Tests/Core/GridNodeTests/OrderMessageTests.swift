@@ -93,6 +93,16 @@ struct OrderMessageTests {
         check(testimony, { $0.write(testimony) }, { try $0.readTestimony() })
     }
 
+    @Test("Vetoes arrive in a testimony and behind a batch")
+    func vetoes() {
+        let testimony = Testimony(veto: 77, vetoesKnown: true)
+        var remarks = BatchRemarks()
+        remarks.vetoes = [3, 4, 900].map { SlotStamp(slot: KeySlot(index: $0), stamp: UInt64($0) << 40) }
+
+        check(testimony, { $0.write(testimony) }, { try $0.readTestimony() })
+        check(remarks, { $0.write(remarks) }, { try $0.readBatchRemarks(batchByteCount: 0) })
+    }
+
     @Test("Fences and the answer to a flush arrive")
     func flush() {
         let fences = FlushFences(flushing: KeySpace(number: 2), upTo: HybridTimestamp(packed: 12))

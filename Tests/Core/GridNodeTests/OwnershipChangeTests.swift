@@ -144,6 +144,60 @@ struct OwnershipChangeTests {
         #expect(slotCount(new, 1) == ownedSlots(old, by: [0]) - ownedSlots(old, by: [0, 1]))
     }
 
+    @Test("The owners that stay compare the slots of a primary that has failed", arguments: [true, false])
+    func failedPrimary(hasFailed: Bool) {
+        let old = ownership(of: [node(0), node(1), node(2)], local: node(0), replicaCount: 3)
+        let new = ownership(of: [node(0), node(1)], local: node(0), replicaCount: 3)
+        let change = OwnershipChange(from: old, to: new)
+
+        _ = change.enqueueComparisons(after: hasFailed ? change.departed() : [])
+
+        let expected = SlotSet(SlotSet.all.sorted.filter { hasFailed && old.table.primary(of: $0) == 2 })
+        #expect(slotCount(new, 1) == expected.count)
+    }
+
+    @Test("Changes count as missed only when placements overlap, and a join makes no slot suspect")
+    func rebalance() {
+        let (two, three) = ([node(0), node(1)], [node(0), node(1), node(2)])
+        var rebalance = Rebalance()
+        func note(_ old: [NodeID], _ new: [NodeID], failed: [UInt16] = [], atSecond second: UInt64)
+            -> [UInt64?]
+        {
+            let change = OwnershipChange(
+                from: ownership(of: old, local: node(0)), to: ownership(of: new, local: node(0)))
+            let now = Moment(
+                instant: Instant(nanoseconds: second * 1_000_000_000),
+                wall: WallTime(milliseconds: second * 1_000))
+            rebalance.note(change, failed: failed, isHandingOver: false, at: now)
+            return [rebalance.missedSince?.wall.milliseconds, UInt64(rebalance.takeSuspected().count)]
+        }
+        let shared = UInt64(ownedSlots(ownership(of: three, local: node(0)), by: [0, 2]))
+
+        #expect(note(two, three, atSecond: 100) == [nil, 0])
+        #expect(note(three, two, atSecond: 101) == [98_000, shared])
+        #expect(note(three, two, failed: [2], atSecond: 110) == [nil, 16_384])
+    }
+
+    @Test("What a member that is gone has not confirmed, or has missed, goes to the new owner")
+    func reroutedChange() throws {
+        let old = ownership(of: [node(0), node(1), node(2)], local: node(0))
+        let new = ownership(of: [node(0), node(1)], local: node(0))
+        let key = try #require(
+            (0..<100).map { bytes("key-\($0)") }.first {
+                Array(old.table.owners(of: KeySlot(of: $0.span))) == [0, 2]
+            })
+        let version = Version(timestamp: HybridTimestamp(packed: 9), origin: OriginTag(of: node(0)))
+        _ = old.outboxes[2]?.enqueue(key.span, in: KeySlot(of: key.span), version: version)
+        old.outboxes[2]?.noteMissed(SlotSet([KeySlot(of: key.span)]), since: .zero)
+        let change = OwnershipChange(from: old, to: new)
+
+        _ = change.rerouteChanges()
+        change.rerouteMissed()
+
+        #expect(new.outboxes[1]?.latestChange(of: key) == version)
+        #expect(new.outboxes[1]?.missed.slots == SlotSet([KeySlot(of: key.span)]))
+    }
+
     @Test("A slot whose former owners are all gone is held nowhere else")
     func lostSlots() {
         let old = ownership(of: [node(0), node(1)], local: node(0), replicaCount: 1)

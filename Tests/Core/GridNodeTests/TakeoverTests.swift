@@ -35,6 +35,19 @@ struct TakeoverTests {
         for value in ["0", "1"] { _ = cluster.write(value, key, at: 0) }
     }
 
+    @Test("An owner that has not heard of the new primary holds it up, even if the former primary has")
+    func stranger() {
+        cluster.place(0, on: 4)
+        let operation = cluster.begin(incrementing(key), at: 3)
+        cluster.wire.advance(by: .milliseconds(50))
+        #expect(cluster.answer(to: operation, at: 3) == nil)
+
+        cluster.place(1, on: 4)
+        cluster.wire.advance(by: .milliseconds(50))
+
+        #expect(cluster.answer(to: operation, at: 3) == applied)
+    }
+
     @Test("A key is listed that only the former owner holds, because the one that stays has evicted it")
     func listing() throws {
         cluster.wire.advance(by: .milliseconds(200))

@@ -63,6 +63,7 @@ struct SlotComparisonTests {
 
         #expect(compare(own, with: other)?.toSend == SlotSelection([held(2, 20), held(3, 40)]))
         #expect(compare(own, with: other)?.withheld == SlotSelection([held(1, 10)]))
+        #expect(compare(own, with: other)?.mayReplace == true)
         #expect(compare(own, with: other)?.toRequest == SlotSelection([held(4, 8)]))
         #expect(compare(other, with: own)?.toSend == SlotSelection([held(4, 8)]))
         #expect(compare(other, with: own)?.toRequest == SlotSelection([held(2, 20), held(3, 40)]))

@@ -451,7 +451,9 @@ package struct Node: ~Copyable, LinkOwner {
             }
         }
         if !new.hasSameHosts(as: replica.ownership) { checks.ownershipChanged(at: now.instant) }
-        handoff.publish(new, hasLeft: departure?.isAnnounced == true, at: now, into: &effects)
+        handoff.publish(
+            new, hasLeft: departure?.isAnnounced == true,
+            leavers: membership.members.filter { $0.state == .left }.map(\.id), at: now, into: &effects)
         tombstones.giveUpOverdueCopies(during: handoff, outboxes: placer.outboxes, at: now, into: &effects)
         tombstones.ownershipChanged(to: new, at: now.instant)
         links.flush(into: &effects.links)

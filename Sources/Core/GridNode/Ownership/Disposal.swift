@@ -56,7 +56,7 @@ struct Disposal: Sendable {
         looksForStrays = false
     }
 
-    /// The slots outside of `owned` in which there is anything, to be offered to their owners now.
+    /// The slots outside of `owned` in which there is an entry or an eviction stamp, to be offered to their owners now.
     ///
     /// - Returns: `nil` when they have been offered, or when the store cannot tell yet.
     mutating func takeSlotsToOffer(from store: ShardedStore, except owned: SlotSet, at now: Moment)
@@ -68,7 +68,9 @@ struct Disposal: Sendable {
             return nil
         }
         let digests = store.digests(asOf: WallTime(milliseconds: 0))
-        slots = digests.filled(among: SlotSet.all.subtracting(owned))
+        let others = SlotSet.all.subtracting(owned)
+        // The eviction stamp of an empty slot may be a veto, and would make this node refuse a later handoff.
+        slots = digests.filled(among: others).union(digests.evicting.intersection(others))
         return slots
     }
 

@@ -29,6 +29,7 @@ struct Handoff: Sendable {
     private let configuration: NodeConfiguration
     private var phase = Phase.idle
     private var disposal = Disposal()
+    private var rebalance = Rebalance()
     private var poll = HandoffPoll(.none, at: .zero)
     private var rollCall = RollCall(dueAt: .distantFuture)
     /// The slots that this node owned at any time since nothing was left to be handed over.
@@ -51,12 +52,19 @@ struct Handoff: Sendable {
     /// Publishes a new ownership, and hands the new owners what they need from this node.
     ///
     /// One that `hasLeft` hands over no more slots: it is not told of their changes, so what it holds may be outdated.
-    mutating func publish(_ new: Ownership, hasLeft: Bool, at now: Moment, into effects: inout NodeEffects) {
+    /// `leavers` are the members that have left gracefully.
+    mutating func publish(
+        _ new: Ownership, hasLeft: Bool, leavers: [NodeID] = [], at now: Moment,
+        into effects: inout NodeEffects
+    ) {
         let old = replica.ownership
         let change = OwnershipChange(from: old, to: new)
         let (gained, lost) = (change.gained, old.localSlots.subtracting(new.localSlots))
-        // Of a slot that comes back during its handoff, others may still hold what an evicted entry has replaced.
-        for slot in gained where !ownedRecently.contains(slot) { replica.store.forgetEvictions(in: slot) }
+        let synced = replica.slots.settled(among: .all)
+        let wasHandingOver = old.outboxes.contains { $0?.isHandingOver == true }
+        // Of a slot that this node has not dropped, others may still hold what an evicted entry has replaced.
+        let kept = ownedRecently.union(replica.slots.drainingSlots)
+        for slot in gained where !kept.contains(slot) { replica.store.forgetEvictions(in: slot) }
         replica.publish(new)
         if !lost.isEmpty, replica.store.isEmpty { replica.slots.disposed(of: .all) }
         if PlantedDefect.earlyDisposal.isPlanted {
@@ -78,13 +86,24 @@ struct Handoff: Sendable {
         }
         // What a leaver has given to this node ahead of time may have no other way to those who own it now.
         let strays = replica.slots.drainingSlots.subtracting(ownedRecently)
+        let failed = change.departed(except: leavers)
+        if !new.hasSameHosts(as: old) {
+            rebalance.note(change, failed: failed, isHandingOver: wasHandingOver, at: now)
+        }
+        change.rerouteMissed()
         if !hasLeft {
-            effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently, strays: strays)
+            let (since, mayVeto) = (
+                rebalance.missedSince, rebalance.slotsWithVeto(synced, under: old, replica)
+            )
+            effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently, strays: strays) {
+                if let since { $0.noteMissed($1.intersection(mayVeto), since: since) }
+            }
+            effects.wokenOutboxes += change.enqueueComparisons(after: failed)
         }
         let regained = replica.slots.lapsedSlots.intersection(SlotSet(gained))
         if !regained.isEmpty { effects.wokenOutboxes += new.enqueue(new.shares(of: regained), for: .doubt) }
         ownedRecently.formUnion(strays.union(new.localSlots))
-        effects.wokenOutboxes += change.rerouteCarried(by: replica, at: now.wall)
+        effects.wokenOutboxes += change.rerouteChanges() + change.rerouteCarried(by: replica, at: now.wall)
         poll = HandoffPoll(new, at: now.instant)
     }
 
@@ -93,6 +112,7 @@ struct Handoff: Sendable {
         guard replica.ownership.localIndex != nil, replica.ownership.table.members.count > 1 else { return }
         replica.slots.unsettle(.all)
         poll.awaitAgain()
+        rebalance.suspectEverything()
         replica.primacy.doubt(nil, at: replica.clock.stamp(at: now.wall))
         beginSettling(at: now.instant)
     }
@@ -167,9 +187,9 @@ struct Handoff: Sendable {
         }
         guard isSettling else { return }
         settledAt = replica.clock.stamp(at: now.wall)
-        // What was on its way while the owners changed may have reached some of them only.
+        let suspected = rebalance.takeSuspected()
         for case let outbox? in ownership.outboxes.dropFirst(Int(ownership.localIndex ?? 0)) {
-            _ = outbox.enqueue(.all, for: .suspicion)
+            _ = outbox.enqueue(suspected, for: .suspicion)
         }
         if !keepsStrays, !ownership.others.isEmpty {
             disposal.begin(at: now.instant + configuration.dataPlane.writeTimeout)

@@ -8,7 +8,7 @@ import GridVersioning
 /// What one member has to do when the slots were placed anew.
 ///
 /// Whoever owned a slot hands it over to each new owner. When a member is gone, what it had accepted may have reached
-/// some owners only; the owners notice it at the next check.
+/// some owners only; so the owners that stay compare the slots of which it was the primary.
 ///
 /// The slots may be placed once more before those who were to receive a slot have it. So a member goes on handing
 /// over what it owned recently, although it is no owner any more.
@@ -58,14 +58,18 @@ struct OwnershipChange {
     ///
     /// `ownedRecently`: slots that this node owned before, or of which it was given something before it had joined, and that may
     /// not have reached those who own them. `strays`: slots of which it was given something without owning them; any owner may lack that.
-    func enqueueHandOvers(ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet()) -> [Outbox] {
+    /// `willSend` is first told of each outbox, and of the slots that are new to its member.
+    func enqueueHandOvers(
+        ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet(),
+        willSend: (Outbox, SlotSet) -> Void = { _, _ in }
+    ) -> [Outbox] {
         let isLeaving = new.ordering !== new.table
         for (member, outbox) in zip(new.table.members, new.outboxes) where isLeaving && member.weight == 0 {
             outbox?.cancelHandOvers()
         }
         let none = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
-        var (first, later) = (none, strays.isEmpty ? none : new.shares(of: strays))
-        for slot in old.localSlots.union(ownedRecently).sorted {
+        var (first, later) = (none, none)
+        for slot in old.localSlots.union(ownedRecently).union(strays).sorted {
             let formerOwners = old.table.owners(of: slot)
             let isFirst =
                 formerOwners.first { laterIndexes[Int($0)] != nil } == old.localIndex
@@ -75,7 +79,57 @@ struct OwnershipChange {
                 if isFirst { first[Int(owner)].insert(slot) } else { later[Int(owner)].insert(slot) }
             }
         }
+        for case let (member, outbox?) in new.outboxes.enumerated() {
+            willSend(outbox, first[member].union(later[member]))
+        }
+        if !strays.isEmpty { later = zip(later, new.shares(of: strays)).map { $0.union($1) } }
         return new.enqueue(first, for: .handOver) + new.enqueue(later, for: .laterHandOver)
+    }
+
+    /// What an owner has missed, a new owner may miss through its handoff. For a member that has lost the slot no record is needed.
+    func rerouteMissed() {
+        for case let missed? in old.outboxes.map({ $0?.missed }) where !missed.slots.isEmpty {
+            var shares = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
+            for slot in missed.slots.sorted {
+                for owner in newOwners(of: slot) { shares[Int(owner)].insert(slot) }
+            }
+            for (outbox, share) in zip(new.outboxes, shares) {
+                outbox?.noteMissed(share, since: missed.since)
+            }
+        }
+        for case let (member, outbox?) in new.outboxes.enumerated() where !outbox.missed.slots.isEmpty {
+            let others = SlotSet.all.subtracting(new.table.slots(ownedBy: UInt16(member)))
+            outbox.forgetMissed(others, evenIfWaiting: true)
+        }
+    }
+
+    /// The members of the old placement that are gone, by their index in it.
+    func departed(except leavers: [NodeID] = []) -> [UInt16] {
+        old.hosts.filter { laterIndexes[Int($0)] == nil && !leavers.contains(old.table.members[Int($0)].id) }
+    }
+
+    /// Whether a member that this node had declared dead is back.
+    var hasReturnedMember: Bool {
+        zip(new.outboxes, formerIndexes).contains { $1 == nil && $0?.lostAt ?? .zero != .zero }
+    }
+
+    /// The slots that this node keeps, and that one of these members of the old placement owned.
+    func slots(ownedBy members: [UInt16]) -> SlotSet {
+        SlotSet(members.flatMap(old.slots(sharedWith:))).intersection(new.localSlots)
+    }
+
+    /// Has the owners that stay compare the slots whose primary has `failed`: each may have changes of it that the others lack.
+    func enqueueComparisons(after failed: [UInt16]) -> [Outbox] {
+        guard !failed.isEmpty else { return [] }
+        var shares = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
+        for slot in slots(ownedBy: failed).sorted
+        where old.ordering.primary(of: slot).map(failed.contains) == true {
+            let formerOwners = old.table.owners(of: slot)
+            for owner in new.otherOwners(of: slot) where isFormerOwner(owner, formerOwners) {
+                shares[Int(owner)].insert(slot)
+            }
+        }
+        return new.enqueue(shares, for: .doubt)
     }
 
     /// The owners of a slot who did not own it before, by their index in the new placement.
@@ -87,6 +141,23 @@ struct OwnershipChange {
     /// Whether a member of the new placement is one of a slot's owners in the old one.
     private func isFormerOwner(_ member: UInt16, _ formerOwners: OwnerList) -> Bool {
         formerIndexes[Int(member)].map(formerOwners.contains) ?? false
+    }
+
+    /// Sends the changes that an owner has yet to confirm to the new owners, too.
+    ///
+    /// A new owner may have the older value from another member, and the change may be evicted here before the slot is handed over.
+    func rerouteChanges() -> [Outbox] {
+        var woken: [Outbox] = []
+        for case let former? in old.outboxes {
+            for (key, slot, version) in former.unconfirmedChanges {
+                woken += newOwners(of: slot).compactMap { new.outboxes[Int($0)] }.filter {
+                    $0 !== former
+                        && $0.enqueue(key.span, in: slot, version: version, isRepetition: true)
+                            == .wakesFlusher
+                }
+            }
+        }
+        return woken
     }
 
     /// Gives the entries that this node carries to whoever has become their owner, itself included.

@@ -4,7 +4,7 @@ import GridReplication
 
 /// Whose turn it is to be asked whether its copy differs.
 ///
-/// Of two members the one with the lesser identity asks, and the other one only when it knows of gaps. In a large cluster a member does not ask everybody in each
+/// Of two members the one with the lesser identity asks, and the other one only when it knows of gaps or missed changes. In a large cluster a member does not ask everybody in each
 /// round, so the work for a round does not grow with the cluster.
 struct CheckSchedule: Sendable {
     /// How many members are asked in one round.
@@ -30,7 +30,7 @@ struct CheckSchedule: Sendable {
     /// Begins a round if one is due; returns the outboxes of the members to be asked.
     mutating func takeDue(at now: Instant, from outboxes: [Outbox], local: NodeID) -> [Outbox] {
         guard let interval, let due = nextRoundAt, due <= now else { return [] }
-        let candidates = outboxes.filter { local < $0.peer || $0.hasSuspicions }
+        let candidates = outboxes.filter { local < $0.peer || $0.needsCheck }
         nextRoundAt = outboxes.isEmpty ? nil : now + interval
         guard !candidates.isEmpty else { return [] }
         let first = askedCount % candidates.count

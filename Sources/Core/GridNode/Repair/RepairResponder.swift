@@ -92,38 +92,28 @@ struct RepairResponder {
         }
     }
 
-    /// This node has missed changes, and an owner that had them has evicted some: in doubt, a miss.
+    /// Evicts the values that another member has vetoed; see ``Vetoes``.
     func serveDiscards(
         _ message: PeerMessage, _ reader: inout WireReader, over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
-        discard(
-            try reader.readEntryRequests(), doubtedBy: rpc.links.peer(of: message.link), over: &rpc, at: now)
+        for request in try reader.readEntryRequests() { discard(request) }
         rpc.reply(kind: DataKind.discardAnswer, to: message.header.request, on: message.link, at: now) { _ in
         }
     }
 
-    /// Evicts values that may be outdated, here and at those who were handed them lately.
-    func discard(_ requests: [EntryRequest], doubtedBy peer: NodeID?, over rpc: inout PeerRPC, at now: Moment)
-    {
-        var changed = SlotSet()
-        for request in requests {
-            var cursor: ScanCursor? = .start
-            while let position = cursor {
-                var doomed: [(key: [UInt8], version: Version)] = []
-                cursor = replica.store.scan(slot: request.slot, from: position, limit: 256) { _, _ in
-                    .outline
-                } _: { key, metadata, _ in
-                    guard !metadata.isTombstone,
-                        request.selection.contains(KeyVersion(metadata.version, ofKey: key))
-                    else { return }
-                    doomed.append(([UInt8](copying: key), metadata.version))
-                }
-                for (key, version) in doomed { replica.store.evict(key.span, upTo: version) }
-                if !doomed.isEmpty { changed.insert(request.slot) }
+    func discard(_ request: EntryRequest) {
+        var cursor: ScanCursor? = .start
+        while let position = cursor {
+            var doomed: [(key: [UInt8], version: Version)] = []
+            cursor = replica.store.scan(slot: request.slot, from: position, limit: 256) { _, _ in
+                .outline
+            } _: { key, metadata, _ in
+                guard !metadata.isTombstone,
+                    request.selection.contains(KeyVersion(metadata.version, ofKey: key))
+                else { return }
+                doomed.append(([UInt8](copying: key), metadata.version))
             }
-        }
-        for case let outbox? in replica.ownership.outboxes where !changed.isEmpty && outbox.peer != peer {
-            rpc.effects.wake(outbox, after: outbox.retract(changed, at: now.wall))
+            for (key, version) in doomed { replica.store.evict(key.span, upTo: version) }
         }
     }
 

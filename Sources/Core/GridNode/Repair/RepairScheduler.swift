@@ -27,8 +27,6 @@ struct RepairScheduler: Sendable {
         var slots = ReplicaComparison()
         /// What this node lacks of them.
         var lacking: [EntryRequest] = []
-        /// Those of which the other owner has missed changes that nobody remembers by key.
-        var missed = SlotSet()
         /// The slots that are finished when the other owner has discarded what is doubtful.
         var doubted: [ReplicaComparison.Outcome] = []
         /// Versions that end before this are left out.
@@ -51,6 +49,8 @@ struct RepairScheduler: Sendable {
     private var comparison = Comparison()
     /// The slots with evictions that the latest check had compared.
     private var evicted = SlotSet()
+    /// The missed slots that it had compared: the other owner is synced, so one in which it lacks nothing is missed no longer.
+    private var lastComparisons = SlotSet()
     /// What a check found that is to be repeated, and when.
     private var firstLook: (differing: SlotSet, at: Moment)?
     private var patience = BatchPatience()
@@ -60,6 +60,8 @@ struct RepairScheduler: Sendable {
         self.replica = replica
         self.configuration = configuration
     }
+
+    private var vetoes: Vetoes { Vetoes(replica: replica) }
 
     var isUnderWay: Bool { comparison.request != nil }
 
@@ -124,7 +126,6 @@ struct RepairScheduler: Sendable {
     /// Takes up the next slots of the outbox; returns whether there are any.
     private mutating func takeUpSlots(at now: Moment) -> Bool {
         while let batch = outbox.beginComparison() {
-            comparison.missed = outbox.takeMissed(among: batch.slots)
             guard batch.reason != .repair else {
                 comparison.cutoff = now.wall + SharedDigest.margin
                 comparison.slots.begin(repairing: batch.slots)
@@ -132,14 +133,10 @@ struct RepairScheduler: Sendable {
             }
             let isHandOver = batch.reason == .handOver
             let digests = replica.store.digests(asOf: WallTime(milliseconds: 0))
-            let emptied =
-                replica.store.hasEvicted
-                ? comparison.missed.sorted.filter { replica.store.evictedStamp(in: $0) != 0 } : []
-            let filled = digests.filled(among: batch.slots).union(SlotSet(emptied))
-            comparison.missed = comparison.missed.intersection(filled)
+            let vetoed = vetoes.vetoes(against: outbox, in: batch.slots).map(\.slot)
+            let filled = digests.filled(among: batch.slots).union(SlotSet(vetoed))
             outbox.finishComparison(ofEmpty: batch.slots.subtracting(filled), isHandOver: isHandOver)
             guard !filled.isEmpty else { continue }
-            if isHandOver { outbox.noteHandOver(of: filled, at: now.wall) }
             // Whatever has not ended yet counts.
             comparison.cutoff = now.wall
             comparison.slots.begin(
@@ -163,6 +160,7 @@ struct RepairScheduler: Sendable {
         guard !checked.slots.isEmpty else {
             firstLook = nil
             _ = outbox.finishCheck(differing: SlotSet(), evicted: [], at: now.wall)
+            reviewMissed(differing: [])
             return nil
         }
         (comparison.cutoff, comparison.checked) = (cutoff, checked)
@@ -187,7 +185,6 @@ struct RepairScheduler: Sendable {
     }
 
     private mutating func abandon() {
-        outbox.noteMissed(comparison.missed)
         (comparison, firstLook) = (Comparison(), nil)
         outbox.abandonComparison()
     }
@@ -216,7 +213,26 @@ struct RepairScheduler: Sendable {
         }
         let uncertain = digest.differences(from: marks, withEvictions: true).map { slots[$0] }
         evicted = outbox.finishCheck(differing: differing, evicted: uncertain, at: (first?.at ?? now).wall)
+        reviewMissed(differing: uncertain)
         return differing.count
+    }
+
+    /// A check has been answered: missed slots are compared once more if they have a veto and are `differing`, and forgotten otherwise.
+    ///
+    /// The veto in a slot that this node has lost lasts until its cleanup.
+    private mutating func reviewMissed(differing: [KeySlot]) {
+        var missed = outbox.missed.slots
+        guard !missed.isEmpty, !outbox.isHandingOver else { return }
+        // A third owner whose repair is unfinished could still pass an outdated value on.
+        for case let other? in replica.ownership.outboxes
+        where other !== outbox && other.missing.slotCount > 0 {
+            missed = missed.subtracting(other.missed.slots)
+        }
+        let vetoed = SlotSet(vetoes.vetoes(against: outbox, in: missed).map(\.slot))
+        lastComparisons = vetoed.intersection(SlotSet(differing))
+        outbox.forgetMissed(
+            missed.subtracting(lastComparisons).subtracting(vetoed.subtracting(replica.ownership.localSlots)))
+        _ = outbox.enqueue(lastComparisons, for: .repair)
     }
 
     private mutating func learn(_ answers: [SlotAnswer], over rpc: inout PeerRPC, at now: Moment) {
@@ -228,13 +244,16 @@ struct RepairScheduler: Sendable {
             // An owner merges the newer collection into its own; whoever gives the slot up has to send what is to be merged.
             sendsOlder: { [replica] in replica.collections.isUsed && (replica.isLeaving || !replica.owns($0))
             })
-        let outdated = outcomes.filter(mayHaveMissedEvicted)
-        RepairResponder(replica: replica).discard(
-            outdated.map { EntryRequest(slot: $0.slot, selection: $0.difference.withheld) },
-            doubtedBy: outbox.peer, over: &rpc, at: now)
+        for outcome in outcomes where hasLapsed(outcome) {
+            RepairResponder(replica: replica).discard(
+                EntryRequest(slot: outcome.slot, selection: outcome.difference.withheld))
+        }
+        let missed = outbox.missed
         for outcome in outcomes {
             let difference = outcome.difference
-            if mayDiscard, difference.doubtful != .nothing, comparison.missed.contains(outcome.slot) {
+            if mayDiscard, difference.doubtful != .nothing,
+                missed.veto(in: outcome.slot, evictedStamp: vetoes.stamp) != 0
+            {
                 comparison.doubted.append(outcome)
             } else {
                 finish(outcome)
@@ -254,13 +273,9 @@ struct RepairScheduler: Sendable {
         replica.ownership.suspect(SlotSet(repaired.map(\.slot)))
     }
 
-    /// Whether this node has missed changes of a slot without the other owner knowing, which may have evicted them since.
-    private func mayHaveMissedEvicted(_ outcome: ReplicaComparison.Outcome) -> Bool {
-        guard outcome.difference.withheld != .nothing else { return false }
-        // After a separation the other one says what to discard, but only of slots that this node owns.
-        guard replica.owns(outcome.slot) else {
-            return outbox.lostAt != .zero && comparison.missed.contains(outcome.slot)
-        }
+    /// Whether this node has regained the slot, and the other owner has evicted something that was written meanwhile.
+    private func hasLapsed(_ outcome: ReplicaComparison.Outcome) -> Bool {
+        guard outcome.difference.withheld != .nothing, replica.owns(outcome.slot) else { return false }
         // Others may have placed the slots a little earlier.
         return replica.slots.lapse(of: outcome.slot).map {
             $0.wall <= outcome.difference.evictedStamp.wall + configuration.writeTimeout
@@ -268,11 +283,17 @@ struct RepairScheduler: Sendable {
     }
 
     private mutating func finish(_ outcome: ReplicaComparison.Outcome) {
-        comparison.missed.remove(outcome.slot)
+        if !outcome.isHandOver, outcome.difference.toSend == .nothing, lastComparisons.remove(outcome.slot) {
+            outbox.forgetMissed(SlotSet([outcome.slot]))
+        }
+        // A repair with a veto ends like a handoff, so that the owner adopts the veto and takes the value from no third one.
+        let isHandOver =
+            outcome.isHandOver || outbox.missed.veto(in: outcome.slot, evictedStamp: vetoes.stamp) != 0
         if outcome.difference.toSend == .nothing, outcome.difference.withheld == .nothing {
             outbox.forgetRefusal(in: outcome.slot)
         }
         outbox.finishComparison(
-            of: outcome.slot, isHandOver: outcome.isHandOver, lacking: outcome.difference.toSend)
+            of: outcome.slot, isHandOver: isHandOver, lacking: outcome.difference.toSend,
+            mayReplace: outcome.difference.mayReplace)
     }
 }

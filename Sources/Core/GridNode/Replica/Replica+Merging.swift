@@ -69,10 +69,11 @@ extension Replica {
         refillsEvicted: Bool, at wall: WallTime
     ) -> ReplicationReceipt {
         guard observe(metadata.version.timestamp, at: wall) else { return .clockTooFarAhead }
+        losses.note(metadata)
         if _slowPath(metadata.isCollection) { collections.noteUse() }
         do throws(StoreError) {
             let outcome =
-                _slowPath(Admission(of: store).isSelective)
+                _slowPath(store.evictionScope != .allKeys)
                 ? try shortage.merge(
                     key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, into: self, at: wall)
                 : try store.merge(

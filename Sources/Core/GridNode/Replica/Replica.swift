@@ -50,6 +50,7 @@ package final class Replica: Sendable {
     let directWrites = DirectWrites()
     let refusedCopies = RefusedCopies()
     let shortage = Shortage()
+    let losses = Losses()
     let backPressure = BackPressure()
     let kinship: Kinship
     private let steadyClock = Locked(SteadyWallClock())

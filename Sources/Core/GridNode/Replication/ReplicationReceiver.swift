@@ -106,6 +106,7 @@ struct ReplicationReceiver: ~Copyable {
         if receipt.isForNow {
             replica.slots.expectHandOver(at: now.instant)
         } else {
+            for veto in remarks.vetoes { adopt(veto, sentAt: message.header.clock) }
             replica.slots.receivedWhole(slots, at: now.instant)
         }
         let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause ?? .zero, missing: missing)
@@ -113,6 +114,12 @@ struct ReplicationReceiver: ~Copyable {
         self.answer(
             message.header.request, on: message.link, with: answer,
             by: mayWait ? now.instant + DelayedAcknowledgements.maximumDelay : nil, over: &rpc, at: now)
+    }
+
+    /// From now on this node refuses what the sender would have made it discard, whoever offers it.
+    private func adopt(_ veto: SlotStamp, sentAt clock: HybridTimestamp) {
+        replica.store.adoptEvictions(upTo: min(HybridTimestamp(packed: veto.stamp), clock), in: veto.slot)
+        if !replica.owns(veto.slot) { replica.slots.noteStray(in: veto.slot) }
     }
 
     /// Whether a batch was under way for so long that its entries may have been deleted since, and the deletions forgotten.

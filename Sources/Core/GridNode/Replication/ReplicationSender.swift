@@ -295,11 +295,12 @@ struct ReplicationSender: ~Copyable {
                     sentAt: flushes[index].sentAt, at: now.instant),
             into: &batch,
             settled: { replica.slots.settled(among: $0) })
-        guard let content else {
+        guard var content else {
             rpc.take(request)
             flushes[index].hintCount = 0
             return nil
         }
+        content.remarks.vetoes = Vetoes(replica: replica).vetoes(against: outbox, in: content.finishedSlots)
         handOverBytes.spend(flushes[index].hintCount > 0 ? batch.count : content.remarks.slotByteCount)
         flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
         let (source, placement) = (rpc.links.local.node, placement)

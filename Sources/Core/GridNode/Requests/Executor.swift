@@ -228,7 +228,10 @@ package struct Executor: Sendable {
                 body($0, $1, nil)
             }
         }
-        let lacksEntry = !isHeld && isOrdered && store.hasEvicted(near: slot)
+        let lacksEntry =
+            isOrdered
+            && replica.losses.mayHide(
+                keyHeldAs: isHeld ? store.metadata(forKey: key, in: slot)?.version : nil, in: slot, of: store)
         if let obstacle = authority.obstacle(
             to: .read, ofKey: key, in: slot, lacksEntry: lacksEntry, at: replica)
         {
@@ -362,7 +365,7 @@ package struct Executor: Sendable {
     ) -> EntryChange {
         let (isBlind, wall) = (decision.rule.isBlind, decision.wall)
         let lacksEntry =
-            held == nil && !isBlind && replica.store.hasEvicted(near: slot)
+            !isBlind && replica.losses.mayHide(keyHeldAs: held?.version, in: slot, of: replica.store)
             && !(PlantedDefect.skippedTombstone.isPlanted && decision.rule.action == .delete)
         obstacle = authority.obstacle(
             to: isBlind ? .blindWrite : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
@@ -387,8 +390,9 @@ package struct Executor: Sendable {
             // Like any plain read, one of a collection may miss what was evicted here, but not what was refused.
             obstacle = authority.obstacle(
                 to: isRead ? .read : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
-                lacksEntry: held == nil
-                    && (isRead ? replica.slots.isIncomplete(slot) : replica.store.hasEvicted(near: slot)),
+                lacksEntry: isRead
+                    ? held == nil && replica.slots.isIncomplete(slot)
+                    : replica.losses.mayHide(keyHeldAs: held?.version, in: slot, of: replica.store),
                 at: replica
             )
             guard obstacle == nil else { return nil }

@@ -91,7 +91,8 @@ struct ScriptExecutor {
             }
             if let obstacle = authority.obstacle(
                 to: access, ofKey: key.span, in: fingerprint.slot, held: form?.metadata.version,
-                lacksEntry: form == nil && store.hasEvicted(near: fingerprint.slot), at: replica)
+                lacksEntry: replica.losses.mayHide(
+                    keyHeldAs: form?.metadata.version, in: fingerprint.slot, of: store), at: replica)
             {
                 throw .obstructed(obstacle)
             }

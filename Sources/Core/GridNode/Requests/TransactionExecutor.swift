@@ -55,7 +55,8 @@ struct TransactionExecutor {
             maximumValueByteCount: store.configuration.maximumValueByteCount,
             maximumAnswerByteCount: maximumAnswerByteCount)
         // Once a step has been taken it is too late to find that a later one lacks its entry.
-        let consulted = transaction.slots.contains(where: store.hasEvicted) ? decision.consultedKeys : []
+        let consulted =
+            replica.losses.mayHideAny(in: transaction.slots, of: store) ? decision.consultedKeys : []
         let looks = (consulted + (authority.recovery == nil ? [] : transaction.keys)).map {
             PlannedUpdate(key: $0, readsValue: false)
         }
@@ -73,9 +74,11 @@ struct TransactionExecutor {
                     }
                 }
                 let key = looks[index].key
+                let slot = KeySlot(of: key.span)
                 obstacle = authority.obstacle(
-                    to: access, ofKey: key.span, in: KeySlot(of: key.span), held: held?.version,
-                    lacksEntry: index < consulted.count && held == nil, at: replica)
+                    to: access, ofKey: key.span, in: slot, held: held?.version,
+                    lacksEntry: index < consulted.count
+                        && replica.losses.mayHide(keyHeldAs: held?.version, in: slot, of: store), at: replica)
                 return .none
             })
         // Locks without requirements look at no entry.

@@ -39,7 +39,7 @@ struct Testimony: Hashable, Sendable {
         case other(NodeID)
     }
 
-    /// Where the witness may hold entries of slots that it does not own, or locks.
+    /// Where the witness may hold entries of slots that it does not own, locks or vetoes.
     enum Leftovers: UInt8, Hashable, Sendable {
         case nowhere
         case elsewhere
@@ -56,8 +56,10 @@ struct Testimony: Hashable, Sendable {
     var marks: [Lineage.Mark] = []
     /// Whether it would know of an entry.
     var isSettled = false
-    /// Whether the asker has missed changes, and the witness may have evicted one that replaced what the asker holds.
-    var mayHaveReplaced = false
+    /// Its veto if it lacks the key; see ``Vetoes``.
+    var veto: UInt64 = 0
+    /// Whether that covers the version that the asker holds, which is all that members of 0.2.0 say and understand.
+    var vetoesKnown = false
     var leftovers = Leftovers.nowhere
     /// `nil` unless it was asked for.
     var watermark: Watermark?
@@ -69,7 +71,7 @@ extension Testimony {
         -> Testimony
     {
         let (slot, ownership) = (KeySlot(of: inquiry.key.span), replica.ownership)
-        let (locks, wall) = (replica.locks, now.wall)
+        let (locks, wall, vetoes) = (replica.locks, now.wall, Vetoes(replica: replica))
         var testimony = Testimony(isSettled: replica.isSettled(slot))
         // All of this before the store: see ``Primacy``.
         if ownership.isPrimary(of: slot) {
@@ -81,6 +83,10 @@ extension Testimony {
             ownership.table.members[Int(index)].id != asker
         {
             testimony.primary = .other(ownership.table.members[Int(index)].id)
+        }
+        // An owner that has not heard of the asker could become the primary without asking it.
+        if !ownership.isPrimary(of: slot), ownership.owns(slot), asker.flatMap(ownership.table.index) == nil {
+            testimony.primary = .witness(isConfirmed: false)
         }
         if inquiry.releasesLock, let holder = inquiry.lockHolder, !ownership.isPrimary(of: slot) {
             locks.release([inquiry.key], of: holder, at: now.instant)
@@ -96,9 +102,13 @@ extension Testimony {
                 asker.flatMap(ownership.outbox).map {
                     Watermarks(replica: replica).watermark(for: $0, at: wall)
                 } ?? Watermark.none
-            testimony.leftovers =
-                replica.slots.state(of: slot) == .draining || locks.mayHoldAny(in: slot, at: now.instant)
-                ? .inThisSlot : replica.slots.isDrainingAny || !locks.isEmpty ? .elsewhere : .nowhere
+            if replica.slots.state(of: slot) == .draining || locks.mayHoldAny(in: slot, at: now.instant)
+                || vetoes.hasVeto(in: slot)
+            {
+                testimony.leftovers = .inThisSlot
+            } else if replica.slots.isDrainingAny || !locks.isEmpty || vetoes.mayHaveAny {
+                testimony.leftovers = .elsewhere
+            }
         }
         let marks = replica.kinship.marks
         let held = replica.store.metadata(forKey: inquiry.key.span, in: slot)
@@ -122,10 +132,14 @@ extension Testimony {
             }
             if replica.kinship.isOld(metadata.version, at: wall) { testimony.marks = marks }
         }
-        if !testimony.holdsKey, inquiry.wantsEntry, let known = inquiry.known,
-            asker.flatMap(ownership.outbox)?.isDoubted(slot) == true
-        {
-            testimony.mayHaveReplaced = replica.store.evictedStamp(in: slot) > known.timestamp.packed
+        // Those who have heard that it is gone send it no more changes.
+        if testimony.holdsKey, replica.primacy.hasResigned {
+            testimony.primary = .witness(isConfirmed: false)
+        }
+        if !testimony.holdsKey, inquiry.wantsEntry {
+            testimony.veto = vetoes.veto(
+                ofKey: inquiry.key, in: slot, asksOwnersOnly: !inquiry.wantsWatermark)
+            testimony.vetoesKnown = inquiry.known.map { $0.timestamp.packed <= testimony.veto } ?? false
         }
         return testimony
     }
@@ -149,7 +163,7 @@ private enum InquiryFlags {
     static let claimsSlot: UInt8 = 16
     static let isConfirmed: UInt8 = 32
     static let namesOther: UInt8 = 64
-    static let mayHaveReplaced: UInt8 = 128
+    static let vetoesKnown: UInt8 = 128
 
     static func byte(_ flags: (UInt8, Bool)...) -> UInt8 { flags.reduce(0) { $1.1 ? $0 | $1.0 : $0 } }
 }
@@ -185,7 +199,7 @@ extension WireWriter {
                     (InquiryFlags.holdsKey, testimony.holdsKey),
                     (InquiryFlags.hasEntry, testimony.entry != nil),
                     (InquiryFlags.isSettled, testimony.isSettled),
-                    (InquiryFlags.mayHaveReplaced, testimony.mayHaveReplaced),
+                    (InquiryFlags.vetoesKnown, testimony.vetoesKnown),
                     (InquiryFlags.hasWatermark, testimony.watermark != nil)))
         if case .other(let member) = testimony.primary { write(member) }
         if let watermark = testimony.watermark {
@@ -198,6 +212,8 @@ extension WireWriter {
         } else if let version = testimony.withheld {
             write(version)
             write(marks: testimony.marks)
+        } else if testimony.veto != 0 {
+            write(testimony.veto)
         }
     }
 }
@@ -223,7 +239,7 @@ extension WireReader {
         let flags = try readUInt8()
         var testimony = Testimony(
             holdsKey: flags & InquiryFlags.holdsKey != 0, isSettled: flags & InquiryFlags.isSettled != 0,
-            mayHaveReplaced: flags & InquiryFlags.mayHaveReplaced != 0)
+            vetoesKnown: flags & InquiryFlags.vetoesKnown != 0)
         if flags & InquiryFlags.claimsSlot != 0 {
             testimony.primary = .witness(isConfirmed: flags & InquiryFlags.isConfirmed != 0)
         }
@@ -235,6 +251,8 @@ extension WireReader {
         if flags & InquiryFlags.hasEntry != 0 {
             testimony.entry = try readStoredForm()
             testimony.marks = try readMarks()
+        } else if remainingByteCount > 0, !testimony.holdsKey {
+            testimony.veto = try readUInt64()
         } else if remainingByteCount > 0 {
             testimony.withheld = try readVersion()
             testimony.marks = try readMarks()

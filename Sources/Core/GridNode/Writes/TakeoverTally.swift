@@ -6,7 +6,7 @@ import GridVersioning
 /// What the witnesses of one poll say about this node's claim to a slot.
 ///
 /// The claim is confirmed when all of them place the slots as this node does, have delivered what they had for it when the last of
-/// them did so, and hold nothing of the slot unless they own it.
+/// them did so, and hold nothing of the slot unless they own it. No member may have a veto in it; see ``Vetoes``.
 struct TakeoverTally: Sendable {
     /// A witness that takes another member for the primary, which may still decide.
     struct Dispute: Hashable, Sendable {
@@ -61,7 +61,9 @@ struct TakeoverTally: Sendable {
         else { return }
         // A pipeline begins many polls at once, and only the first of them is to go through all slots.
         guard !slots.allSatisfy(replica.primacy.confirmed.contains) else { return }
-        let isForAll = isEverybody && leftovers == .nowhere && !hasLegacyWitness
+        let vetoes = Vetoes(replica: replica)
+        guard !slots.contains(where: vetoes.hasVeto) else { return }
+        let isForAll = isEverybody && leftovers == .nowhere && !hasLegacyWitness && !vetoes.mayHaveAny
         replica.primacy.confirm(
             SlotSet(isForAll ? ownership.primarySlots : slots.filter(ownership.isPrimary)), by: ownership,
             delivered: delivered)

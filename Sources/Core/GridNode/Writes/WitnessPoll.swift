@@ -28,6 +28,8 @@ struct WitnessPoll: ~Copyable {
         case standIn
         /// A member has given this answer, and the new entries did not come with it.
         case copying(CacheAnswer)
+
+        fileprivate var heedsVetoes: Bool { if case .copying = self { false } else { true } }
     }
 
     /// What a decision needs to know of a poll.
@@ -50,15 +52,14 @@ struct WitnessPoll: ~Copyable {
         let kinshipRevision: UInt32
         var round: PeerRound
         var findings: Findings
-        /// For each inquiry the newest entry that came.
-        var entries: [StoredForm?]
-        /// The inquiries about whose entry here a witness has said that it may be outdated.
-        var doubtful: [Int] = []
-        /// The large entries of which only the version came.
-        var withheld: [(index: Int, version: Version, node: UInt16)] = []
+        /// For each inquiry.
+        var evidence: [KeyEvidence]
         /// Whether anybody who answered would know of an entry.
         var isSettled: Bool
         var tally: TakeoverTally
+
+        /// For each inquiry the entry that counts, if it came.
+        var entries: [StoredForm?] { evidence.map { $0.newest?.entry } }
     }
 
     /// How soon a witness is looked at again that could not be asked yet.
@@ -115,7 +116,8 @@ struct WitnessPoll: ~Copyable {
                 stamp: stamp,
                 kinshipRevision: replica.kinship.revision,
                 round: PeerRound(asking: nodes, in: ownership), findings: Findings(ownership: ownership),
-                entries: inquiries.map { _ in nil }, isSettled: order.slots.allSatisfy(replica.isSettled),
+                evidence: inquiries.map { evidence(for: $0, reason) },
+                isSettled: order.slots.allSatisfy(replica.isSettled),
                 tally: TakeoverTally(ownership, witnessCount: nodes.count)))
         if isFetch { fetches.append(key) }
         return advance(key, over: &rpc, at: now)
@@ -126,7 +128,7 @@ struct WitnessPoll: ~Copyable {
         _ testimony: Testimony?, from node: UInt16, about index: Int, for key: Key, over rpc: inout PeerRPC,
         at now: Moment
     ) -> OrderStep? {
-        let (kinship, store) = (replica.kinship, replica.store)
+        let kinship = replica.kinship
         let isOver = polls.update(key) { poll in
             guard let testimony else {
                 poll.round.giveUp(node, over: &rpc)
@@ -135,27 +137,21 @@ struct WitnessPoll: ~Copyable {
             poll.round.noteAnswer(from: node, over: rpc)
             poll.tally.add(testimony, of: node)
             if testimony.isSettled { poll.isSettled = true }
-            if testimony.mayHaveReplaced { poll.doubtful.append(index) }
-            let name = poll.inquiries[index].key
-            let slot = KeySlot(of: name.span)
-            let ownership = poll.round.ownership
-            let isOwner = ownership.table.owns(node, slot)
-            if testimony.holdsKey, !isOwner { poll.findings.holders.append((name, node)) }
-            // What was evicted here may have replaced the entry of a witness that has missed changes, or is not sent them.
-            let isDoubted =
-                poll.inquiries[index].known == nil
-                && (!isOwner || ownership.outboxes[Int(node)]?.isDoubted(slot) == true)
-            func isBelieved(_ version: Version) -> Bool {
-                (testimony.marks.isEmpty || kinship.trusts(testimony.marks))
-                    && (!isDoubted || version.timestamp.packed > store.evictedStamp(in: slot))
+            let (inquiry, ownership) = (poll.inquiries[index], poll.round.ownership)
+            let slot = KeySlot(of: inquiry.key.span)
+            if testimony.holdsKey, !ownership.table.owns(node, slot) {
+                poll.findings.holders.append((inquiry.key, node))
             }
-            if let version = testimony.withheld, isBelieved(version) {
-                poll.withheld.append((index, version, node))
+            if poll.reason.heedsVetoes {
+                let known = testimony.vetoesKnown ? inquiry.known?.timestamp.packed : nil
+                poll.evidence[index].add(veto: max(testimony.veto, known ?? 0))
             }
-            if let entry = testimony.entry, isBelieved(entry.metadata.version),
-                poll.entries[index].map({ $0.metadata.version < entry.metadata.version }) ?? true
+            if let version = testimony.entry?.metadata.version ?? testimony.withheld,
+                testimony.marks.isEmpty || kinship.trusts(testimony.marks)
             {
-                poll.entries[index] = entry
+                let isOfOwner = ownership.table.owns(node, slot) || ownership.ordering.owns(node, slot)
+                poll.evidence[index].add(
+                    .init(node: node, isOfOwner: isOfOwner, version: version, entry: testimony.entry))
             }
             return poll.round.isOver
         }
@@ -212,6 +208,16 @@ struct WitnessPoll: ~Copyable {
         }
     }
 
+    /// This node's own veto is taken before the witnesses are asked: a change that it has evicted may reach them after their answer.
+    private func evidence(for inquiry: Inquiry, _ reason: Reason) -> KeyEvidence {
+        guard inquiry.wantsEntry, inquiry.known == nil, reason.heedsVetoes else {
+            return KeyEvidence(known: inquiry.known, veto: 0)
+        }
+        let veto = Vetoes(replica: replica).veto(
+            ofKey: inquiry.key, in: KeySlot(of: inquiry.key.span), asksOwnersOnly: reason == .eviction)
+        return KeyEvidence(known: nil, veto: veto)
+    }
+
     private func witnesses(of order: Order, _ reason: Reason, _ ownership: Ownership) -> [UInt16] {
         order.slots.reduce(into: []) { nodes, slot in
             let areOwnersEnough =
@@ -234,18 +240,8 @@ struct WitnessPoll: ~Copyable {
             return .answer(poll.order, .timedOut(silent: silent))
         }
         let age = now.instant.elapsed(since: poll.beganAt)
-        let lacking =
-            age < configuration.patience ? inquiries.filter { $0.wantsEntry && $0.known == nil } : []
-        poll.round.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now) {
-            node, rpc in
-            // What this node has written and evicted since must arrive first, or the witness would answer with what it replaced.
-            if let outbox = ownership.outboxes[Int(node)],
-                lacking.contains(where: { outbox.isSending($0.key) })
-            {
-                return nil
-            }
-            return Self.ask(
-                inquiries, of: node, in: ownership, for: key, tracedBy: trace, over: &rpc, at: now)
+        poll.round.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now) { node, rpc in
+            Self.ask(inquiries, of: node, in: ownership, for: key, tracedBy: trace, over: &rpc, at: now)
         }
         polls[key] = poll
         guard !poll.round.isOver else { return conclude(key, over: &rpc, at: now) }
@@ -280,7 +276,7 @@ struct WitnessPoll: ~Copyable {
     private mutating func conclude(_ key: Key, over rpc: inout PeerRPC, at now: Moment)
         -> OrderStep?
     {
-        guard let poll = polls.remove(key) else { return nil }
+        guard var poll = polls.remove(key) else { return nil }
         timetable.skip { [polls] in !polls.contains($0) }
         let ownership = poll.round.ownership
         var order = poll.order
@@ -293,6 +289,10 @@ struct WitnessPoll: ~Copyable {
             }
             return .route(order, rival: dispute.node)
         }
+        for (index, inquiry) in poll.inquiries.enumerated() where poll.reason.heedsVetoes {
+            poll.evidence[index].vetoFormerOwners(in: KeySlot(of: inquiry.key.span), at: replica)
+        }
+        guard !discardOutdated(in: poll, over: &rpc, at: now) else { return .retry(order, after: .again) }
         let isCurrent: Bool
         do throws(OperationFailure) {
             isCurrent = try mergeEntries(of: poll, for: &order, at: now.wall)
@@ -326,17 +326,44 @@ struct WitnessPoll: ~Copyable {
         var findings = poll.findings
         findings.expectedKeys = zip(poll.inquiries, poll.entries).filter {
             replica.slots.isIncomplete(KeySlot(of: $0.key.span))
-                && ($1?.metadata.isLive(at: now.wall) ?? ($0.known != nil))
+                && ($1?.metadata.isLive(at: now.wall) ?? ($0.known?.standsForLoss == false))
         }.map(\.0.key)
         return .decide(order, after: findings)
     }
 
+    /// Evicts the vetoed values here and at the witnesses; returns whether there were any, so that the poll has to be repeated.
+    ///
+    /// A member of wire 1.0 keeps its value, which is only ignored.
+    private func discardOutdated(in poll: Poll, over rpc: inout PeerRPC, at now: Moment) -> Bool {
+        let (ownership, store) = (poll.round.ownership, replica.store)
+        var hasDiscarded = false
+        for (inquiry, evidence) in zip(poll.inquiries, poll.evidence) {
+            let (key, slot) = (inquiry.key, KeySlot(of: inquiry.key.span))
+            if let known = evidence.outdatedKnown,
+                store.metadata(forKey: key.span, in: slot)?.isTombstone == false
+            {
+                store.evict(key.span, upTo: known)
+                hasDiscarded = true
+            }
+            for copy in evidence.outdated where rpc.member(copy.node, of: ownership, supports: .discarding) {
+                let selection = SlotSelection([KeyVersion(copy.version, ofKey: key.span)])
+                rpc.tell(ownership.addresses[Int(copy.node)], kind: DataKind.discard, at: now) {
+                    $0.write([EntryRequest(slot: slot, selection: selection)])
+                }
+                hasDiscarded = true
+            }
+        }
+        return hasDiscarded
+    }
+
     /// The witness with the newest of the large entries that this node still lacks.
     private func holderOfWithheld(in poll: Poll) -> NodeID? {
-        let lacking = poll.withheld.filter { index, version, _ in
-            let key = poll.inquiries[index].key
+        let lacking = zip(poll.inquiries, poll.evidence).compactMap {
+            inquiry, evidence -> KeyEvidence.Copy? in
+            guard let copy = evidence.newest, copy.entry == nil else { return nil }
+            let key = inquiry.key
             let held = replica.store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version
-            return held.map { $0 < version } ?? true
+            return held.map { $0 < copy.version } ?? true ? copy : nil
         }
         return lacking.max { $0.version < $1.version }.map {
             poll.round.ownership.table.members[Int($0.node)].id
@@ -348,13 +375,6 @@ struct WitnessPoll: ~Copyable {
         throws(OperationFailure) -> Bool
     {
         let store = replica.store
-        for index in poll.doubtful where poll.entries[index] == nil {
-            let inquiry = poll.inquiries[index]
-            let held = store.metadata(forKey: inquiry.key.span, in: KeySlot(of: inquiry.key.span))
-            if let known = inquiry.known, held?.isTombstone == false {
-                store.evict(inquiry.key.span, upTo: known)
-            }
-        }
         for (inquiry, entry) in zip(poll.inquiries, poll.entries) where inquiry.wantsEntry {
             let slot = KeySlot(of: inquiry.key.span)
             if store.metadata(forKey: inquiry.key.span, in: slot) == nil,

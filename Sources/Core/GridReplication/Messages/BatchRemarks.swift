@@ -1,6 +1,17 @@
 package import GridIdentity
 package import GridWire
 
+/// A packed stamp for one slot.
+package struct SlotStamp: Hashable, Sendable {
+    package let slot: KeySlot
+    package let stamp: UInt64
+
+    package init(slot: KeySlot, stamp: UInt64) {
+        self.slot = slot
+        self.stamp = stamp
+    }
+}
+
 /// What the receiver of a batch is told behind its entries; mostly nothing, and then it takes no bytes.
 package struct BatchRemarks: Hashable, Sendable {
     /// How many bytes are entries of whole slots, for which the receiver sets the pace.
@@ -9,16 +20,24 @@ package struct BatchRemarks: Hashable, Sendable {
     package var gaps = SlotSet()
     /// Whether the acknowledgement may wait for other traffic, because the sender expects to go on and nobody waits for it.
     package var allowsDelay = false
+    /// The sender's vetoes in the slots whose handoff is complete with this batch; the receiver adopts them as eviction stamps.
+    ///
+    /// The slots ascend.
+    package var vetoes: [SlotStamp] = []
 
     package init() {}
 }
 
 extension WireWriter {
     package mutating func write(_ remarks: BatchRemarks) {
-        guard remarks.slotByteCount > 0 || !remarks.gaps.isEmpty || remarks.allowsDelay else { return }
+        let hasTail = remarks.allowsDelay || !remarks.vetoes.isEmpty
+        guard remarks.slotByteCount > 0 || !remarks.gaps.isEmpty || hasTail else { return }
         writeCount(remarks.slotByteCount)
         write(remarks.gaps)
-        if remarks.allowsDelay { write(UInt8(1)) }
+        if hasTail { write(UInt8(remarks.allowsDelay ? 1 : 0)) }
+        guard !remarks.vetoes.isEmpty else { return }
+        write(SlotSet(remarks.vetoes.map(\.slot)))
+        for veto in remarks.vetoes { write(veto.stamp) }
     }
 }
 
@@ -30,6 +49,10 @@ extension WireReader {
         remarks.slotByteCount = try readCount(of: "bytes of slots", maximum: batchByteCount)
         remarks.gaps = try readSlotSet()
         if remainingByteCount > 0 { remarks.allowsDelay = try readUInt8() & 1 == 1 }
+        guard remainingByteCount > 0 else { return remarks }
+        for slot in try readSlotSet().sorted {
+            remarks.vetoes.append(SlotStamp(slot: slot, stamp: try readUInt64()))
+        }
         return remarks
     }
 }

@@ -10,7 +10,9 @@ package struct BatchContent: Hashable, Sendable {
     package fileprivate(set) var keyCount = 0
     /// How many of them went as deltas, whose counted list then comes first.
     package fileprivate(set) var deltaCount = 0
-    package internal(set) var remarks = BatchRemarks()
+    /// The slots whose handoff it completes.
+    package internal(set) var finishedSlots = SlotSet()
+    package var remarks = BatchRemarks()
 }
 
 /// Gathers what waits in an outbox into one batch of bounded size.
@@ -59,7 +61,7 @@ struct BatchComposer {
         self.slotByteLimit = slotByteLimit
     }
 
-    /// The slots of which an entry that the owner lacks may have been evicted since the comparison.
+    /// The slots of which an entry may have been evicted since the comparison that was to replace one of the owner.
     private(set) var shortSlots = SlotSet()
 
     /// Whether it holds only changed keys, and has room for more.
@@ -166,7 +168,8 @@ struct BatchComposer {
                 entryCount += 1
             }
         }
-        if cursor == nil, selection != .everything, entryCount - countBefore < selection.count,
+        if cursor == nil, delivery.mayReplace, selection != .everything,
+            entryCount - countBefore < selection.count,
             store.evictedStamp(in: delivery.slot) != 0
         {
             shortSlots.insert(delivery.slot)

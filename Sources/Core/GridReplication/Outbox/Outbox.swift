@@ -59,9 +59,7 @@ package final class Outbox: Sendable {
         self.number = number
         self.limits = limits
         self.lostAt = lostAt
-        var state = OutboxState(limits: limits)
-        if lostAt != .zero { state.noteMissed(.all) }
-        self.state = Locked(state)
+        state = Locked(OutboxState(limits: limits))
     }
 
     /// Remembers that the entry of `key`, which this node holds, has changed, or in a repetition that the owner may lack it.
@@ -169,45 +167,36 @@ package final class Outbox: Sendable {
         state.withLock { $0.record(at: now, writes).checked }
     }
 
-    /// Whether slots wait for a check because they are suspected.
-    package var hasSuspicions: Bool { state.withLock { $0.slots.hasSuspicions } }
+    /// Whether slots wait for a check, because they are suspected or ``missed``.
+    package var needsCheck: Bool { state.withLock { $0.slots.hasSuspicions || !$0.missed.slots.isEmpty } }
 
     /// Returns the next slots to compare with the owner's copies, or `nil` when there are none.
-    ///
-    /// What changes in them from now on is remembered by its key, so look at them only after this.
     ///
     /// - Precondition: the slots that were returned before are finished or abandoned.
     package func beginComparison() -> (slots: SlotSet, reason: RepairReason)? {
         state.withLock { $0.beginComparison() }
     }
 
-    /// Of which of these slots the owner has missed changes without their keys being known: it was given up, or too many waited.
-    ///
-    /// It is up to the caller from now on, who hands back with ``noteMissed(_:)`` what it cannot finish.
-    package func takeMissed(among slots: SlotSet) -> SlotSet {
-        state.withLock { $0.takeMissed(among: slots) }
+    package var missed: MissedChanges { state.withLock { $0.missed } }
+
+    /// The owner may have missed changes of these slots that were made after `stamp`.
+    package func noteMissed(_ slots: SlotSet, since stamp: HybridTimestamp) {
+        state.withLock { $0.missed.insert(slots, since: stamp) }
     }
 
-    package func noteMissed(_ slots: SlotSet) { state.withLock { $0.noteMissed(slots) } }
-
-    /// These slots are about to be handed over to the owner.
-    package func noteHandOver(of slots: SlotSet, at wall: WallTime) {
-        state.withLock { $0.noteHandOver(of: slots, at: wall) }
-    }
-
-    /// This node has discarded values of these slots as outdated; an owner that was handed the slots lately has to do the same.
-    package func retract(_ slots: SlotSet, at wall: WallTime) -> Admission {
-        state.withLock { $0.retract(slots, at: wall) }
-    }
-
-    /// Whether the owner may hold values of the slot that changes have replaced which it missed by a fault.
-    package func isDoubted(_ slot: KeySlot) -> Bool {
-        state.withLock { $0.isDoubted(slot, wasLost: lostAt != .zero) }
+    /// The member holds no outdated value of these slots, or does not own them; slots that wait for it again stay ``missed``.
+    package func forgetMissed(_ slots: SlotSet, evenIfWaiting: Bool = false) {
+        guard !slots.isEmpty else { return }
+        state.withLock { $0.missed.remove(evenIfWaiting ? slots : slots.subtracting($0.slots.undelivered)) }
     }
 
     /// It is known what the owner lacks of a slot: it will be sent.
-    package func finishComparison(of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection) {
-        state.withLock { $0.finishComparison(of: slot, isHandOver: isHandOver, lacking: selection) }
+    package func finishComparison(
+        of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection, mayReplace: Bool = true
+    ) {
+        let delivery = SlotDelivery(
+            slot: slot, selection: selection, isHandOver: isHandOver, mayReplace: mayReplace)
+        state.withLock { $0.finishComparison(with: delivery) }
     }
 
     /// There is nothing in these slots; a new owner will be told that it has all of them.
@@ -259,6 +248,7 @@ package final class Outbox: Sendable {
             return nil
         }
         var content = composer.content
+        content.finishedSlots = composer.finishedSlots
         state.withLock { state in
             state.spareGroup = group
             content.remarks.allowsDelay = state.takeDelay() && allowsDelay && composer.hasFewChanges
@@ -266,7 +256,7 @@ package final class Outbox: Sendable {
             state.composed(
                 batch, oldestChange: content.remarks.allowsDelay ? nil : composer.oldestChange,
                 rest: composer.scan)
-            state.noteMissed(composer.shortSlots)
+            state.missed.insert(composer.shortSlots.subtracting(state.missed.slots), since: .zero)
             state.slots.insert(composer.shortSlots, for: .repair)
         }
         return content
@@ -347,6 +337,14 @@ package final class Outbox: Sendable {
             return true
         }
     }
+
+    /// The changed keys that wait or are in flight.
+    package var unconfirmedChanges: [(key: [UInt8], slot: KeySlot, version: Version?)] {
+        state.withLock { $0.unconfirmedChanges }
+    }
+
+    /// The version of the latest change of a key that the owner has not confirmed; a write that was only accepted here does not count.
+    package func latestChange(of key: [UInt8]) -> Version? { state.withLock { $0.latestChange(of: key) } }
 
     /// A batch may not have arrived: its entries wait again.
     ///

@@ -20,4 +20,6 @@ struct SlotDelivery: Hashable, Sendable {
     let selection: SlotSelection
     /// Whether the owner holds all of the slot afterwards, and is to be told so.
     let isHandOver: Bool
+    /// Whether the owner may hold older versions of these entries, which it would keep if they were evicted here first.
+    var mayReplace = true
 }

@@ -37,9 +37,6 @@ struct OutboxState: Sendable {
         }
     }
 
-    /// Longer than the other owners take to compare all slots with a member that has returned.
-    private static let handOverMemory = Duration.seconds(600)
-
     private let limits: Outbox.Limits
     private var log = KeyLog()
     /// Kept for its memory while no batch is composed.
@@ -49,12 +46,7 @@ struct OutboxState: Sendable {
     /// No entry that is carried expires earlier.
     private var firstExpiry = WallTime.maximum
     var slots = RepairQueue()
-    /// The slots of which the owner has missed changes that nobody remembers by key; this node may have evicted them since.
-    private var missed = SlotSet()
-    /// Those of them that are being compared.
-    private var doubted = SlotSet()
-    /// The slots whose handoff to the owner has begun lately, and until when that counts.
-    private var handedOver = (slots: SlotSet(), until: WallTime(milliseconds: 0))
+    var missed = MissedChanges()
     /// What comparisons found that the owner lacks, or what it asked for.
     private var deliveries = Deliveries()
     /// The slots that were handed over, and of which the owner lacks nothing; it does not know yet.
@@ -151,10 +143,30 @@ struct OutboxState: Sendable {
     }
 
     func isSending(_ key: [UInt8]) -> Bool {
-        carriedEntries[key] != nil || position(of: key) { $0 >= log.cursor || isInFlight($0) } != nil
+        carriedEntries[key] != nil || unconfirmedPosition(of: key) != nil
             || flights.flatMap(\.items).contains {
                 if case .carried(key, _, _, _) = $0 { true } else { false }
             }
+    }
+
+    var unconfirmedChanges: [(key: [UInt8], slot: KeySlot, version: Version?)] {
+        (flights.map(\.keys) + [log.cursor..<log.cursor + log.count]).joined().map {
+            (log.key(at: $0), log[$0].slot, log[$0].version)
+        }
+    }
+
+    func latestChange(of key: [UInt8]) -> Version? {
+        var latest = unconfirmedPosition(of: key).flatMap { log[$0].version }
+        var relayed = carriedEntries[key].flatMap { $0.isRepetition ? $0.form : nil }
+        for flight in flights where relayed == nil {
+            for case .carried(key, _, let form, isRepetition: true) in flight.items { relayed = form }
+        }
+        if let version = relayed?.metadata.version { latest = max(latest ?? version, version) }
+        return latest
+    }
+
+    private func unconfirmedPosition(of key: [UInt8]) -> Int? {
+        position(of: key) { $0 >= log.cursor || isInFlight($0) }
     }
 
     private func position(of key: [UInt8], where isIncluded: (Int) -> Bool) -> Int? {
@@ -186,11 +198,6 @@ struct OutboxState: Sendable {
     // MARK: Adding
 
     mutating func enqueue(_ key: Span<UInt8>, _ change: KeyChange) -> Outbox.Admission {
-        // It will be compared as it is then.
-        guard !slots[.handOver].contains(change.slot) else {
-            missed.insert(change.slot)
-            return wake()
-        }
         let hash = KeyVersion.keyHash(of: key)
         guard !log.join(change, forKey: key, hash: hash) else { return wake() }
         guard keyCount < limits.keyCount, log.keyByteCount + key.count <= limits.keyByteCount else {
@@ -275,52 +282,23 @@ struct OutboxState: Sendable {
 
     // MARK: Comparing
 
-    mutating func noteMissed(_ slots: SlotSet) { missed.formUnion(slots) }
-
-    mutating func noteHandOver(of slots: SlotSet, at wall: WallTime) {
-        handedOver = (
-            wall < handedOver.until ? handedOver.slots.union(slots) : slots, wall + Self.handOverMemory
-        )
-    }
-
-    mutating func retract(_ discarded: SlotSet, at wall: WallTime) -> Outbox.Admission {
-        guard wall < handedOver.until else { return .queued }
-        let tainted = discarded.intersection(handedOver.slots)
-        missed.formUnion(tainted)
-        return enqueue(tainted, for: .repair)
-    }
-
-    /// Removes and returns those of `slots` that are missed.
-    mutating func takeMissed(among slots: SlotSet) -> SlotSet {
-        doubted = missed.isEmpty ? missed : missed.intersection(slots)
-        if !doubted.isEmpty { missed = missed.subtracting(slots) }
-        return doubted
-    }
-
-    /// Whether the owner has missed changes of the slot by a fault, and has yet to discard what they may have replaced.
-    func isDoubted(_ slot: KeySlot, wasLost: Bool) -> Bool {
-        (wasLost || overflowCount > 0) && (missed.contains(slot) || doubted.contains(slot))
-    }
-
     mutating func beginComparison() -> (slots: SlotSet, reason: RepairReason)? {
         slots.take(isSending: slotCountToSend > 0 || flights.contains(where: \.hasSlots))
     }
 
-    mutating func finishComparison(of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection) {
-        slots.finish(slot)
-        doubted.remove(slot)
-        if isHandOver, isHandOverCancelled { return }
-        if selection != .nothing {
-            deliveries.append(SlotDelivery(slot: slot, selection: selection, isHandOver: isHandOver))
-        } else if isHandOver {
-            complete.insert(slot)
+    mutating func finishComparison(with delivery: SlotDelivery) {
+        slots.finish(delivery.slot)
+        if delivery.isHandOver, isHandOverCancelled { return }
+        if delivery.selection != .nothing {
+            deliveries.append(delivery)
+        } else if delivery.isHandOver {
+            complete.insert(delivery.slot)
         }
     }
 
     mutating func finishComparison(ofEmpty slots: SlotSet, isHandOver: Bool) {
         self.slots.finish(slots)
         if !refused.isEmpty { refused = refused.subtracting(slots) }
-        if !doubted.isEmpty { doubted = doubted.subtracting(slots) }
         if isHandOver { complete.formUnion(slots) }
     }
 

@@ -54,6 +54,9 @@ struct RepairQueue: Sendable {
 
     var hasSuspicions: Bool { !self[.suspicion].isEmpty || !checkedSuspicions.isEmpty }
 
+    /// The slots whose entries the owner is yet to be sent, as far as they differ.
+    var undelivered: SlotSet { self[.handOver].union(self[.laterHandOver]).union(self[.repair]) }
+
     mutating func insert(_ slot: KeySlot, for reason: RepairReason) { self[reason].insert(slot) }
 
     mutating func insert(_ slots: SlotSet, for reason: RepairReason) { self[reason].formUnion(slots) }

@@ -6,6 +6,8 @@ package import GridVersioning
 package struct SlotDifference: Hashable, Sendable {
     /// What the other one lacks.
     package var toSend = SlotSelection.nothing
+    /// Whether it may hold older versions of any of those keys.
+    package var mayReplace = true
     /// What this one lacks.
     package var toRequest = SlotSelection.nothing
     /// What only the other one holds, and is no newer than what this one has evicted: a change that is gone may have replaced it.
@@ -162,9 +164,14 @@ package struct SlotComparison: Sendable {
         _ mine: [KeyVersion], _ theirs: [KeyVersion], evictedStamp: UInt64, ownEvictedStamp: UInt64
     ) -> SlotDifference {
         let floor = min(evictedStamp, greatestEvictedStamp)
+        let (news, held) = (
+            Self.news(in: mine, to: theirs, floor: floor, withOlder: sendsOlder),
+            theirs.map(\.keyHash).sorted()
+        )
         var difference = SlotDifference(
-            toSend: SlotSelection(Self.news(in: mine, to: theirs, floor: floor, withOlder: sendsOlder)),
+            toSend: SlotSelection(news),
             toRequest: SlotSelection(Self.news(in: theirs, to: mine, floor: ownEvictedStamp)))
+        difference.mayReplace = news.contains { held.containsInOrder($0.keyHash) }
         difference.doubtful = Self.unwanted(in: theirs, by: mine, floor: ownEvictedStamp)
         difference.withheld = Self.unwanted(in: mine, by: theirs, floor: floor)
         if difference.withheld != .nothing { difference.evictedStamp = HybridTimestamp(packed: floor) }

@@ -1,0 +1,52 @@
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridStore
+import GridVersioning
+
+/// Tells from the recent placements which changes a copy may have missed; see <doc:StaleCopies>.
+///
+/// In a single join or leave every change reaches the new owners by its key. That does not hold when placements overlap, or when a member
+/// returns that was declared dead.
+struct Rebalance: Sendable {
+    /// By when gossip has spread and a change has been replicated, unless there is a fault.
+    private static let spreadingTime = Duration.seconds(2)
+    /// By when former owners have dropped the copies that they were given while a member was away.
+    private static let cleanupTime = Duration.seconds(60)
+
+    /// A new owner may lack changes from then on that nobody remembers by key; `nil` if it lacks none.
+    private(set) var missedSince: HybridTimestamp?
+
+    /// A little before the first of the placements that overlap.
+    private var beganAt = HybridTimestamp.zero
+    private var overlapEndsAt = Instant.zero
+    private var returnEndsAt = Instant.zero
+    private var suspected = SlotSet()
+
+    /// The slots are placed anew; `failed` are the departed members that have not left gracefully.
+    mutating func note(_ change: OwnershipChange, failed: [UInt16], isHandingOver: Bool, at now: Moment) {
+        let overlaps = isHandingOver || now.instant < overlapEndsAt
+        if !overlaps { beganAt = HybridTimestamp(wall: now.wall - Self.spreadingTime, counter: 0) }
+        overlapEndsAt = now.instant + Self.spreadingTime
+        if change.hasReturnedMember { returnEndsAt = now.instant + Self.cleanupTime }
+        missedSince = now.instant < returnEndsAt ? .zero : overlaps ? beganAt : nil
+        // A leave may run out of time. A member that fails may also have carried writes for slots that it did not own.
+        let isAfterFault = change.hasReturnedMember || !failed.isEmpty
+        suspected.formUnion(isAfterFault ? .all : change.slots(ownedBy: change.departed()))
+    }
+
+    /// The slots in which this node may veto what a new owner holds; it was `synced` in some under the `old` placement.
+    ///
+    /// Without a fault, a node that was alone knows nothing about the keys of others. And where some keys must not be evicted, only
+    /// a synced copy has all of those.
+    func slotsWithVeto(_ synced: SlotSet, under old: Ownership, _ replica: Replica) -> SlotSet {
+        guard missedSince != .zero else { return .all }
+        guard missedSince != nil, old.hosts.count > 1 else { return SlotSet() }
+        return replica.store.evictionScope == .allKeys ? .all : synced
+    }
+
+    mutating func suspectEverything() { suspected = .all }
+
+    /// Returns the slots in which a change may have reached only some owners.
+    mutating func takeSuspected() -> SlotSet { exchange(&suspected, with: SlotSet()) }
+}

@@ -1,0 +1,55 @@
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// Which values this node rules out, because it may have evicted a change that replaced them before every owner had it.
+///
+/// A veto is a packed stamp, and zero for none. It applies to a key that this node lacks: a copy that is no newer has to go. Comparisons,
+/// handoffs and polls all ask here; see <doc:StaleCopies>.
+struct Vetoes {
+    let replica: Replica
+
+    /// The eviction stamp of a slot; it counts for nothing where this node has refused keys that must not be evicted.
+    func stamp(in slot: KeySlot) -> UInt64 {
+        replica.slots.isIncomplete(slot) || !replica.store.hasEvicted(near: slot)
+            ? 0 : replica.store.evictedStamp(in: slot)
+    }
+
+    /// The vetoes against one owner's copies of `slots`.
+    func vetoes(against outbox: Outbox, in slots: SlotSet) -> [SlotStamp] {
+        guard !slots.isEmpty, replica.store.hasEvicted else { return [] }
+        let missed = outbox.missed
+        return missed.slots.intersection(slots).sorted.compactMap { slot in
+            let veto = missed.veto(in: slot, evictedStamp: stamp)
+            return veto == 0 ? nil : SlotStamp(slot: slot, stamp: veto)
+        }
+    }
+
+    /// The veto against any copy of a key that this node lacks.
+    ///
+    /// While the owners are not changing, `asksOwnersOnly` saves a look at the outboxes of all other members.
+    func veto(ofKey key: [UInt8], in slot: KeySlot, asksOwnersOnly: Bool) -> UInt64 {
+        guard replica.store.hasEvicted(near: slot) else { return 0 }
+        let ownership = replica.ownership
+        return (asksOwnersOnly ? ownership.otherOwners(of: slot) : ownership.others).reduce(0) { veto, node in
+            guard let outbox = ownership.outboxes[Int(node)] else { return veto }
+            let waiting = outbox.latestChange(of: key)?.predecessor.timestamp.packed ?? 0
+            return max(veto, waiting, outbox.missed.veto(in: slot, evictedStamp: stamp))
+        }
+    }
+
+    /// Whether this node has a veto in the slot against any owner.
+    func hasVeto(in slot: KeySlot) -> Bool {
+        replica.store.hasEvicted(near: slot)
+            && replica.ownership.outboxes.contains {
+                $0?.missed.veto(in: slot, evictedStamp: stamp) ?? 0 != 0
+            }
+    }
+
+    /// Whether that may be so for any slot.
+    var mayHaveAny: Bool {
+        replica.store.hasEvicted && replica.ownership.outboxes.contains { $0?.missed.slots.isEmpty == false }
+    }
+}
