@@ -70,7 +70,10 @@ struct LocalStanding {
                 return
             }
         case .dead, .deaf:
-            guard !isHeldDown else { return context.local.incarnation = member.incarnation }
+            guard !isHeldDown else {
+                // The beginning of a trial may just have raised it.
+                return context.local.incarnation = max(context.local.incarnation, member.incarnation)
+            }
             let isDeaf = member.state == .deaf
             if !context.isLeaving, context.configuration.isLifeguardEnabled,
                 !mayReturn(after: member.incarnation, isDeaf: isDeaf, context)
