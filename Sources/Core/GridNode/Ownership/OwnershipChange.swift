@@ -86,7 +86,9 @@ struct OwnershipChange {
         return new.enqueue(first, for: .handOver) + new.enqueue(later, for: .laterHandOver)
     }
 
-    /// What an owner has missed, a new owner may miss through its handoff. For a member that has lost the slot no record is needed.
+    /// What an owner has missed, a new owner may miss through its handoff.
+    ///
+    /// For a member that has lost the slot no record is needed.
     func rerouteMissed() {
         for case let missed? in old.outboxes.map({ $0?.missed }) where !missed.slots.isEmpty {
             var shares = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
