@@ -8,7 +8,8 @@ private import Synchronization
 ///
 /// Tombstones cannot do that: they are collected and evicted, and an `HDEL` or a `SET … XX` of a missing key leaves none.
 package struct ChangedKeys: ~Copyable, Sendable {
-    private struct Stripe {
+    /// Not private: Swift 6.3 crashes on that when it compiles the files of the module separately.
+    struct Stripe {
         /// Every ``stripeCount``-th word of a ``KeyFilter``; empty before the first key.
         var words: [UInt64] = []
         /// The keys that are being stored from a snapshot right now.
