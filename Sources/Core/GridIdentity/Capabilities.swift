@@ -43,11 +43,14 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let handoffReports = Capabilities(rawValue: 32_768)
     /// Leases for near copies: numbered news, renewals and recalls; in a request batch, reads that ask for news and updates with a label.
     package static let copyLeases = Capabilities(rawValue: 65_536)
+    /// Compressed messages, requests for an owner that is not the primary, and passing changes on within a zone.
+    package static let zones = Capabilities(rawValue: 131_072)
 
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .requestBatches, .deltas,
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
+        .zones,
     ]
 }

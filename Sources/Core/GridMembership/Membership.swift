@@ -209,6 +209,16 @@ extension Membership {
     /// Grows whenever more is learned of the capabilities of a member that is known.
     package var capabilityRevision: UInt64 { context.table.capabilityRevision }
 
+    /// The round trip of the network to a member, once probes have measured it.
+    package func roundTrip(to member: NodeID) -> Duration? {
+        context.table.place(named: member.name).flatMap { context.table[$0].roundTrip.path }
+    }
+
+    /// The same for the member that has answered a probe since the last call.
+    package mutating func takeMeasurement() -> (member: NodeID, roundTrip: Duration)? {
+        prober.measurement.take()
+    }
+
     /// What operators look at.
     package var condition: MembershipCondition {
         MembershipCondition(

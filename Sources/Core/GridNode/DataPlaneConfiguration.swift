@@ -49,6 +49,9 @@ package struct DataPlaneConfiguration: Hashable, Sendable {
     /// How long a peer that says nothing is waited for in all.
     var patience: Duration { probeDelay + silenceLimit }
 
+    /// The longest round trip that leaves a request the time to replace a silent primary.
+    package var longestRoundTrip: Duration { silenceLimit / 3 }
+
     package init() { deriveDelays() }
 
     /// They are stored, because every forwarded request needs them and dividing a duration takes hundreds of instructions.

@@ -9,6 +9,12 @@ package enum MembershipProfile: String, Hashable, Sendable, CaseIterable {
     /// One data centre whose members may be given up after a short pause, for the sake of fast detection.
     case fast
 
+    /// The default for how long a read may take; it has room for five round trips, and for a silent owner.
+    package var readTimeout: Duration { self == .wan ? .seconds(1) : .milliseconds(500) }
+
+    /// The same for a write, which may have to wait for a silent primary twice.
+    package var writeTimeout: Duration { readTimeout * 2 }
+
     package var configuration: MembershipConfiguration {
         var configuration = MembershipConfiguration()
         switch self {

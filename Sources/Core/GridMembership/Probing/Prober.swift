@@ -11,6 +11,8 @@ struct Prober {
     /// How fast members answer in general.
     private var roundTrip = RoundTripEstimate()
     private var nextTurnAt = Instant.distantFuture
+    /// The latest round trip to a member, until somebody takes it.
+    var measurement: (member: NodeID, roundTrip: Duration)?
 
     var deadline: Instant { probes.reduce(nextTurnAt) { min($0, $1.deadline) } }
 
@@ -36,6 +38,16 @@ struct Prober {
         if previous?.id != member.id || !member.state.isLive || hasContradicted {
             probes.removeAll { $0.place == place }
         }
+        if !wasLive, member.state == .alive { measure(place, &context) }
+    }
+
+    /// Probes a member of another zone ahead of its turn while its round trip is unknown: requests are routed by that.
+    private mutating func measure(_ place: Int, _ context: inout MembershipContext) {
+        guard probes.count < Self.maximumProbeCount / 2, nextTurnAt != .distantFuture,
+            context.table[place].roundTrip.path == nil,
+            !context.table[place].member.zone.hasSameBytes(as: context.local.zone)
+        else { return }
+        probe(place, &context)
     }
 
     /// Gives the answers more time, because this node was held up.
@@ -171,11 +183,13 @@ struct Prober {
                 $0.roundTrip.answered(sequence, within: limit, at: now)
             }
             if let elapsed { roundTrip.add(elapsed) }
+            measurement = context.table[place].roundTrip.path.map { (answerer, $0) }
         }
         guard let index = probes.firstIndex(where: { $0.sequence == sequence && $0.target == answerer })
         else { return false }
-        probes.remove(at: index)
+        let probe = probes.remove(at: index)
         context.health.improve()
+        if context.table[probe.place].roundTrip.isKnown { measure(probe.place, &context) }
         return true
     }
 

@@ -7,6 +7,8 @@ package struct RoundTripEstimate: Hashable, Sendable {
     /// In nanoseconds; 0 before the first measurement.
     private var average: UInt64 = 0
     private var deviation: UInt64 = 0
+    /// The last three measurements in microseconds, the latest first; 0 for none.
+    private var latest = SIMD3<UInt32>()
     /// The latest ping that was not answered: its number, and when it was last sent.
     private var pending: Pending?
 
@@ -19,8 +21,16 @@ package struct RoundTripEstimate: Hashable, Sendable {
 
     package var isKnown: Bool { average > 0 }
 
+    /// The round trip of the network alone, without queues and pauses: the shortest of the last three.
+    ///
+    /// `nil` before the second measurement, because the first may include the handshake of a connection.
+    package var path: Duration? {
+        latest.y == 0 ? nil : .microseconds(min(latest.x, latest.y, latest.z == 0 ? .max : latest.z))
+    }
+
     package mutating func add(_ measured: Duration) {
         let measured = max(1, min(measured.wholeNanoseconds, 1 << 48))
+        latest = SIMD3(UInt32(clamping: measured / 1_000 + 1), latest.x, latest.y)
         guard isKnown else {
             average = measured
             deviation = measured / 2

@@ -266,6 +266,12 @@ package struct Node: ~Copyable, LinkOwner {
             try membership.receive(
                 message, from: address, speakingAs: links.peer(of: link)?.name, at: now.instant,
                 into: &membershipEffects)
+            if let (member, roundTrip) = membership.takeMeasurement() {
+                let ownership = replica.ownership
+                ownership.table.index(of: member).map {
+                    ownership.proximity.note(roundTrip: roundTrip, to: $0)
+                }
+            }
             if let peer = links.peer(of: link), peer != id {
                 replica.clusterTime.hear(
                     clock.wall, from: peer.name, peerCount: membership.liveMemberCount - 1,

@@ -23,6 +23,7 @@ package final class Ownership: Sendable {
     package let outboxes: [Outbox?]
     /// Each member of the table as a source of near copies.
     let copySources: [CopySource]
+    package let proximity: Proximity
     /// The slots that this node owns.
     package let localSlots: SlotSet
     /// When the slots were placed so, on the hybrid clock of this node.
@@ -43,7 +44,7 @@ package final class Ownership: Sendable {
     package init(
         table: PlacementTable, localIndex: UInt16?, addresses: [NodeAddress], outboxes: [Outbox?],
         former: PlacementTable = .empty, placedAt: HybridTimestamp = .zero, ordering: PlacementTable? = nil,
-        capabilities: [Capabilities]? = nil
+        capabilities: [Capabilities]? = nil, formerProximity: Proximity? = nil
     ) {
         precondition(
             addresses.count == table.members.count && outboxes.count == table.members.count,
@@ -55,6 +56,8 @@ package final class Ownership: Sendable {
         self.addresses = addresses
         self.outboxes = outboxes
         copySources = addresses.map { _ in CopySource() }
+        proximity = Proximity(
+            members: table.members, addresses: addresses, localIndex: localIndex, former: formerProximity)
         self.former = (former, former.indexes(in: table))
         self.placedAt = placedAt
         localSlots = localIndex.map(table.slots(ownedBy:)) ?? SlotSet()

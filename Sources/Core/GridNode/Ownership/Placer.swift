@@ -71,10 +71,15 @@ struct Placer: Sendable {
             Ownership(
                 table: table, localIndex: localIndex, addresses: live.map(\.address), outboxes: boxes,
                 former: old.table, placedAt: placedAt, ordering: ordering,
-                capabilities: live.map(\.capabilities))
+                capabilities: live.map(\.capabilities), formerProximity: old.proximity)
         }
-        let new = ownership(placedAt: stamp)
-        return new.hasSameHosts(as: old) ? ownership(placedAt: old.placedAt) : new
+        var new = ownership(placedAt: stamp)
+        if new.hasSameHosts(as: old) { new = ownership(placedAt: old.placedAt) }
+        for index in live.indices {
+            guard let roundTrip = membership.roundTrip(to: live[index].id) else { continue }
+            new.proximity.note(roundTrip: roundTrip, to: UInt16(index))
+        }
+        return new
     }
 
     /// A member has given notice; returns whether that is news.
