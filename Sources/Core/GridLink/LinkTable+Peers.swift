@@ -32,6 +32,11 @@ extension LinkTable {
         usableLink(to: address).flatMap { isEstablished($0) ? capabilities(of: $0) : nil }
     }
 
+    /// How many bytes wait until the member at `address` takes them.
+    package func waitingByteCount(to address: NodeAddress) -> Int {
+        usableLink(to: address).map { waitingByteCount(of: $0) } ?? 0
+    }
+
     /// Whether there is a connection to `address`, in any phase.
     package func hasLink(to address: NodeAddress) -> Bool { usableLink(to: address) != nil }
 

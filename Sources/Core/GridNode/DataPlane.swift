@@ -60,7 +60,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         fenceExchange = FenceExchange(replica: replica, configuration: configuration)
         changes = ChangeQueries(replica: replica, configuration: configuration)
         removals = RemovalHorizon(replica: replica, configuration: configuration)
-        copyLeases = CopyLeases(replica: replica)
+        copyLeases = CopyLeases(replica: replica, writeTimeout: configuration.writeTimeout)
         sender = ReplicationSender(replica: replica, configuration: configuration)
         receiver = ReplicationReceiver(replica: replica, configuration: configuration)
         queries = ClusterQueries(replica: replica, configuration: configuration)
@@ -86,7 +86,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
             next = min(
                 min(next, changes.nextDeadline), min(invalidations.nextDeadline, fenceExchange.nextDeadline))
             next = min(
-                min(next, copyLeases.nextDeadline), min(removals.nextDeadline, rpc.links.answersAreDueAt))
+                min(next, min(copyLeases.nextDeadline, receiver.nextDeadline)),
+                min(removals.nextDeadline, rpc.links.answersAreDueAt))
             return next == .distantFuture ? nil : next
         }
     }
@@ -150,6 +151,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         removals.reachedDeadline(over: &rpc, at: now)
         removals.claim(at: now)
         copyLeases.reachedDeadline(over: &rpc, at: now)
+        receiver.reachedDeadline(over: &rpc, at: now)
         replica.collections.takeWoken(into: &rpc.effects.wokenOutboxes)
         replica.sendNews(waking: &rpc.effects.wokenOutboxes)
         rpc.links.releaseAnswers(at: now.instant)
@@ -194,6 +196,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         let (departed, formerIndexes) = (
             ownership.addressesGone(since: former), ownership.table.indexes(in: former.table)
         )
+        rpc.proximity = ownership.proximity
         reads.ownershipChanged(to: ownership)
         for address in departed {
             // Answers to orders may be on their way from a member that has left, or to it; without them nobody knows what was decided.
@@ -219,6 +222,11 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 into: &rpc.effects.links)
         }
         for link in dropped { failRequests(on: link, wereSent: true, at: now) }
+        // A connection to another zone takes too long to be made by the first request.
+        for member in ownership.others
+        where formerIndexes[Int(member)] == nil && !ownership.proximity.zone(of: member).isLocal {
+            rpc.probe(ownership.addresses[Int(member)], at: now)
+        }
         sender.ownershipChanged(to: ownership)
         fenceExchange.ownershipChanged(at: now)
         replica.sendNews(waking: &rpc.effects.wokenOutboxes)
@@ -288,7 +296,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         named name: OperationID?, at now: Moment, into effects: inout DataPlaneEffects,
         bytes: () -> (key: [UInt8], operand: [UInt8])
     ) -> BegunOperation {
-        var (request, options, ticket) = (request, options, HotCache.Ticket(0))
+        var (request, options, ticket, near) = (request, options, HotCache.Ticket(0), NearRoute?.none)
         let id = name ?? OperationID(rawValue: nextNumber)
         // This plane may not have been told of the published ownership yet.
         let isCurrent = ownership.localIndex != nil && replica.primacy.goes(by: ownership)
@@ -301,15 +309,22 @@ package struct DataPlane: ~Copyable, LinkOwner {
                     under: ownership, at: now)
                 {
                 case .answered(let answer): return .answered(answer)
-                case .remote(let source, let reserved, let copies):
-                    (request.action, ticket) = (.read(source, part), reserved)
+                case .remote(let source, let route, let reserved, let copies):
+                    (request.action, near, ticket) = (.read(source, part), route, reserved)
                     if copies {
-                        leaseCopies(in: request.fingerprint.slot, under: ownership, at: now, into: &effects)
+                        let primary = ownership.table.primary(of: request.fingerprint.slot)
+                        leaseCopies(from: primary, under: ownership, at: now, into: &effects)
+                        if let route {
+                            leaseCopies(from: route.owner, under: ownership, at: now, into: &effects)
+                        }
                     }
                     options.wantsNews =
                         ticket != 0
                         || replica.changeWatch.isWatching && !ownership.owns(request.fingerprint.slot)
                 }
+            } else if _slowPath(rpc.spansZones), case .update(let rule, let concern) = request.action {
+                near = NearRoute.of(
+                    rule, concern, request.fingerprint, under: ownership, at: replica, now.wall)
             }
             if let overload { throw overload }
         } catch {
@@ -318,13 +333,15 @@ package struct DataPlane: ~Copyable, LinkOwner {
         }
         if options.fitIntoBatch(withTicket: ticket != 0),
             batcher.take(
-                request, key: key, operand: operand, named: id, ticket: ticket, under: ownership, at: now,
+                request, key: key, operand: operand, named: id, ticket: ticket, near, under: ownership,
+                at: now,
                 into: &effects)
         {
             nextNumber += 1
             rpc.statistics.remoteOperationCount += 1
             return .pending(id)
         }
+        options.nearFloor = near?.floor
         let owned = bytes()
         return begin(
             SingleRequest(
@@ -333,11 +350,11 @@ package struct DataPlane: ~Copyable, LinkOwner {
             at: now, into: &effects)
     }
 
-    /// Sees to it that the lease for near copies from the primary of a slot is renewed.
+    /// Sees to it that the lease for near copies from a member is renewed.
     private mutating func leaseCopies(
-        in slot: KeySlot, under ownership: Ownership, at now: Moment, into effects: inout DataPlaneEffects
+        from node: UInt16?, under ownership: Ownership, at now: Moment, into effects: inout DataPlaneEffects
     ) {
-        guard let node = ownership.table.primary(of: slot), ownership.copySources[Int(node)].claimRenewal()
+        guard let node, ownership.copySources[Int(node)].claimRenewal()
         else { return }
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
@@ -464,6 +481,21 @@ package struct DataPlane: ~Copyable, LinkOwner {
         kind: UInt8, _ payload: Span<UInt8>, on link: LinkID, at now: Moment,
         into effects: inout DataPlaneEffects
     ) throws(WireError) {
+        rpc.zone(at: rpc.links.address(of: link))?.count(
+            receivedByteCount: FrameHeader.byteCount + payload.count)
+        guard _slowPath(kind == DataKind.compressed) else {
+            return try serve(kind: kind, payload, on: link, at: now, into: &effects)
+        }
+        let message = try CompressedMessage(
+            payload, maximumByteCount: configuration.link.maximumPayloadByteCount)
+        let expanded = message.payload
+        try serve(kind: message.kind, expanded.span, on: link, at: now, into: &effects)
+    }
+
+    private mutating func serve(
+        kind: UInt8, _ payload: Span<UInt8>, on link: LinkID, at now: Moment,
+        into effects: inout DataPlaneEffects
+    ) throws(WireError) {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
         var reader = WireReader(payload)
@@ -495,6 +527,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
             fenceExchange.claim(at: now)
         case DataKind.fences: try fenceExchange.serve(message, &reader, over: &rpc, at: now)
         case DataKind.changes: try changes.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.postponement:
+            rpc.outbox(behind: link, in: replica.ownership)?.postponeLaterHandOvers(
+                until: now.instant + Handoff.postponement)
         case DataKind.nudge: replica.changeLog.nudge()
         case DataKind.survey, DataKind.barrier:
             try queries.serve(message, &reader, over: &rpc, at: now)

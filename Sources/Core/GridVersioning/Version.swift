@@ -28,6 +28,9 @@ package struct Version: Hashable, Sendable {
             origin: OriginTag(rawValue: .max))
     }
 
+    /// What no version is below.
+    package static var least: Version { Version(timestamp: .zero, origin: OriginTag(rawValue: 0)) }
+
     /// The greatest version with the same stamp.
     ///
     /// A tombstone of it, as one of a ``predecessor``, ``standsForLoss``.

@@ -3,9 +3,10 @@ import GridDeterminism
 import GridIdentity
 import GridReplication
 import GridStore
+import GridVersioning
 import GridWire
 
-/// Requests for one primary, encoded as they arrive; they travel as one message of the kind `requestBatch`.
+/// Requests for one owner, encoded as they arrive; they travel as one message of the kind `requestBatch`.
 ///
 ///     ┌──────────┬───────┬───────────────────┬────────────────────────────────┐
 ///     │ deadline │ count │ counted: all keys │ for each: task, and its fields │
@@ -28,6 +29,8 @@ struct RequestBatch: Sendable {
         /// The entry node will keep a near copy, and wants news of the key.
         case copyAtOwner = 8
         case copyAtPrimary = 9
+        /// No task, but an ``OrderTerms/nearFloor`` for the one that follows.
+        case nearFloor = 10
 
         var wantsNews: Bool { self == .copyAtOwner || self == .copyAtPrimary }
 
@@ -81,6 +84,8 @@ struct RequestBatch: Sendable {
     private(set) var items: [Item] = []
     private(set) var keys = WireWriter()
     private(set) var fields = WireWriter()
+    /// The ``OrderTerms/nearFloor`` of those items that have one.
+    private var floors: [(item: Int, floor: Version)] = []
     /// Whether a request may be hedged.
     private(set) var hasOwnerReads = false
     /// What its receiver has to understand.
@@ -89,6 +94,14 @@ struct RequestBatch: Sendable {
     var byteCount: Int { keys.count + fields.count }
 
     var isFull: Bool { items.count == Self.maximumCount || byteCount >= Self.maximumByteCount }
+
+    /// The next request is to be answered from the receiver's own copy, if that is not older than `floor`.
+    mutating func append(nearFloor floor: Version) {
+        fields.write(Task.nearFloor.rawValue)
+        fields.write(floor)
+        floors.append((items.count, floor))
+        capabilities.insert(.zones)
+    }
 
     /// - Precondition: the key is valid.
     mutating func append(
@@ -135,6 +148,7 @@ struct RequestBatch: Sendable {
     /// Forgets the requests, and keeps the memory.
     mutating func removeAll() {
         items.removeAll(keepingCapacity: true)
+        if !floors.isEmpty { floors.removeAll(keepingCapacity: true) }
         keys.removeAll()
         fields.removeAll()
         (hasOwnerReads, capabilities) = (false, .requestBatches)
@@ -146,7 +160,8 @@ struct RequestBatch: Sendable {
         return SingleRequest(
             id: item.id, action: item.request.action, key: [UInt8](copying: keys.span.extracting(item.key)),
             operand: [UInt8](copying: fields.span.extracting(item.operand)), beganAt: start,
-            options: SingleRequest.Options(wantsNews: item.task.wantsNews))
+            options: SingleRequest.Options(
+                nearFloor: floors.first { $0.item == index }?.floor, wantsNews: item.task.wantsNews))
     }
 }
 

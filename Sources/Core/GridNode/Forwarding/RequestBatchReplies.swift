@@ -69,6 +69,7 @@ struct RequestBatchReplies {
             else { return .declined }
             guard isWanted else { return byteCount == nil ? .unfinished(.read(form, marks: [])) : .declined }
             if item.task == .orderedRead, byteCount == nil {
+                adoption.note(form.metadata.version, for: item.request.fingerprint, at: wall)
                 adoption.keep(form, ofKey: key, in: slot, at: wall)
             }
             let answer = adoption.replica.answer(from: form, ofKey: key, at: wall)
@@ -84,8 +85,13 @@ struct RequestBatchReplies {
             else { break }
             let (isRead, mayRemove) = item.request.action.effects
             if !isRead {
+                let isByKey = adoption.replica.recentWrites.isByKey
+                if _slowPath(isByKey) {
+                    adoption.note(
+                        try version(of: answer, followedBy: reader), for: item.request.fingerprint, at: wall)
+                }
                 adoption.replica.recentWrites.noteWrite(
-                    in: slot, isHeldHere: false, mayRemove: mayRemove, at: wall)
+                    in: slot, isCovered: isByKey, mayRemove: mayRemove, at: wall)
             }
             adoption.replica.hotCache.removeCopy(ofKey: key)
             let isOwner = adoption.merges(slot)
@@ -102,6 +108,16 @@ struct RequestBatchReplies {
             break
         }
         throw .invalidValue(field: "batched reply", value: UInt64(tag.rawValue))
+    }
+
+    /// The version that a write has made or found, as far as its answer or the copy behind that tells.
+    private func version(of answer: CacheAnswer, followedBy reader: WireReader) throws(WireError) -> Version?
+    {
+        var ahead = reader
+        guard answer.version(atStep: 0) == nil, try ahead.readTag("copy") == RequestBatch.Copy.whole else {
+            return answer.version(atStep: 0)
+        }
+        return try ahead.readMetadata().version
     }
 
     /// Returns `false` when the copy needs a base that is not held here.

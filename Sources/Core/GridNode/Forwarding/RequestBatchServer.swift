@@ -62,14 +62,24 @@ struct RequestBatchServer: ~Copyable {
         _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, _ reader: inout WireReader,
         updatingWith authority: Authority?, from link: LinkID, over rpc: inout PeerRPC, at wall: WallTime
     ) throws(WireError) {
-        let task: RequestBatch.Task = try reader.readTag("batched request")
-        let isWelcome = replies.count < Self.maximumByteCount && !key.isEmpty
-        var isAnswered = false
+        var task: RequestBatch.Task = try reader.readTag("batched request")
+        var isWelcome = replies.count < Self.maximumByteCount && !key.isEmpty
+        var (isAnswered, isNear) = (false, false)
+        if _slowPath(task == .nearFloor) {
+            let floor = try reader.readVersion()
+            (task, isNear) = (try reader.readTag("batched request"), true)
+            isWelcome =
+                isWelcome
+                && NearRoute.readiness(of: replica, forKey: key, in: fingerprint.slot, atLeast: floor)
+                    == .ready
+        }
         switch task {
+        case .nearFloor:
+            throw .invalidValue(field: "batched request", value: UInt64(task.rawValue))
         case .readAtOwner, .readAtPrimary, .orderedRead, .copyAtOwner, .copyAtPrimary:
             let part = try reader.readValuePart()
             let source: ReadSource =
-                task.isOwnerRead ? .owners(.one) : task == .orderedRead ? .ordered : .primary
+                task.isOwnerRead || isNear ? .owners(.one) : task == .orderedRead ? .ordered : .primary
             // Noted before the store is looked at, so that no change is missed. A member without an outbox gets no lease.
             if task.wantsNews, isWelcome, let holder = rpc.outbox(behind: link, in: replica.ownership) {
                 replica.willBeCopied(key, by: holder)
@@ -78,7 +88,8 @@ struct RequestBatchServer: ~Copyable {
         case .update, .updateAndCopy:
             let rule = try reader.readUpdateRule()
             let operand = try reader.readOperand(of: rule)
-            guard isWelcome, let authority else { break }
+            guard isWelcome, var authority else { break }
+            authority.isOrdered = !(isNear && rule.isRead)
             var decision = executor.decision(rule, operandByteCount: operand.count, at: wall)
             do throws(OperationFailure) {
                 isAnswered = try executor.execute(

@@ -8,7 +8,7 @@ import GridStore
 import GridVersioning
 import GridWire
 
-/// Gathers the requests that a loop has for each primary, sends them as one ``RequestBatch``, and completes them from its replies.
+/// Gathers the requests that a loop has for each owner, sends them as one ``RequestBatch``, and completes them from its replies.
 ///
 /// While all goes well it keeps only the batch, whose buffers it uses again. A request that is declined begins anew as a
 /// ``SingleRequest``. One that is overdue, or whose connection is lost, is adopted by the ``WriteCoordinator`` as if it had been sent
@@ -39,7 +39,7 @@ struct RequestBatcher: ~Copyable {
     }
 
     private enum Task: Sendable {
-        case hedge, handOver, expire
+        case hedge, probe, handOver, expire
     }
 
     /// How many emptied batches are kept, and how many bytes each may have held.
@@ -74,16 +74,16 @@ struct RequestBatcher: ~Copyable {
 
     // MARK: Gathering
 
-    /// Takes a request for the primary of its slot; returns `false` when it has to go on its own.
+    /// Takes a request for the primary of its slot, or for a `near` owner; returns `false` when it has to go on its own.
     mutating func take(
         _ request: KeyRequest, key: Span<UInt8>, operand: Span<UInt8>, named id: OperationID,
-        ticket: HotCache.Ticket, under ownership: Ownership, at now: Moment,
+        ticket: HotCache.Ticket, _ near: NearRoute?, under ownership: Ownership, at now: Moment,
         into effects: inout DataPlaneEffects
     ) -> Bool {
         let slot = request.fingerprint.slot
         guard ownership.ordering === ownership.table, ownership.localIndex != nil,
-            let node = ownership.table.primary(of: slot), node != ownership.localIndex,
-            isEligible(request, key: key, operandByteCount: operand.count, at: now.wall)
+            let node = near?.owner ?? ownership.table.primary(of: slot), node != ownership.localIndex,
+            isEligible(request, key: key, operandByteCount: operand.count, isNear: near != nil, at: now.wall)
         else { return false }
         var index = open.count - 1
         while index >= 0, open[index].node != node { index -= 1 }
@@ -95,14 +95,21 @@ struct RequestBatcher: ~Copyable {
                     batch: spares.popLast() ?? RequestBatch(), ownership: ownership, node: node,
                     beganAt: now.instant))
         }
+        if let floor = near?.floor { open[index].batch.append(nearFloor: floor) }
+        var wantsCopy = replica.owns(slot)
+        if _slowPath(replica.recentWrites.isByKey), case .update(let rule, _) = request.action {
+            wantsCopy = wantsCopy || rule.hidesVersion
+        }
         open[index].batch.append(
-            request, key: key, operand: operand, named: id, wantsCopy: replica.owns(slot), ticket: ticket)
+            request, key: key, operand: operand, named: id, wantsCopy: wantsCopy, ticket: ticket)
         count += 1
         return true
     }
 
     /// A batch has no ``OrderTerms``: nobody here may wait for news of the key, and no write of concern `local` may be overtaken.
-    private func isEligible(_ request: KeyRequest, key: Span<UInt8>, operandByteCount: Int, at wall: WallTime)
+    private func isEligible(
+        _ request: KeyRequest, key: Span<UInt8>, operandByteCount: Int, isNear: Bool, at wall: WallTime
+    )
         -> Bool
     {
         guard configuration.batchesRequests, Replica.isValid(keyByteCount: key.count),
@@ -113,7 +120,7 @@ struct RequestBatcher: ~Copyable {
             guard case .one = level else { return false }
             return !replica.owns(request.fingerprint.slot)
         case .read(.primary, _):
-            return true
+            return isNear || !replica.recentWrites.hasUnordered(at: wall) || !mayOvertake(readOf: key)
         case .read(.ordered, _):
             break
         case .script(_, let concern):
@@ -125,7 +132,18 @@ struct RequestBatcher: ~Copyable {
                 operandByteCount <= replica.store.maximumValueByteCount(forKey: key)
             else { return false }
         }
-        return !replica.changeWatch.isWatching && !replica.recentWrites.hasUnordered(at: wall)
+        return !replica.changeWatch.isWatching && (isNear || !replica.recentWrites.hasUnordered(at: wall))
+    }
+
+    /// Whether a write of concern `local` to the key may still be on its way to the primary, from here or from a near owner.
+    @inline(never)
+    private func mayOvertake(readOf key: Span<UInt8>) -> Bool {
+        let ownership = replica.ownership
+        guard !ownership.proximity.spansZones, let primary = ownership.table.primary(of: KeySlot(of: key))
+        else {
+            return true
+        }
+        return ownership.outboxes[Int(primary)]?.isSending([UInt8](copying: key)) ?? false
     }
 
     /// Sends the batches that are open.
@@ -153,9 +171,10 @@ struct RequestBatcher: ~Copyable {
         over rpc: inout PeerRPC, at now: Moment
     ) -> Bool {
         let (address, age) = (pending.address, now.instant.elapsed(since: pending.beganAt))
+        let roundTrip = rpc.proximity.roundTrip(to: address)
         guard age < configuration.probeDelay, pending.ownership === replica.ownership,
             rpc.links.capabilities(at: address)?.contains(pending.batch.capabilities) == true,
-            rpc.links.probeStart(at: address) == nil
+            rpc.links.probeStart(at: address).map({ now.instant < $0 + roundTrip }) ?? true
         else { return false }
         // As for a single order: without another owner nobody could stand in.
         let allowance =
@@ -170,12 +189,20 @@ struct RequestBatcher: ~Copyable {
         pending.request = request
         pending.attempt = OrderForwarder.Dispatch(
             stamp: stamp, deadline: deadline, deadlineAt: now.instant + allowance)
-        timetable.add((key, .handOver), at: now.instant + configuration.probeDelay)
+        if let zone = rpc.zone(at: address) {
+            let writeCount = pending.batch.items.count(where: \.request.isUpdate)
+            zone.count(readCount: pending.batch.items.count - writeCount, writeCount: writeCount)
+        }
+        var overdueAt = now.instant + configuration.probeDelay
+        if _slowPath(roundTrip != .zero) {
+            // A far member is probed as early as a near one, so that its silence is known as soon.
+            timetable.add((key, .probe), at: overdueAt)
+            overdueAt = overdueAt + min(roundTrip, configuration.silenceLimit)
+        }
+        timetable.add((key, .handOver), at: overdueAt)
         guard pending.batch.hasOwnerReads else { return true }
-        // Hedging a large batch would multiply the load of a cluster that is merely busy.
-        let delay = min(
-            reads.hedgeDelay(of: pending.node, in: pending.ownership) * pending.batch.items.count,
-            configuration.hedgeDelay)
+        let delay = reads.hedgeDelay(
+            of: pending.node, count: pending.batch.items.count, in: pending.ownership)
         timetable.add(
             (key, .hedge), at: min(now.instant + delay, pending.beganAt + configuration.readTimeout))
         return true
@@ -264,6 +291,7 @@ struct RequestBatcher: ~Copyable {
             if task != .expire {
                 // Until the member shows that it is there, further requests go one by one.
                 rpc.probe(pending.address, at: now)
+                guard task != .probe else { continue }
                 release(&pending, from: 0, only: task, &reads, &writes, over: &rpc, at: now)
             }
             if task == .expire || pending.fates.allSatisfy({ $0 == .hedged }) {
@@ -307,7 +335,7 @@ struct RequestBatcher: ~Copyable {
             guard task == nil || (task == .hedge) == isHedged else { continue }
             if isHedged {
                 pending.fates[index] = .hedged
-                begin(index, of: pending, avoidsPrimary: true, &reads, &writes, over: &rpc, at: now)
+                begin(index, of: pending, isHedge: true, &reads, &writes, over: &rpc, at: now)
             } else {
                 pending.fates[index] = .adopted(handOver(index, of: pending, &writes, over: &rpc, at: now))
             }
@@ -328,7 +356,7 @@ struct RequestBatcher: ~Copyable {
 
     /// Begins a request of which nothing has been done on its own.
     private mutating func begin(
-        _ index: Int, of pending: borrowing Pending, avoidsPrimary: Bool = false,
+        _ index: Int, of pending: borrowing Pending, isHedge: Bool = false,
         _ reads: inout ReadCoordinator,
         _ writes: inout WriteCoordinator, over rpc: inout PeerRPC, at now: Moment
     ) {
@@ -336,7 +364,8 @@ struct RequestBatcher: ~Copyable {
         let single = pending.batch.single(at: index, since: pending.beganAt)
         do throws(OperationFailure) {
             try single.begin(
-                avoidsPrimary: avoidsPrimary, at: replica, configuration, &reads, &writes, over: &rpc, at: now
+                avoiding: isHedge ? pending.address : nil, at: replica, configuration, &reads, &writes,
+                over: &rpc, at: now
             )
         } catch {
             rpc.complete(single.id, with: .failed(error))

@@ -20,14 +20,21 @@ struct CopyLeases: ~Copyable {
     private(set) var nextDeadline = Instant.distantFuture
 
     private let replica: Replica
+    private let writeTimeout: Duration
     private var renewals: [Renewal] = []
 
-    init(replica: Replica) { self.replica = replica }
+    init(replica: Replica, writeTimeout: Duration) {
+        self.replica = replica
+        self.writeTimeout = writeTimeout
+    }
 
     private var lifetime: Duration { replica.hotCache.settings.lifetime }
 
-    /// One renewal may be lost or late without a lapse.
-    private var interval: Duration { max(lifetime / 3, .milliseconds(10)) }
+    /// One renewal may be lost or late without a lapse; a lease is a round trip old when it arrives.
+    private func interval(over rpc: borrowing PeerRPC) -> Duration {
+        let roundTrip = rpc.proximity.hasFarMembers ? rpc.proximity.longestRoundTrip : .zero
+        return max((lifetime - roundTrip) / 3, lifetime / 10, .milliseconds(10))
+    }
 
     // MARK: As the holder of copies
 
@@ -38,7 +45,7 @@ struct CopyLeases: ~Copyable {
             source: ownership.copySources[Int(node)], address: ownership.addresses[Int(node)],
             usedAt: now.instant)
         renewals.append(renewal)
-        nextDeadline = min(nextDeadline, now.instant + interval)
+        nextDeadline = min(nextDeadline, now.instant + interval(over: rpc))
         send(renewal, over: &rpc, at: now)
     }
 
@@ -53,7 +60,7 @@ struct CopyLeases: ~Copyable {
             renewals.append(renewal)
             send(renewal, over: &rpc, at: now)
         }
-        nextDeadline = renewals.isEmpty ? .distantFuture : now.instant + interval
+        nextDeadline = renewals.isEmpty ? .distantFuture : now.instant + interval(over: rpc)
     }
 
     private func send(_ renewal: Renewal, over rpc: inout PeerRPC, at now: Moment) {
@@ -85,7 +92,9 @@ struct CopyLeases: ~Copyable {
     )
         throws(WireError)
     {
-        while reader.remainingByteCount > 0 { replica.hotCache.removeCopy(of: try reader.readUInt64()) }
+        while reader.remainingByteCount > 0 {
+            replica.hotCache.recallCopy(of: try reader.readUInt64(), until: now.instant + writeTimeout)
+        }
         rpc.reply(kind: DataKind.recallAnswer, to: message.header.request, on: message.link, at: now) { _ in }
     }
 

@@ -34,6 +34,8 @@ package final class HotCache: Sendable {
 
     private struct Place: Sendable {
         let source: CopySource
+        /// The primary, if the source is another owner; its lease is needed, too, so that it knows whom to ask to drop a copy.
+        let primary: CopySource?
         let generation: UInt32
         let ticket: Ticket
         /// `nil` while the place is only reserved.
@@ -48,6 +50,8 @@ package final class HotCache: Sendable {
     private let places: BoundedTable<Place>
     private let lastTicket = Atomic<Ticket>(0)
     private let hits = StripedCounter()
+    /// Until when only the primary is a source of copies, by the hash of the key.
+    private let recallEnds = InlineArray<512, Atomic<UInt64>> { _ in Atomic(0) }
 
     init(_ settings: NearCacheSettings, beside store: ShardedStore) {
         self.settings = settings
@@ -80,7 +84,7 @@ package final class HotCache: Sendable {
         let revision = fences.revision &+ store.flushRevision
         return places.use(hash) { place -> Copy? in
             guard let copy = place.copy, place.source.generation(at: now) == place.generation,
-                copy.hasKey(key),
+                place.primary.map({ $0.generation(at: now) != nil }) ?? true, copy.hasKey(key),
                 copy.entry.expiry.map(hasPassed) != true
             else { return nil }
             guard place.revision != revision else { return copy }
@@ -98,19 +102,30 @@ package final class HotCache: Sendable {
     // MARK: Filling
 
     /// Reserves the place for the answer to a read that is about to be sent to `source`; zero if it will not be kept.
-    func reserve(_ key: Span<UInt8>, from source: CopySource, at now: Instant) -> Ticket {
+    func reserve(
+        _ key: Span<UInt8>, from source: CopySource, behind primary: CopySource? = nil, at now: Instant
+    ) -> Ticket {
         let hash = Self.hash(of: key)
-        guard let generation = source.generation(at: now), places.admits(hash) else { return 0 }
+        guard let generation = source.generation(at: now),
+            primary.map({ $0.generation(at: now) != nil }) ?? true,
+            places.admits(hash)
+        else { return 0 }
         var ticket = lastTicket.wrappingAdd(1, ordering: .relaxed).newValue
         places.put(hash) { place in
             guard let place, place.copy == nil, place.source === source, place.generation == generation else {
-                return Place(source: source, generation: generation, ticket: ticket)
+                return Place(source: source, primary: primary, generation: generation, ticket: ticket)
             }
             // Concurrent reads share a reservation, or each would void that of the one before.
             ticket = place.ticket
             return nil
         }
-        return ticket
+        // Looked at after the reservation, which a recall removes after it has set this.
+        guard primary != nil,
+            now.nanoseconds
+                < recallEnds[Int(hash % UInt64(recallEnds.count))].load(ordering: .sequentiallyConsistent)
+        else { return ticket }
+        places.remove(hash)
+        return 0
     }
 
     /// Keeps the answer to a read, if its place is still reserved.
@@ -133,6 +148,13 @@ package final class HotCache: Sendable {
     @inline(__always)
     func removeCopy(ofKey key: Span<UInt8>) {
         if isEnabled { removeCopy(of: Self.hash(of: key)) }
+    }
+
+    /// The primary has made a write that other owners may lack until `end`, and no copy may outlast its acknowledgement.
+    func recallCopy(of hash: UInt64, until end: Instant) {
+        recallEnds[Int(hash % UInt64(recallEnds.count))].max(
+            end.nanoseconds, ordering: .sequentiallyConsistent)
+        removeCopy(of: hash)
     }
 
     func removeCopy(of hash: UInt64) {

@@ -17,6 +17,8 @@ struct Handoff: Sendable {
         case listening(againAt: Instant)
     }
 
+    /// How long a slot is not sent between zones, after a placement or after its new owner has said that its own zone is sending.
+    static let postponement = Duration.seconds(3)
     /// After how long a node has what it can get.
     private static let longestSettlingTime = Duration.seconds(60)
 
@@ -95,7 +97,9 @@ struct Handoff: Sendable {
             let (since, mayVeto) = (
                 rebalance.missedSince, rebalance.slotsWithVeto(synced, under: old, replica)
             )
-            effects.wokenOutboxes += change.enqueueHandOvers(ownedRecently: ownedRecently, strays: strays) {
+            effects.wokenOutboxes += change.enqueueHandOvers(
+                ownedRecently: ownedRecently, strays: strays, postponedUntil: now.instant + Self.postponement
+            ) {
                 if let since { $0.noteMissed($1.intersection(mayVeto), since: since) }
             }
             effects.wokenOutboxes += change.enqueueComparisons(after: failed)

@@ -53,14 +53,15 @@ struct OwnershipChange {
 
     /// Tells the outboxes what their members need from this node, and returns those to be woken.
     ///
-    /// The first of the former owners who is still there hands a slot over; the others look afterwards whether they have more.
+    /// The first of the former owners who is still there hands a slot over, one in the new owner's zone if there is any. The others look
+    /// afterwards whether they have more; from another zone they wait until `postponedUntil`, and longer if the new owner says so.
     /// A node that leaves may run out of time. So it begins with the slots of which no owner stays, and sends nothing more to other leavers.
     ///
     /// `ownedRecently`: slots that this node owned before, or of which it was given something before it had joined, and that may
     /// not have reached those who own them. `strays`: slots of which it was given something without owning them; any owner may lack that.
     /// `willSend` is first told of each outbox, and of the slots that are new to its member.
     func enqueueHandOvers(
-        ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet(),
+        ownedRecently: SlotSet = SlotSet(), strays: SlotSet = SlotSet(), postponedUntil: Instant = .zero,
         willSend: (Outbox, SlotSet) -> Void = { _, _ in }
     ) -> [Outbox] {
         let isLeaving = new.ordering !== new.table
@@ -68,7 +69,7 @@ struct OwnershipChange {
             outbox?.cancelHandOvers()
         }
         let none = [SlotSet](repeating: SlotSet(), count: new.table.members.count)
-        var (first, later) = (none, none)
+        var (first, later, isPostponed) = (none, none, none.map { _ in false })
         for slot in old.localSlots.union(ownedRecently).union(strays).sorted {
             let formerOwners = old.table.owners(of: slot)
             let isFirst =
@@ -76,14 +77,29 @@ struct OwnershipChange {
                 && (!isLeaving || newOwners(of: slot).count == new.table.owners(of: slot).count)
             for owner in new.table.owners(of: slot)
             where owner != new.localIndex && !isFormerOwner(owner, formerOwners) {
-                if isFirst { first[Int(owner)].insert(slot) } else { later[Int(owner)].insert(slot) }
+                let neighbor = isLeaving ? nil : neighbor(of: owner, among: formerOwners)
+                if neighbor.map({ $0 == new.localIndex }) ?? isFirst {
+                    first[Int(owner)].insert(slot)
+                    continue
+                }
+                if neighbor != nil, !new.proximity.zone(of: owner).isLocal { isPostponed[Int(owner)] = true }
+                later[Int(owner)].insert(slot)
             }
         }
         for case let (member, outbox?) in new.outboxes.enumerated() {
+            if isPostponed[member] { outbox.postponeLaterHandOvers(until: postponedUntil) }
             willSend(outbox, first[member].union(later[member]))
         }
         if !strays.isEmpty { later = zip(later, new.shares(of: strays)).map { $0.union($1) } }
         return new.enqueue(first, for: .handOver) + new.enqueue(later, for: .laterHandOver)
+    }
+
+    /// The first of a slot's former owners that is still there and in the zone of `owner`, if there are zones.
+    private func neighbor(of owner: UInt16, among formerOwners: OwnerList) -> UInt16? {
+        guard new.proximity.spansZones else { return nil }
+        return formerOwners.lazy.compactMap { laterIndexes[Int($0)] }.first {
+            new.proximity.zone(of: $0) === new.proximity.zone(of: owner)
+        }
     }
 
     /// What an owner has missed, a new owner may miss through its handoff.
@@ -150,7 +166,7 @@ struct OwnershipChange {
     /// A new owner may have the older value from another member, and the change may be evicted here before the slot is handed over.
     func rerouteChanges() -> [Outbox] {
         var woken: [Outbox] = []
-        for case let former? in old.outboxes {
+        for case let former? in old.outboxes where !new.hasSameHosts(as: old) {
             for (key, slot, version) in former.unconfirmedChanges {
                 woken += newOwners(of: slot).compactMap { new.outboxes[Int($0)] }.filter {
                     $0 !== former

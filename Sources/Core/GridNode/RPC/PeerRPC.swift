@@ -27,6 +27,11 @@ struct PeerRPC: ~Copyable {
     /// The driver's buffer, which the plane lends for the time of one event.
     var effects = DataPlaneEffects()
 
+    /// That of the ownership which the plane was last told of.
+    var proximity = Proximity.none { didSet { spansZones = proximity.spansZones } }
+    /// Every message asks, and this costs no reference.
+    private(set) var spansZones = false
+
     private let clock: HybridLogicalClock
     private let silenceLimit: Duration
     private var requests = GenerationalTable<PeerRequest>()
@@ -88,9 +93,16 @@ struct PeerRPC: ~Copyable {
         _ payload: (inout WireWriter) -> Void
     ) {
         let header = DataHeader(request: request, clock: clock.stamp(at: now.wall))
-        let isSent = links.answer(kind: kind, on: link, by: deadline) { writer in
-            writer.write(header)
-            payload(&writer)
+        let isSent: Bool
+        if _slowPath(spansZones) {
+            let (kind, bytes) = encode(
+                kind: kind, header, to: links.address(of: link), links.capabilities(of: link), payload)
+            isSent = links.answer(kind: kind, on: link, by: deadline) { $0.writeBytes(bytes.span) }
+        } else {
+            isSent = links.answer(kind: kind, on: link, by: deadline) { writer in
+                writer.write(header)
+                payload(&writer)
+            }
         }
         if isSent { statistics.sentMessageCount += 1 }
     }
@@ -118,10 +130,45 @@ struct PeerRPC: ~Copyable {
         _ payload: (inout WireWriter) -> Void
     ) -> LinkID? {
         let header = DataHeader(request: request, clock: clock.stamp(at: now.wall))
+        if _slowPath(spansZones) {
+            guard links.canSend(to: address, at: now.instant) else { return nil }
+            let (kind, bytes) = encode(
+                kind: kind, header, to: address, links.capabilities(at: address) ?? [], payload)
+            return links.send(kind: kind, to: address, at: now.instant, into: &effects.links) {
+                $0.writeBytes(bytes.span)
+            }
+        }
         return links.send(kind: kind, to: address, at: now.instant, into: &effects.links) { writer in
             writer.write(header)
             payload(&writer)
         }
+    }
+
+    /// Writes a message, compresses it if it is for another zone, and counts its bytes.
+    @inline(never)
+    private func encode(
+        kind: UInt8, _ header: DataHeader, to address: NodeAddress?, _ capabilities: Capabilities,
+        _ payload: (inout WireWriter) -> Void
+    ) -> (kind: UInt8, payload: [UInt8]) {
+        var writer = WireWriter(reservingByteCount: 256)
+        writer.write(header)
+        payload(&writer)
+        var message = (kind: kind, payload: writer.takeBytes())
+        guard let zone = zone(at: address) else { return message }
+        if !zone.isLocal, capabilities.contains(.zones),
+            let compressed = CompressedMessage.payload(kind: kind, message.payload)
+        {
+            message = (DataKind.compressed, compressed)
+        }
+        zone.count(sentByteCount: FrameHeader.byteCount + message.payload.count)
+        return message
+    }
+
+    /// The zone of the member at an address; `nil` while all are in one.
+    @inline(__always)
+    func zone(at address: @autoclosure () -> NodeAddress?) -> Zone? {
+        guard _slowPath(spansZones) else { return nil }
+        return address().flatMap(proximity.member(at:)).map(proximity.zone(of:))
     }
 
     // MARK: Pending requests
@@ -186,7 +233,12 @@ struct PeerRPC: ~Copyable {
 
     /// Whether nothing at all has come from a member for too long after it was probed.
     func isSilent(_ address: NodeAddress, at now: Moment) -> Bool {
-        links.probeStart(at: address).map { $0 + silenceLimit <= now.instant } ?? false
+        guard let start = links.probeStart(at: address), start + silenceLimit <= now.instant else {
+            return false
+        }
+        // A new connection takes up to three round trips.
+        let roundTripCount = links.isConnected(to: address) ? 2 : 4
+        return start + proximity.roundTrip(to: address) * roundTripCount <= now.instant
     }
 
     /// Whether connecting to a member has just failed; a connection that is merely full does not count.

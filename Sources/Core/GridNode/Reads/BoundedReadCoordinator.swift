@@ -66,7 +66,7 @@ struct BoundedReadCoordinator: ~Copyable {
             Read(
                 id: id, key: key, stamp: replica.latestStamp(before: maximumStaleness, at: now.wall),
                 ownership: ownership, trace: trace,
-                unasked: (ownership.owns(slot) ? [localIndex] : []) + ownership.otherOwners(of: slot)))
+                unasked: (ownership.owns(slot) ? [localIndex] : []) + ownership.nearestOwners(of: slot)))
         timetable.add((read, .expire), at: now.instant + configuration.readTimeout)
         askNextOwner(for: read, over: &rpc, at: now)
     }

@@ -3,6 +3,9 @@ import GridReplication
 
 /// After how long a read asks another owner as well: when the first one has taken longer than 19 of 20 of its answers do.
 struct HedgeDelays: Sendable {
+    /// An owner in this node's zone has so many times as long, because the next one is likely to be in another.
+    private static let crossingFactor = 16
+
     private let range: ClosedRange<Duration>
     private var ownership = Ownership.none
     /// How soon each member of that ownership answers.
@@ -28,6 +31,24 @@ struct HedgeDelays: Sendable {
         guard case .ask(let nodes) = step, ownership === self.ownership else { return range.upperBound }
         let slowest =
             nodes.lazy.map { answerTimes[Int($0)].bound ?? range.upperBound }.max() ?? range.upperBound
-        return min(max(slowest, range.lowerBound), range.upperBound)
+        return delay(max(slowest, range.lowerBound), ofAsking: nodes.last, ownership.proximity)
+    }
+
+    /// The same for so many reads in one batch; hedging a large one would multiply the load of a cluster that is merely busy.
+    func delay(ofBatchTo node: UInt16, count: Int, _ ownership: Ownership) -> Duration {
+        let usual = ownership === self.ownership ? answerTimes[Int(node)].bound : nil
+        return delay(
+            max(usual ?? range.upperBound, range.lowerBound) * count, ofAsking: node, ownership.proximity)
+    }
+
+    private func delay(_ usual: Duration, ofAsking node: UInt16?, _ proximity: Proximity) -> Duration {
+        guard _slowPath(proximity.spansZones || proximity.hasFarMembers), let node else {
+            return min(usual, range.upperBound)
+        }
+        guard proximity.spansZones, proximity.zone(of: node).isLocal else {
+            let roundTrip = proximity.roundTrip(to: node)
+            return min(max(usual, roundTrip * 5 / 4), range.upperBound + roundTrip)
+        }
+        return min(usual * Self.crossingFactor, range.upperBound)
     }
 }

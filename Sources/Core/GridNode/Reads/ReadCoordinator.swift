@@ -10,7 +10,7 @@ import GridWire
 
 /// Reads of users that other owners answer: hedged, counted by their level, and followed by read repair.
 ///
-/// Most reads travel in a ``RequestBatch``, and come here only when the primary holds nothing yet, takes long or is out of reach.
+/// Most reads travel in a ``RequestBatch``, and come here only when the nearest owner holds nothing yet, takes long or is out of reach.
 struct ReadCoordinator: ~Copyable {
     typealias Key = GenerationalTable<Read>.Key
 
@@ -66,9 +66,9 @@ struct ReadCoordinator: ~Copyable {
 
     mutating func ownershipChanged(to ownership: Ownership) { hedging.ownershipChanged(to: ownership) }
 
-    /// After how long another owner is asked as well.
-    func hedgeDelay(of node: UInt16, in ownership: Ownership) -> Duration {
-        hedging.delay(after: .ask([node]), ownership)
+    /// After how long another owner is asked as well, for the reads of a batch of `count` requests.
+    func hedgeDelay(of node: UInt16, count: Int, in ownership: Ownership) -> Duration {
+        hedging.delay(ofBatchTo: node, count: count, ownership)
     }
 
     /// A member has answered a ``RequestBatch``.
@@ -80,15 +80,15 @@ struct ReadCoordinator: ~Copyable {
 
     /// Begins a read; its answer is a ``CompletedOperation``.
     ///
-    /// With `avoidsPrimary` that has been waited for in vain, and is asked last.
+    /// The `avoided` member has been waited for in vain, and is asked last.
     mutating func begin(
-        _ query: Query, under ownership: Ownership, until end: Instant, avoidsPrimary: Bool = false,
+        _ query: Query, under ownership: Ownership, until end: Instant, avoiding avoided: NodeAddress? = nil,
         over rpc: inout PeerRPC, at now: Moment
     ) {
         let slot = KeySlot(of: query.key.span)
         var read = Read(
             query: query, slot: slot, ownership: ownership, kinshipRevision: replica.kinship.revision)
-        var operation = operation(for: read, avoidsPrimary: avoidsPrimary, at: now)
+        var operation = operation(for: read, avoiding: avoided, over: rpc, at: now)
         let first = operation.start()
         read.operation = operation
         let key = reads.insert(read)
@@ -104,8 +104,8 @@ struct ReadCoordinator: ~Copyable {
             id: id, key: order.decision.key, wantsNews: order.terms.wantsNews, trace: order.trace)
         let ownership = replica.ownership
         let primary = ownership.table.primary(of: order.slot).map { ownership.addresses[Int($0)] }
-        let avoidsPrimary = primary.map { rpc.isSilent($0, at: now) } ?? false
-        begin(query, under: ownership, until: order.endsAt, avoidsPrimary: avoidsPrimary, over: &rpc, at: now)
+        let avoided = primary.flatMap { rpc.isSilent($0, at: now) ? $0 : nil }
+        begin(query, under: ownership, until: order.endsAt, avoiding: avoided, over: &rpc, at: now)
     }
 
     /// Begins to read what one member holds; nobody else is asked, and nothing is repaired.
@@ -178,17 +178,22 @@ struct ReadCoordinator: ~Copyable {
     // MARK: Steps
 
     /// The read as the owners under its ownership can answer it.
-    private func operation(for read: borrowing Read, avoidsPrimary: Bool = false, at now: Moment)
+    private func operation(
+        for read: borrowing Read, avoiding avoided: NodeAddress? = nil, over rpc: borrowing PeerRPC,
+        at now: Moment
+    )
         -> ReadOperation
     {
         let (ownership, slot, level) = (read.ownership, read.slot, read.query.level)
         let localIndex = ownership.owns(slot) ? ownership.localIndex : nil
         let required = level.requiredAnswers(ownerCount: ownership.table.ownerCount)
         // If one answer is enough, this node's own memory has been read already.
-        let countsAsRead = localIndex != nil && (required > 1 || avoidsPrimary)
+        let countsAsRead = localIndex != nil && (required > 1 || avoided != nil)
         let own = replica.answer(forKey: read.query.key.span, in: slot, readAt: countsAsRead ? now.wall : nil)
-        var owners = ownership.otherOwners(of: slot)
-        if avoidsPrimary, !owners.isEmpty, owners.first == ownership.table.primary(of: slot) {
+        var owners = ownership.nearestOwners(of: slot)
+        for _ in owners.indices.dropFirst() {
+            let address = ownership.addresses[Int(owners[0])]
+            guard address == avoided || rpc.spansZones && rpc.isSilent(address, at: now) else { break }
             owners.append(owners.removeFirst())
         }
         return ReadOperation(
@@ -228,6 +233,7 @@ struct ReadCoordinator: ~Copyable {
                     writer.write(UInt8(query.wantsNews ? 1 : 0))
                 }
                 if let request {
+                    rpc.zone(at: ownership.addresses[Int(node)])?.count(readCount: 1, writeCount: 0)
                     _ = reads.update(key) { $0.requests.append(request) }
                 } else {
                     fail(node, for: key, over: &rpc, at: now)
@@ -252,7 +258,7 @@ struct ReadCoordinator: ~Copyable {
         guard var read = reads[key], ownership.table.ownerCount > 0 else { return }
         for request in exchange(&read.requests, with: []) { rpc.take(request) }
         read.ownership = ownership
-        var operation = operation(for: read, at: now)
+        var operation = operation(for: read, over: rpc, at: now)
         let first = operation.start()
         read.operation = operation
         reads[key] = read

@@ -12,10 +12,10 @@ import GridWire
 struct ReadRouter {
     enum Route {
         case answered(CacheAnswer)
-        /// The primary is asked when no other owner is sure to have what this node's users have written.
+        /// The primary is asked when no other owner is sure to have what this node's users have written; a nearer one is tried first.
         ///
-        /// The answer is kept under the ticket, if there is one; with `copies` this node needs a lease from the primary.
-        case remote(ReadSource, HotCache.Ticket, copies: Bool)
+        /// The answer is kept under the ticket, if there is one; with `copies` this node needs leases from the primary and that owner.
+        case remote(ReadSource, NearRoute?, HotCache.Ticket, copies: Bool)
     }
 
     let replica: Replica
@@ -31,12 +31,17 @@ struct ReadRouter {
         let (slot, isPlain) = (fingerprint.slot, level == .one && floor == nil)
         let copies = isPlain && replica.hotCache.isEnabled && !ownership.owns(slot)
         var ticket: HotCache.Ticket = 0
+        let nearer =
+            _slowPath(replica.recentWrites.isByKey) && isPlain && !replica.readsFromPrimary
+                && !ownership.owns(slot)
+            ? ownership.nearerOwner(of: slot) : nil
         if copies {
             if let entry = replica.nearCopy(ofKey: key, at: now) { return .answered(.found(entry)) }
             // Reserved before the recent writes are looked at: a write is noted there before it removes the reservation.
             if part == .whole, let primary = ownership.table.primary(of: slot) {
                 ticket = replica.hotCache.reserve(
-                    key, from: ownership.copySources[Int(primary)], at: now.instant)
+                    key, from: ownership.copySources[Int(nearer ?? primary)],
+                    behind: nearer == nil ? nil : ownership.copySources[Int(primary)], at: now.instant)
             }
         } else if ownership.owns(slot), level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 {
             switch replica.localAnswer(forKey: key, fingerprint, part: part, at: now.wall) {
@@ -46,9 +51,19 @@ struct ReadRouter {
             case .found, .missing, .updated, .decided, .failed, nil: break
             }
         }
-        let needsPrimary =
-            isPlain && (replica.readsFromPrimary || now.wall < replica.recentWrites.end(of: slot))
-        return .remote(needsPrimary ? .primary : .owners(level), ticket, copies: copies)
+        guard isPlain else { return .remote(.owners(level), nil, ticket, copies: copies) }
+        switch replica.readsFromPrimary
+            ? .primary : replica.recentWrites.requirement(for: fingerprint, at: now.wall)
+        {
+        case .nothing:
+            return .remote(
+                .owners(level), nearer.map { NearRoute(owner: $0, floor: nil) }, ticket, copies: copies)
+        case .atLeast(let version):
+            return .remote(
+                .primary, nearer.map { NearRoute(owner: $0, floor: version) }, ticket, copies: copies)
+        case .primary:
+            return .remote(.primary, nil, nearer == nil ? ticket : 0, copies: copies)
+        }
     }
 
     /// Tells a peer what this node holds of a key.

@@ -1,23 +1,67 @@
 import GridDeterminism
 import GridIdentity
+import GridStore
+import GridVersioning
 private import Synchronization
 
-/// The slots that this node's users have changed lately at another member; all threads share it.
+/// What this node's users have changed lately at another member; all threads share it.
 ///
-/// Until every owner has such a change, only the primary is sure to show it. Slots share places, so some count as changed that are not.
+/// Until every owner has such a change, only the primary is sure to show it. Within one zone it is enough to remember the slot, because
+/// the primary is as near as any owner. Slots share places, so some count as changed that are not. With several zones the key and its
+/// version are remembered, so that an owner which has that version can answer.
 final class RecentWrites: Sendable {
+    /// What a read must see.
+    enum Requirement: Hashable {
+        case nothing
+        /// If the version ``GridVersioning/Version/standsForLoss``, it is only a bound, which an owner may never reach.
+        case atLeast(Version)
+        case primary
+    }
+
     /// How long replication takes at most while members reach each other.
     private static let lifetime = Duration.seconds(10)
 
     /// Each place has the millisecond until which its slots count.
     private let places = InlineArray<1_024, Atomic<UInt64>> { _ in Atomic(0) }
+    private let keys: WrittenKeys
+    private let byKey = Atomic(false)
     private let unorderedEnd = Atomic<UInt64>(0)
     private let overdueEnd = Atomic<UInt64>(0)
     private let removals = Atomic<UInt64>(0)
 
-    /// Until when the slot counts as changed.
-    func end(of slot: KeySlot) -> WallTime {
-        WallTime(milliseconds: places[Int(slot.index) % places.count].load(ordering: .sequentiallyConsistent))
+    init(memoryLimitInBytes: Int) { keys = WrittenKeys(limitInBytes: Self.share(of: memoryLimitInBytes)) }
+
+    private static func share(of memoryLimitInBytes: Int) -> Int { memoryLimitInBytes / 32 }
+
+    var byteCount: Int { keys.byteCount }
+
+    /// Whether writes are to be noted by key.
+    var isByKey: Bool { @inline(__always) get { byKey.load(ordering: .acquiring) } }
+
+    func ownershipChanged(to ownership: Ownership, at wall: WallTime) {
+        if isByKey, !ownership.proximity.spansZones {
+            for place in places.indices { note(KeySlot(index: UInt16(place)), at: wall) }
+        }
+        byKey.store(ownership.proximity.spansZones, ordering: .releasing)
+    }
+
+    func maintain(memoryLimitInBytes: Int, at wall: WallTime) {
+        keys.setLimit(Self.share(of: memoryLimitInBytes))
+        keys.removeAll(upTo: bound(at: wall))
+    }
+
+    @inline(__always)
+    func requirement(for key: KeyFingerprint, at wall: WallTime) -> Requirement {
+        guard end(of: key.slot) <= wall else { return .primary }
+        guard _slowPath(isByKey) else { return .nothing }
+        let version = keys.version(for: key.hash)
+        return version > bound(at: wall) ? .atLeast(version) : .nothing
+    }
+
+    /// Until when there is a requirement for the key.
+    func end(of key: KeyFingerprint) -> WallTime {
+        guard isByKey else { return end(of: key.slot) }
+        return max(end(of: key.slot), keys.version(for: key.hash).timestamp.wall + Self.lifetime)
     }
 
     func note(_ slot: KeySlot, at wall: WallTime) {
@@ -25,9 +69,23 @@ final class RecentWrites: Sendable {
             (wall + Self.lifetime).milliseconds, ordering: .sequentiallyConsistent)
     }
 
-    /// A write of a user has ended, and may have been applied; unless it `isHeldHere` only the primary is sure to show it.
-    func noteWrite(in slot: KeySlot, isHeldHere: Bool, mayRemove: Bool, at wall: WallTime) {
-        if !isHeldHere { note(slot, at: wall) }
+    func note(_ version: Version, for key: KeyFingerprint, at wall: WallTime) {
+        keys.note(version, for: key.hash, keepingAfter: bound(at: wall))
+    }
+
+    private func end(of slot: KeySlot) -> WallTime {
+        WallTime(milliseconds: places[Int(slot.index) % places.count].load(ordering: .sequentiallyConsistent))
+    }
+
+    /// Every owner has the versions up to this one.
+    private func bound(at wall: WallTime) -> Version {
+        Version(
+            timestamp: HybridTimestamp(wall: wall - Self.lifetime, counter: 0), origin: Version.least.origin)
+    }
+
+    /// A write of a user has ended, and may have been applied; unless it `isCovered` by the store or by key, only the primary is sure to show it.
+    func noteWrite(in slot: KeySlot, isCovered: Bool, mayRemove: Bool, at wall: WallTime) {
+        if !isCovered { note(slot, at: wall) }
         if mayRemove { removals.wrappingAdd(1, ordering: .releasing) }
     }
 

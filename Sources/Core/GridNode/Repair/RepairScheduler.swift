@@ -40,7 +40,7 @@ struct RepairScheduler: Sendable {
     static let maximumVersionCount = 1 << 18
     /// When a check finds more slots than this, most of them differ by writes that are on their way, and it is repeated.
     static let maximumCertainCount = 32
-    /// How long these writes are given to arrive.
+    /// How long these writes are given to arrive, beside a round trip.
     private static let recheckDelay = Duration.milliseconds(50)
 
     private let outbox: Outbox
@@ -76,7 +76,10 @@ struct RepairScheduler: Sendable {
             return ask(DataKind.discard, over: &rpc, at: now) { $0.write(requests) }
         }
         if comparison.slots.isEmpty, !takeUpSlots(at: now) {
-            if let firstLook, now.instant < firstLook.at.instant + Self.recheckDelay {
+            if let firstLook,
+                now.instant < firstLook.at.instant + Self.recheckDelay
+                    + rpc.proximity.roundTrip(to: outbox.address)
+            {
                 return configuration.batchWindow
             }
             return outbox.takeCheck() ? check(over: &rpc, at: now) : nil
@@ -125,7 +128,7 @@ struct RepairScheduler: Sendable {
 
     /// Takes up the next slots of the outbox; returns whether there are any.
     private mutating func takeUpSlots(at now: Moment) -> Bool {
-        while let batch = outbox.beginComparison() {
+        while let batch = outbox.beginComparison(at: now.instant) {
             guard batch.reason != .repair else {
                 comparison.cutoff = now.wall + SharedDigest.margin
                 comparison.slots.begin(repairing: batch.slots)

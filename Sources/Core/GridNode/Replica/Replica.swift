@@ -43,7 +43,7 @@ package final class Replica: Sendable {
     /// Whether a read of level `one` is answered by the primary while that can be reached.
     let readsFromPrimary: Bool
     let primacy = Primacy()
-    let recentWrites = RecentWrites()
+    let recentWrites: RecentWrites
     let watchedAbsences = WatchedAbsences()
     let counters = ReplicaCounters()
     let completeness = Completeness()
@@ -72,6 +72,7 @@ package final class Replica: Sendable {
         hotCache = HotCache(nearCache, beside: store)
         decodedValues = DecodedValues(limitInBytes: nearCache.decodedLimitInBytes, beside: store)
         copyHolders = CopyHolders(beside: store)
+        recentWrites = RecentWrites(memoryLimitInBytes: store.memoryLimitInBytes)
         self.readsFromPrimary = readsFromPrimary
         readable = readsFromPrimary ? primacy.confirmed : slots.owned
         origin = OriginTag(of: node)
@@ -125,6 +126,7 @@ package final class Replica: Sendable {
         let result = store.sweep(budget: budget, at: wall)
         if result.didCompleteRound {
             maintainCopies(at: now.instant)
+            recentWrites.maintain(memoryLimitInBytes: store.memoryLimitInBytes, at: wall)
             watchedAbsences.expire(at: wall)
             copyHolders.expireWaiters(at: now.wall)
             changeLog.expire(at: now.wall)
@@ -132,7 +134,7 @@ package final class Replica: Sendable {
             for outbox in outboxes { outbox.expireCarried(at: wall) }
             let tables =
                 hotCache.byteCount + decodedValues.byteCount + copyHolders.byteCount + changeLog.byteCount
-                + min(tags.fences.byteCount, store.memoryLimitInBytes / 8)
+                + recentWrites.byteCount + min(tags.fences.byteCount, store.memoryLimitInBytes / 8)
             store.setAside(byteCount: outboxes.reduce(tables) { $0 + $1.byteCount }, at: wall)
             shortage.review(of: self, at: now.instant)
         }
@@ -185,6 +187,7 @@ package final class Replica: Sendable {
         // What this node has written there, the new owners may not have yet.
         let lost = old.localSlots.subtracting(ownership.localSlots).sorted
         for slot in lost { recentWrites.note(slot, at: clock.latest.wall) }
+        recentWrites.ownershipChanged(to: ownership, at: clock.latest.wall)
         for source in old.copySources { source.close() }
         primacy.replace(old, by: ownership)
         watchedAbsences.keep(where: ownership.isPrimary)

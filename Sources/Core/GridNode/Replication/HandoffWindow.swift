@@ -21,8 +21,11 @@ struct HandoffWindow: Sendable {
     func byteLimit(atMost limit: Int) -> Int { max(1, limit * parts / Self.partCount) }
 
     /// Whether more may be sent, if `limit` bytes may be unconfirmed while batches have their full size.
-    func hasRoom(within limit: Int) -> Bool {
-        unconfirmed.reduce(0) { $0 + $1.byteCount } < byteLimit(atMost: limit)
+    ///
+    /// The `extra` bytes for a long link are given up entirely while there is a queue.
+    func hasRoom(within limit: Int, extra: Int = 0) -> Bool {
+        unconfirmed.reduce(0) { $0 + $1.byteCount }
+            < byteLimit(atMost: limit) + extra * (parts - 1) / (Self.partCount - 1)
     }
 
     mutating func sentSlots(byteCount: Int, in batch: PeerRequest.Key, at now: Instant) {

@@ -45,6 +45,26 @@ struct Relay {
         isAgreed && senderIndex.map { ownership.table.owns($0, slot) } == true
     }
 
+    /// Whether the sender is in another zone and places the slots alike, so that gateways pass its changes on.
+    var crossesZones: Bool {
+        isAgreed && ownership.proximity.spansZones
+            && senderIndex.map { !ownership.proximity.zone(of: $0).isLocal } == true
+    }
+
+    /// Whether another owner in this node's zone passes on the changes of the slot.
+    func hasGateway(in slot: KeySlot) -> Bool {
+        ownership.localIndex.flatMap { ownership.gateway(of: $0, in: slot) } != nil
+    }
+
+    /// The owners of which this node is the gateway, if the sender has made the change: they are sent only its version.
+    func neighbors(expecting version: Version, in slot: KeySlot) -> [Outbox] {
+        guard version.origin == senderOrigin else { return [] }
+        return ownership.table.owners(of: slot).compactMap { owner in
+            ownership.gateway(of: owner, in: slot) == ownership.localIndex
+                ? ownership.outboxes[Int(owner)] : nil
+        }
+    }
+
     /// If the sender is no owner and passes on what another member has stamped, it holds a copy that the next change has to reach, too.
     @inline(__always)
     func noteArrival(of version: Version, in slot: KeySlot, at replica: Replica) {

@@ -13,11 +13,25 @@ struct ReplicationReceiver: ~Copyable {
     private let configuration: DataPlaneConfiguration
     /// The pace at which this plane calls for slots.
     private var pulledBytes: RateLimit
+    private var awaited = AwaitedReferences()
+    /// When other zones may be told again that their handoffs can wait.
+    private var nextPostponementAt = Instant.zero
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
         self.replica = replica
         self.configuration = configuration
         pulledBytes = RateLimit(countPerSecond: configuration.handOverBytesPerSecond)
+    }
+
+    var nextDeadline: Instant { awaited.nextDeadline }
+
+    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
+        while let batch = awaited.takeDue(from: replica.store, at: now.instant) {
+            var told = batch.answer
+            told.missing = batch.references.map { Self.refusal(of: $0.key.span, at: replica) }
+            if !told.missing.isEmpty { told.receipt = .lacksBase }
+            answer(batch.request, on: batch.link, with: told, over: &rpc, at: now)
+        }
     }
 
     /// Takes a batch and answers it; `sender` accepted or held its entries.
@@ -37,10 +51,12 @@ struct ReplicationReceiver: ~Copyable {
         let lateBound = now.wall - relayLimit
         let isOverdue = isOverdue(message, at: now)
         let (marks, byteCount) = (try reader.readMarks(), reader.remainingByteCount)
-        var missing: [RefusedDelta] = []
+        var (missing, references): ([RefusedDelta], [AwaitedReferences.Reference]) = ([], [])
         if message.kind == DataKind.replicateWithDeltas {
-            missing = try mergeDeltas(&reader, relay, if: isClockAcceptable, at: now.wall, waking: &relayed)
+            missing = try mergeDeltas(
+                &reader, relay, if: isClockAcceptable, at: now.wall, awaiting: &references, waking: &relayed)
         }
+        let crossesZones = rpc.spansZones && relay.crossesZones
         let entries = reader.rest
         var (position, slotStart) = (-1, Int?.none)
 
@@ -61,7 +77,9 @@ struct ReplicationReceiver: ~Copyable {
                 // One from an owner only keeps the copy of a former owner current.
                 (isRelayed, isPatch) = (!relay.comesFromOwner(of: slot), true)
             }
-            let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
+            let held =
+                isRelayed || crossesZones && metadata.isCollection
+                ? replica.store.metadata(forKey: key, in: slot)?.version : nil
             if _slowPath(replica.changedKeys.isRecording) {
                 // What precedes the slots of a handoff or a repair is a write, however old its stamp is.
                 if slotStart == nil { slotStart = WireReader.firstSlotEntry(inBatch: entries) }
@@ -71,6 +89,19 @@ struct ReplicationReceiver: ~Copyable {
             if case .lacksBase = outcome { return missing.append(Self.refusal(of: key, at: replica)) }
             if outcome.rawValue > receipt.rawValue { receipt = outcome }
             if metadata.version.timestamp.wall < lateBound, replica.isSettled(slot) { late.append(slot) }
+            if _slowPath(crossesZones), case .merged = outcome,
+                metadata.isCollection || stored.count >= ValueDelta.minimumReferencedByteCount
+            {
+                for outbox in relay.neighbors(expecting: metadata.version, in: slot) {
+                    if slotStart == nil { slotStart = WireReader.firstSlotEntry(inBatch: entries) }
+                    guard let slotStart, position < slotStart else { break }
+                    let isPatch = metadata.isCollection && CollectionExtent.isPatch(stored)
+                    let delta: ValueDelta? = isPatch ? held.map { .ofCollection(since: $0) } : nil
+                    let admission = outbox.enqueue(
+                        key, in: slot, version: metadata.version, delta: delta, isRepetition: true)
+                    if admission == .wakesFlusher { relayed.append(outbox) }
+                }
+            }
             guard case .merged = outcome, isRelayed else { return }
             if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
             if metadata.version.timestamp.wall < lateBound {
@@ -91,7 +122,9 @@ struct ReplicationReceiver: ~Copyable {
         }
         if !missing.isEmpty {
             // Without names all of the batch is sent again.
-            if receipt.isForNow { missing = [] }
+            missing =
+                receipt.isForNow
+                ? [] : missing + references.map { Self.refusal(of: $0.key.span, at: replica) }
             receipt = .lacksBase
         }
         rpc.effects.wokenOutboxes += relayed
@@ -109,11 +142,33 @@ struct ReplicationReceiver: ~Copyable {
             for veto in remarks.vetoes { adopt(veto, sentAt: message.header.clock) }
             replica.slots.receivedWhole(slots, at: now.instant)
         }
+        if remarks.slotByteCount > 0 { postponeOtherZones(after: message.link, over: &rpc, at: now) }
         let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause ?? .zero, missing: missing)
+        guard references.isEmpty || receipt.isForNow else {
+            let batch = AwaitedReferences.Batch(
+                request: message.header.request, link: message.link, answer: answer, references: references,
+                receivedAt: now.instant)
+            return awaited.add(batch, at: now.instant)
+        }
         let mayWait = remarks.allowsDelay && answer == BatchAnswer(receipt: .merged)
         self.answer(
             message.header.request, on: message.link, with: answer,
             by: mayWait ? now.instant + DelayedAcknowledgements.maximumDelay : nil, over: &rpc, at: now)
+    }
+
+    /// Slots have come on a connection; while they come from this node's zone, the others need not send the same.
+    private mutating func postponeOtherZones(after link: LinkID, over rpc: inout PeerRPC, at now: Moment) {
+        guard nextPostponementAt <= now.instant, rpc.zone(at: rpc.links.address(of: link))?.isLocal == true,
+            replica.slots.settledCount < replica.slots.ownedCount
+        else { return }
+        nextPostponementAt = now.instant + Handoff.postponement / 6
+        let ownership = replica.ownership
+        for member in ownership.hosts
+        where !ownership.proximity.zone(of: member).isLocal
+            && rpc.member(member, of: ownership, supports: .zones)
+        {
+            rpc.tell(ownership.addresses[Int(member)], kind: DataKind.postponement, at: now) { _ in }
+        }
     }
 
     /// From now on this node refuses what the sender would have made it discard, whoever offers it.
@@ -137,20 +192,35 @@ struct ReplicationReceiver: ~Copyable {
     /// Merges the deltas of a batch; returns those that do not apply.
     private func mergeDeltas(
         _ reader: inout WireReader, _ relay: Relay, if isWelcome: Bool, at wall: WallTime,
-        waking woken: inout [Outbox]
+        awaiting references: inout [AwaitedReferences.Reference], waking woken: inout [Outbox]
     ) throws(WireError) -> [RefusedDelta] {
         var missing: [RefusedDelta] = []
+        let crossesZones = relay.crossesZones
         for _ in 0..<(try reader.readCount(of: "deltas", maximum: WireReader.maximumBatchCount)) {
             let key = try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
             let slot = KeySlot(of: key)
             try reader.readDelta { delta, metadata, bytes in
                 guard isWelcome else { return }
+                let version = metadata.version
+                if crossesZones, delta == .offering(version), relay.hasGateway(in: slot) {
+                    guard !AwaitedReferences.needsNothing(version, ofKey: key, in: slot, replica.store) else {
+                        return
+                    }
+                    return references.append(
+                        AwaitedReferences.Reference(key: [UInt8](copying: key), version: version))
+                }
                 relay.noteArrival(of: metadata.version, in: slot, at: replica)
                 let isRelayed = relay.isNeeded(for: slot) && !relay.comesFromOwner(of: slot)
                 let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
                 guard DeltaMerger(replica: replica).merge(delta, metadata, bytes, forKey: key, at: wall)
                 else {
                     return missing.append(Self.refusal(of: key, at: replica))
+                }
+                if crossesZones, delta.range.count >= ValueDelta.minimumReferencedByteCount {
+                    woken += relay.neighbors(expecting: version, in: slot).filter {
+                        $0.enqueue(key, in: slot, version: version, delta: delta, isRepetition: true)
+                            == .wakesFlusher
+                    }
                 }
                 guard isRelayed, held.map({ $0 < metadata.version }) ?? true else { return }
                 if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
@@ -217,7 +287,7 @@ struct ReplicationReceiver: ~Copyable {
 
 /// What has become of a batch.
 struct BatchAnswer: Hashable, Sendable {
-    let receipt: ReplicationReceipt
+    var receipt: ReplicationReceipt
     /// Whether its receiver takes itself for an owner of all entries.
     var isOwner = true
     /// After how long further slots are wanted.

@@ -32,6 +32,10 @@ struct ReplicationSender: ~Copyable {
         var patience = BatchPatience()
         var window = HandoffWindow()
         var delayed = DelayedAcknowledgements()
+        /// The slots whose changes the owner gets through a gateway; `nil` until it is needed.
+        var referencedSlots: SlotSet?
+        /// Until when it is sent everything directly, because it has lacked something.
+        var directUntil = Instant.zero
 
         mutating func ended(_ batch: PeerRequest.Key) {
             inFlightCount -= 1
@@ -39,6 +43,9 @@ struct ReplicationSender: ~Copyable {
             delayed.remove(batch)
         }
     }
+
+    /// How long gateways are not relied on for an owner that has refused a change.
+    private static let directTime = Duration.seconds(3)
 
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
@@ -49,7 +56,8 @@ struct ReplicationSender: ~Copyable {
     private var timetable = Timetable<UInt32>()
     /// The pace at which this plane sends slots and hints.
     private var handOverBytes: RateLimit
-    /// The fingerprint of the placement that this plane was told of.
+    /// The one that this plane was told of, and its fingerprint.
+    private var ownership = Ownership.none
     private var placement = Ownership.none.table.fingerprint
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
@@ -65,7 +73,8 @@ struct ReplicationSender: ~Copyable {
     // MARK: Events
 
     mutating func ownershipChanged(to ownership: Ownership) {
-        placement = ownership.table.fingerprint
+        (self.ownership, placement) = (ownership, ownership.table.fingerprint)
+        for index in flushes.indices { flushes[index].referencedSlots = nil }
         flushes.removeAll { flush in !ownership.outboxes.contains { $0 === flush.outbox } }
     }
 
@@ -78,11 +87,11 @@ struct ReplicationSender: ~Copyable {
             let repair = RepairScheduler(for: outbox, replica: replica, configuration: configuration)
             flushes.append(Flush(outbox: outbox, repair: repair))
         }
+        let interval = window(to: outbox, over: rpc).interval
         let isQuiet =
-            flushes[index].inFlightCount == 0
-            && now.instant.elapsed(since: flushes[index].sentAt) >= configuration.batchWindow
+            flushes[index].inFlightCount == 0 && now.instant.elapsed(since: flushes[index].sentAt) >= interval
         guard isQuiet || outbox.isOverThreshold else {
-            return schedule(index, after: configuration.batchWindow, at: now)
+            return schedule(index, after: interval, at: now)
         }
         flush(index, over: &rpc, at: now)
         rpc.flush()
@@ -122,7 +131,7 @@ struct ReplicationSender: ~Copyable {
             flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
             flushes[index].ended(batch)
             // Otherwise every confirmation would send the one or two changes that came during its round trip.
-            let windowEnd = flushes[index].sentAt + configuration.batchWindow
+            let windowEnd = flushes[index].sentAt + window(to: outbox, over: rpc).interval
             if now.instant < windowEnd, outbox.holdsFewKeys {
                 return schedule(index, after: windowEnd.elapsed(since: now.instant), at: now)
             }
@@ -131,6 +140,7 @@ struct ReplicationSender: ~Copyable {
             outbox.retry(batch.rawValue, only: answer.missing)
             rpc.statistics.retriedBatchCount += 1
             guard let index else { return }
+            flushes[index].directUntil = now.instant + Self.directTime
             flushes[index].ended(batch)
             flush(index, over: &rpc, at: now)
         case .clockTooFarAhead, .tooOld:
@@ -211,15 +221,17 @@ struct ReplicationSender: ~Copyable {
         if let delay = flushes[index].repair.advance(over: &rpc, at: now) {
             schedule(index, after: delay, at: now)
         }
-        while flushes[index].inFlightCount < configuration.maximumBatchesInFlight {
+        let window = window(to: outbox, over: rpc)
+        while hasRoom(at: index, in: window, over: rpc) {
             let mustHintsWait = flushes[index].hintCount > 0 && handOverBytes.pause(at: now.instant) != nil
-            if mustHintsWait || outbox.holdsOnlySlots && !maySendSlots(at: index, at: now.instant) {
+            if mustHintsWait || outbox.holdsOnlySlots && !maySendSlots(at: index, in: window, at: now.instant)
+            {
                 // Looked at again soon, because single changes do not wait for slots.
                 return schedule(index, after: configuration.batchWindow, at: now)
             }
-            guard let isSent = sendBatch(at: index, over: &rpc, at: now) else {
+            guard let isSent = sendBatch(at: index, in: window, over: &rpc, at: now) else {
                 // Under load the next change comes within the window, and its writer then need not wake this thread.
-                let windowEnd = flushes[index].sentAt + configuration.batchWindow
+                let windowEnd = flushes[index].sentAt + window.interval
                 if now.instant < windowEnd, flushes[index].sentAt != .zero {
                     schedule(index, after: windowEnd.elapsed(since: now.instant), at: now)
                 } else if outbox.rest(isComparing: flushes[index].repair.isUnderWay) {
@@ -236,10 +248,34 @@ struct ReplicationSender: ~Copyable {
         }
     }
 
-    private mutating func maySendSlots(at index: Int, at now: Instant) -> Bool {
+    @inline(__always)
+    private func window(to outbox: Outbox, over rpc: borrowing PeerRPC) -> LinkWindow {
+        LinkWindow(configuration, roundTrip: rpc.proximity.roundTrip(to: outbox.address))
+    }
+
+    private func hasRoom(at index: Int, in window: LinkWindow, over rpc: borrowing PeerRPC) -> Bool {
+        let (count, least) = (flushes[index].inFlightCount, configuration.maximumBatchesInFlight)
+        return count < least
+            || count < window.batchCount
+                && rpc.links.waitingByteCount(to: flushes[index].outbox.address) < least
+                    * configuration.batchByteLimit
+    }
+
+    /// The slots in which the owner is sent only the versions of changes; `nil` for none.
+    private mutating func referencedSlots(at index: Int, at now: Instant) -> SlotSet? {
+        let slots =
+            flushes[index].referencedSlots
+            ?? ownership.table.index(of: flushes[index].outbox.peer).map(ownership.slots(behindGatewayAt:))
+        flushes[index].referencedSlots = slots
+        return flushes[index].directUntil <= now && slots?.isEmpty == false ? slots : nil
+    }
+
+    private mutating func maySendSlots(at index: Int, in window: LinkWindow, at now: Instant) -> Bool {
         handOverBytes.pause(at: now) == nil && flushes[index].slotsAreWantedAt <= now
             && flushes[index].window.hasRoom(
-                within: configuration.batchByteLimit * configuration.maximumBatchesInFlight)
+                within: configuration.batchByteLimit * configuration.maximumBatchesInFlight,
+                extra: configuration.batchByteLimit
+                    * (window.batchCount - configuration.maximumBatchesInFlight))
     }
 
     /// The member that the next batch of an outbox is handed to: its owner, or one that may reach it while this node does not.
@@ -266,7 +302,9 @@ struct ReplicationSender: ~Copyable {
     }
 
     /// Sends one batch; returns `nil` when nothing waits, and `false` when the owner cannot be reached.
-    private mutating func sendBatch(at index: Int, over rpc: inout PeerRPC, at now: Moment) -> Bool? {
+    private mutating func sendBatch(
+        at index: Int, in window: LinkWindow, over rpc: inout PeerRPC, at now: Moment
+    ) -> Bool? {
         let outbox = flushes[index].outbox
         guard !outbox.isEmpty else {
             flushes[index].hintCount = 0
@@ -285,7 +323,7 @@ struct ReplicationSender: ~Copyable {
         let marks = replica.kinship.marks
         let content = outbox.writeBatch(
             request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
-            slotByteLimit: maySendSlots(at: index, at: now.instant)
+            slotByteLimit: maySendSlots(at: index, in: window, at: now.instant)
                 ? flushes[index].window.byteLimit(atMost: configuration.batchByteLimit) : 0,
             allowsDeltas: !isIndirect && rpc.links.capabilities(at: address)?.contains(.deltas) == true,
             allowsLabels: rpc.member(behind: outbox, in: replica.ownership, supports: .labels),
@@ -293,6 +331,7 @@ struct ReplicationSender: ~Copyable {
                 && DelayedAcknowledgements.arePossible(
                     freePlaceCount: configuration.maximumBatchesInFlight - flushes[index].inFlightCount,
                     sentAt: flushes[index].sentAt, at: now.instant),
+            referencedSlots: _slowPath(rpc.spansZones) ? referencedSlots(at: index, at: now.instant) : nil,
             into: &batch,
             settled: { replica.slots.settled(among: $0) })
         guard var content else {

@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridIdentity
 import GridReplication
 import GridStore
 import GridVersioning
@@ -9,6 +10,8 @@ struct SingleRequest {
     struct Options {
         /// Nothing older will do.
         var floor: Version?
+        /// See ``OrderTerms/nearFloor``.
+        var nearFloor: Version?
         var trace: TraceContext?
         /// See ``OrderTerms/watches``.
         var watches = false
@@ -28,9 +31,9 @@ struct SingleRequest {
     let beganAt: Instant
     var options = Options()
 
-    /// Begins it with the time that it has left; with `avoidsPrimary` a read has waited for that in vain.
+    /// Begins it with the time that it has left; a read has waited for the `avoided` member in vain.
     func begin(
-        avoidsPrimary: Bool = false, at replica: Replica, _ configuration: DataPlaneConfiguration,
+        avoiding avoided: NodeAddress? = nil, at replica: Replica, _ configuration: DataPlaneConfiguration,
         _ reads: inout ReadCoordinator, _ writes: inout WriteCoordinator, over rpc: inout PeerRPC,
         at now: Moment
     ) throws(OperationFailure) {
@@ -42,7 +45,7 @@ struct SingleRequest {
             trace: options.trace)
         let end = beganAt + configuration.readTimeout
         reads.begin(
-            query, under: replica.ownership, until: end, avoidsPrimary: avoidsPrimary && now.instant < end,
+            query, under: replica.ownership, until: end, avoiding: now.instant < end ? avoided : nil,
             over: &rpc, at: now)
     }
 
@@ -64,6 +67,7 @@ struct SingleRequest {
             timeout: decision.isPlainRead ? configuration.readTimeout : configuration.writeTimeout,
             at: beganAt)
         (order.terms.wantsNews, order.terms.watches) = (options.wantsNews, options.watches)
+        order.terms.nearFloor = options.nearFloor
         return order
     }
 }

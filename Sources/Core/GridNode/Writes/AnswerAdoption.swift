@@ -13,6 +13,15 @@ struct AnswerAdoption {
     /// Note the write among the ``RecentWrites`` first: a slot that is gained meanwhile is then read at its primary.
     func merges(_ slot: KeySlot) -> Bool { replica.owns(slot) && !PlantedDefect.unappliedOwnWrite.isPlanted }
 
+    /// Notes the version that this node's users must read from now on, if writes are noted by key; `nil` if only the primary knows it.
+    func note(_ version: Version?, for key: KeyFingerprint, at wall: WallTime) {
+        // A synced owner merges the write, and notes the slot when it loses it.
+        guard replica.recentWrites.isByKey, !replica.isSettled(key.slot) else { return }
+        replica.recentWrites.note(
+            version ?? Version(timestamp: replica.clock.stamp(at: wall), origin: replica.origin).lost,
+            for: key, at: wall)
+    }
+
     /// Merges an ``EntryNodeCopy``; returns `false` when it needs a base that is not held here.
     func merge(
         _ delta: ValueDelta?, _ metadata: EntryMetadata, _ stored: Span<UInt8>, forKey key: Span<UInt8>,
@@ -63,8 +72,11 @@ struct AnswerAdoption {
         -> CacheAnswer?
     {
         let decision = order.decision
+        let isByKey = replica.recentWrites.isByKey
+        if isByKey { note(answer, of: order, at: wall) }
         replica.recentWrites.noteWrite(
-            in: order.slot, isHeldHere: decision.isPlainRead || isDecidedHere && replica.owns(order.slot),
+            in: order.slot,
+            isCovered: isByKey || decision.isPlainRead || isDecidedHere && replica.owns(order.slot),
             mayRemove: decision.mayRemove, at: wall)
         if replica.hotCache.isEnabled, !decision.isPlainRead {
             for key in decision.keys { replica.hotCache.removeCopy(ofKey: key.span) }
@@ -95,6 +107,22 @@ struct AnswerAdoption {
         }
     }
 
+    private func note(_ answer: OrderAnswer, of order: borrowing Order, at wall: WallTime) {
+        let decision = order.decision
+        if case .read(let key, isThorough: true) = decision, case .read(let form, _, _) = answer {
+            note(form?.metadata.version, for: replica.fingerprint(of: key.span), at: wall)
+        }
+        guard case .decided(let decided, let copies) = answer, decision.isUpdate else { return }
+        // A later order must not overtake the write on its way from the near owner to the primary.
+        if order.terms.nearFloor != nil { replica.recentWrites.noteUnordered(at: wall) }
+        for step in 0..<decision.stepCount {
+            guard let update = decision.update(atStep: step), !update.isRead else { continue }
+            let key = update.key
+            let version = decided.version(atStep: step) ?? copies.first { $0.step == step }?.metadata.version
+            note(version, for: replica.fingerprint(of: key.span), at: wall)
+        }
+    }
+
     /// What the primary has found counts, not this node's clock or fences: the primary checks the watch, and answers the reads before.
     private func watched(_ held: EntryMetadata?, absentSince: HybridTimestamp?) -> CacheAnswer {
         if let absentSince {
@@ -122,4 +150,20 @@ struct AnswerAdoption {
         return merge(
             copy.delta, copy.metadata, stored.span, forKey: update.key.span, in: order.slot, at: wall)
     }
+}
+
+extension CacheAnswer {
+    /// The version that an update has made, or has found and reported; only a transaction has other steps than 0.
+    func version(atStep step: Int) -> Version? {
+        switch self {
+        case .updated(let result): result.version ?? result.previous?.version
+        case .decided(let steps?) where step < steps.count: steps[step].version(atStep: 0)
+        case .decided, .found, .missing, .failed: nil
+        }
+    }
+}
+
+extension UpdateRule {
+    /// Whether it may leave a tombstone of which its answer does not tell; a copy of the entry does.
+    var hidesVersion: Bool { action == .delete && !isBlind }
 }

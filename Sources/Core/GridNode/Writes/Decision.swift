@@ -113,8 +113,13 @@ enum Decision: Hashable, Sendable {
     /// Whether deciding it twice in a row leaves the same as deciding it once.
     var isRepeatable: Bool {
         guard case .update(let update) = self else { return !isUpdate }
-        return update.isBlind || update.isRead
-            || update.value == .delete && update.condition == .ifPresent && !update.reportsPrevious
+        return update.isBlind || update.isRead || update.rule.isUnconditional
+    }
+
+    /// Whether an owner may decide it in place of the primary, for a caller that asks for no order.
+    var mayBeUnordered: Bool {
+        guard case .update(let update) = self else { return isPlainRead }
+        return update.isRead || update.rule.isUnconditional
     }
 
     /// How many bytes of keys and values it brings along.

@@ -7,10 +7,10 @@ import GridWire
 
 /// An order as it travels.
 ///
-///     ┌─────────┬───────┬──────┬──────────┬─────────┬─────────────┬─────────┬──────┬──────────┐
-///     │ concern │ flags │ hops │ deadline │ timeout │ passed over │ [doubt] │ kind │ decision │
-///     │ 1       │ 1     │ 1    │ 8        │ ms      │ counted, 4  │ 4 + 8   │ 1    │          │
-///     └─────────┴───────┴──────┴──────────┴─────────┴─────────────┴─────────┴──────┴──────────┘
+///     ┌─────────┬───────┬──────┬──────────┬─────────┬─────────────┬─────────┬─────────┬──────┬──────────┐
+///     │ concern │ flags │ hops │ deadline │ timeout │ passed over │ [doubt] │ [floor] │ kind │ decision │
+///     │ 1       │ 1     │ 1    │ 8        │ ms      │ counted, 4  │ 4 + 8   │ 12      │ 1    │          │
+///     └─────────┴───────┴──────┴──────────┴─────────┴─────────────┴─────────┴─────────┴──────┴──────────┘
 struct OrderMessage: Hashable, Sendable {
     let decision: Decision
     let concern: WriteConcern
@@ -28,6 +28,7 @@ private enum OrderTag {
     static let watches: UInt8 = 16
     static let awaitsChange: UInt8 = 32
     static let takesDeltas: UInt8 = 64
+    static let hasNearFloor: UInt8 = 128
 
     static let deltaCopy: UInt8 = 2
 
@@ -58,6 +59,7 @@ extension WireWriter {
         if terms.watches { flags |= OrderTag.watches }
         if terms.awaitsChange { flags |= OrderTag.awaitsChange }
         if terms.takesDeltas { flags |= OrderTag.takesDeltas }
+        if terms.nearFloor != nil { flags |= OrderTag.hasNearFloor }
         write(message.concern.rawValue)
         write(flags)
         write(terms.hopCount)
@@ -69,6 +71,7 @@ extension WireWriter {
             write(doubt.suspect.rawValue)
             write(doubt.since.packed)
         }
+        if let floor = terms.nearFloor { write(floor) }
         switch message.decision {
         case .update(let update):
             write(OrderTag.update)
@@ -146,6 +149,7 @@ extension WireReader {
                 suspect: OriginTag(rawValue: try readUInt32()),
                 since: HybridTimestamp(packed: try readUInt64()))
         }
+        if flags & OrderTag.hasNearFloor != 0 { terms.nearFloor = try readVersion() }
         return OrderMessage(decision: try readDecision(), concern: concern, terms: terms, timeout: timeout)
     }
 

@@ -83,6 +83,8 @@ struct OrderTerms: Hashable, Sendable {
     var awaitsChange = false
     /// Whether a read of an absent key is to be answered with the stamp of its absence; see ``WatchedAbsences``.
     var watches = false
+    /// If there is one, the receiver decides from its own copy in place of the primary, once that is no older; see ``NearRoute``.
+    var nearFloor: Version?
 }
 
 /// An entry that a decision made, for an entry node that is an owner.

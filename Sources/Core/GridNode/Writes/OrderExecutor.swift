@@ -111,7 +111,8 @@ struct OrderExecutor: Sendable {
         guard !primacy.hasResigned else { return .refused(.notPrimary) }
         if order.terms.deadline.packed != .max { _ = replica.clock.stamp(at: now.wall) }
         var authority = Authority(
-            deadline: order.terms.deadline, now: now.instant, lockHolder: order.decision.locking?.holder ?? 0)
+            isOrdered: order.terms.nearFloor == nil, deadline: order.terms.deadline, now: now.instant,
+            lockHolder: order.decision.locking?.holder ?? 0)
         let earlierAttempt = EarlierAttempt(of: order, at: replica)
         if findings != nil || earlierAttempt != nil {
             authority.recovery = .init(findings, earlierAttempt, at: now.wall, writeTimeout: writeTimeout)
@@ -124,6 +125,7 @@ struct OrderExecutor: Sendable {
         }
         switch order.decision {
         case .update(let update):
+            if !authority.isOrdered, !update.isRead { replica.recentWrites.noteUnordered(at: now.wall) }
             return try decide(update, at: now.wall, authority)
         case .transaction(let transaction):
             let isValidated =
@@ -150,7 +152,8 @@ struct OrderExecutor: Sendable {
             let marks = replica.kinship.marks
             var form: StoredForm?
             let result = Executor(replica).read(
-                key.span, store.fingerprint(of: key.span), from: isThorough ? .ordered : .primary, authority,
+                key.span, store.fingerprint(of: key.span),
+                from: isThorough ? .ordered : authority.isOrdered ? .primary : .owners(.one), authority,
                 at: now.wall
             ) { metadata, stored, _ in form = StoredForm(metadata: metadata, copying: stored) }
             if case .obstructed(let obstacle) = result { return Outcome(obstacle) }

@@ -62,6 +62,8 @@ struct OrderForwarder: ~Copyable {
     private static let longestPause = Duration.milliseconds(16)
     /// How much longer a member is waited for with each byte that it has to receive first: 16 MB in a second.
     private static let nanosecondsPerByte = 60
+    /// How long a near owner has at least to catch up with a write of this node; on a long link it has half a round trip.
+    private static let catchUpTime = Duration.milliseconds(20)
 
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
@@ -88,13 +90,23 @@ struct OrderForwarder: ~Copyable {
         }
         guard now.instant < order.endsAt else { return timeOut(order) }
         let ownership = replica.ownership
+        if order.terms.nearFloor != nil {
+            if !order.isForUser { return decideNearby(order) }
+            let owner = nearOwner(for: order, in: ownership, over: rpc, at: now)
+            if let owner, owner == ownership.localIndex, order.decision.isUpdate { return .decide(order) }
+            if let owner, owner != ownership.localIndex {
+                let choice = OrderRoute.Choice(node: owner, skipped: [])
+                return send(order, choice, OrderRoute(of: order, in: ownership), over: &rpc, at: now)
+            }
+            order.terms.nearFloor = nil
+        }
         let isPrimary = ownership.isPrimary(of: order.slot) && order.terms.passedOver.isEmpty
         if rival == nil, isPrimary || order.terms.insists && !order.isForUser {
             return isPrimary || ownership.owns(order.slot)
                 ? .decide(order) : .retry(order, after: .notPrimary)
         }
         guard order.slots.count == 1 else { return .answer(order, .decided(.failed(.notReady))) }
-        let route = OrderRoute(of: order, in: ownership)
+        let route = OrderRoute(of: order, in: ownership, by: relay(for: order, in: ownership, at: now))
         var choice = rival.flatMap {
             Int($0) < ownership.addresses.count ? OrderRoute.Choice(node: $0, skipped: []) : nil
         }
@@ -196,10 +208,15 @@ struct OrderForwarder: ~Copyable {
             }
             return .answer(order, marks.isEmpty || replica.kinship.trusts(marks) ? answer : .notPrimary)
         case .unsettled:
+            if order.terms.nearFloor.take() != nil { return .route(order) }
             return order.decision.isPlainRead ? .answer(order, answer) : timeOut(order)
         case .notPrimary:
+            order.terms.nearFloor = nil
             rpc.effects.dissenter = sent.ownership.addresses[Int(sent.node)]
             return .retry(order, after: answer)
+        case .again where order.terms.nearFloor != nil && !mayCatchUp(order, sent.ownership, at: now):
+            order.terms.nearFloor = nil
+            return .route(order)
         case .again, .inDoubt:
             return .retry(order, after: answer)
         }
@@ -242,6 +259,53 @@ struct OrderForwarder: ~Copyable {
         }
     }
 
+    // MARK: Near owners
+
+    /// The owner that decides an order with a ``OrderTerms/nearFloor``; `nil` when the primary has to after all.
+    private func nearOwner(
+        for order: borrowing Order, in ownership: Ownership, over rpc: borrowing PeerRPC, at now: Moment
+    ) -> UInt16? {
+        guard let owner = ownership.nearerOwner(of: order.slot) else { return nil }
+        guard owner != ownership.localIndex else { return owner }
+        let address = ownership.addresses[Int(owner)]
+        let isReached = !rpc.isSilent(address, at: now) && !rpc.isUnreachable(address, at: now)
+        return isReached && rpc.member(owner, of: ownership, supports: .zones) ? owner : nil
+    }
+
+    /// What this node does with such an order of a peer; the entry node retries it, or turns to the primary.
+    private func decideNearby(_ order: Order) -> OrderStep {
+        guard let floor = order.terms.nearFloor, order.decision.mayBeUnordered else {
+            return .answer(order, .unsettled)
+        }
+        let key = order.decision.key
+        return switch NearRoute.readiness(of: replica, forKey: key.span, in: order.slot, atLeast: floor) {
+        case .ready: .decide(order)
+        case .behind: .answer(order, .again)
+        case .unable: .answer(order, .unsettled)
+        }
+    }
+
+    /// Whether it is worth waiting for a near owner that is behind.
+    private func mayCatchUp(_ order: borrowing Order, _ ownership: Ownership, at now: Moment) -> Bool {
+        let roundTrip = ownership.table.primary(of: order.slot).map { ownership.proximity.roundTrip(to: $0) }
+        let time = min(max(Self.catchUpTime, (roundTrip ?? .zero) / 2), configuration.silenceLimit / 3)
+        return order.terms.nearFloor?.standsForLoss == false && now.instant < order.beganAt + time
+    }
+
+    /// The near owner, if it has lately stamped a write of this node to a key of the order.
+    private func relay(for order: borrowing Order, in ownership: Ownership, at now: Moment) -> UInt16? {
+        guard order.isForUser, replica.recentWrites.hasUnordered(at: now.wall), !order.terms.insists,
+            let owner = ownership.nearerOwner(of: order.slot), owner != ownership.localIndex
+        else { return nil }
+        let origin = OriginTag(of: ownership.table.members[Int(owner)].id)
+        let hasStamped = order.decision.keys.contains { key in
+            let requirement = replica.recentWrites.requirement(
+                for: replica.fingerprint(of: key.span), at: now.wall)
+            return if case .atLeast(let version) = requirement { version.origin == origin } else { false }
+        }
+        return hasStamped ? owner : nil
+    }
+
     // MARK: Private
 
     private mutating func send(
@@ -261,7 +325,12 @@ struct OrderForwarder: ~Copyable {
             rpc.probe(address, at: now)
             return pause(order, at: now)
         }
-        if order.isForUser { order.terms.wantsCopies = ownership.owns(order.slot) }
+        if order.isForUser {
+            order.terms.wantsCopies =
+                ownership.owns(order.slot)
+                || rpc.spansZones && dialect.hasTerms
+                    && order.decision.update(atStep: 0)?.rule.hidesVersion == true
+        }
         let stamp = replica.clock.stamp(at: now.wall)
         let (timeout, allowance) = (
             order.endsAt.elapsed(since: now.instant), allowance(of: order, at: choice, route)
@@ -292,6 +361,8 @@ struct OrderForwarder: ~Copyable {
             rpc.probe(address, at: now)
             return pause(order, at: now)
         }
+        let writeCount = order.decision.isUpdate ? 1 : 0
+        rpc.zone(at: address)?.count(readCount: 1 - writeCount, writeCount: writeCount)
         timetable.add(key, at: min(now.instant + configuration.probeDelay, order.endsAt))
         attempts[key] = .sent(
             Sent(
@@ -310,12 +381,15 @@ struct OrderForwarder: ~Copyable {
         guard route.candidates.count > 1 || order.decision.isPlainRead else {
             return configuration.writeTimeout
         }
-        return configuration.patience * (choice.node == route.candidates.first ? 1 : 2) + transfer
+        let decidesItself =
+            choice.node == route.ownership.ordering.primary(of: order.slot) || order.terms.nearFloor != nil
+        let patience = max(configuration.patience, route.ownership.proximity.roundTrip(to: choice.node) * 2)
+        return patience * (decidesItself ? 1 : 2) + transfer
     }
 
     /// Whether a write of concern `local` that was made here has yet to reach the member, and is worth waiting for.
     private func wouldOvertake(_ order: borrowing Order, at outbox: Outbox?, at now: Moment) -> Bool {
-        guard order.isForUser, replica.recentWrites.hasUnordered(at: now.wall), let outbox,
+        guard replica.recentWrites.hasUnordered(at: now.wall), let outbox,
             now.instant < order.beganAt + configuration.patience
         else { return false }
         return order.decision.keys.contains(where: outbox.isSending)

@@ -20,7 +20,8 @@ struct OrderRoute {
 
     private let passedOver: [OriginTag]
 
-    init(of order: Order, in ownership: Ownership) {
+    /// The order goes by way of a `relay` that may have yet to send the primary a write of this node.
+    init(of order: Order, in ownership: Ownership, by relay: UInt16? = nil) {
         self.ownership = ownership
         passedOver = order.terms.passedOver
         var candidates = Array(ownership.ordering.owners(of: order.slot))
@@ -32,7 +33,7 @@ struct OrderRoute {
             let others = candidates[(place + 1)...] + ownership.bystanders(of: order.slot, limit: 1)
             if let helper = others.first { candidates.insert(helper, at: place) }
         }
-        self.candidates = candidates
+        self.candidates = relay.map { [$0] + candidates } ?? candidates
     }
 
     /// The first member that may answer; `nil` when all are out of reach.

@@ -100,6 +100,10 @@ package enum DataKind {
     package static let recall: UInt8 = 80
     /// The answer to that, without content.
     package static let recallAnswer: UInt8 = 81
+    /// Another message, compressed for its way to another zone.
+    package static let compressed: UInt8 = 82
+    /// The sender is receiving slots from its own zone, so the same slots from other zones can wait; nobody answers.
+    package static let postponement: UInt8 = 84
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }

@@ -29,6 +29,9 @@ package struct ValueDelta: Hashable, Sendable {
     /// No change at all: an owner that is behind `version` refuses it, and is then sent the whole value.
     package static func offering(_ version: Version) -> ValueDelta { ValueDelta(base: version, range: 0..<0) }
 
+    /// From this length on the bytes of a change reach a zone once; its other owners are sent an ``offering(_:)``.
+    package static var minimumReferencedByteCount: Int { 32 }
+
     /// `nil` unless it saves at least half of a value that has `byteCount` bytes now.
     package init?(base: Version, range: Range<Int>, byteCount: Int) {
         guard byteCount >= Self.minimumByteCount, range.count <= byteCount / 2 else { return nil }

@@ -37,6 +37,7 @@ struct BatchComposer {
     private let slotByteLimit: Int
     private let allowsDeltas: Bool
     private let allowsLabels: Bool
+    private let referencedSlots: SlotSet?
     private var deltas = WireWriter()
     /// The caller's buffer, in which the batch begins at ``start``.
     private var entries: WireWriter
@@ -50,13 +51,14 @@ struct BatchComposer {
     private static let entriesPerScanStep = 1
 
     init(
-        byteLimit: Int, slotByteLimit: Int, allowsDeltas: Bool, allowsLabels: Bool,
+        byteLimit: Int, slotByteLimit: Int, allowsDeltas: Bool, allowsLabels: Bool, referencedSlots: SlotSet?,
         behind written: consuming WireWriter
     ) {
         start = written.count
         entries = written
         self.allowsDeltas = allowsDeltas
         self.allowsLabels = allowsLabels
+        self.referencedSlots = allowsDeltas ? referencedSlots : nil
         self.byteLimit = start + min(byteLimit, .max - start)
         self.slotByteLimit = slotByteLimit
     }
@@ -100,12 +102,21 @@ struct BatchComposer {
         let delta = allowsDeltas ? change.delta : nil
         let isHeld = store.visitStoredEntry(forKey: key, fingerprint, readAt: nil, extent: delta.extent) {
             metadata, stored in
-            if let delta, metadata.version == change.version,
-                delta.canBeTaken(from: metadata, storedByteCount: stored.count)
+            var delta = delta
+            if let taken = delta,
+                metadata.version != change.version
+                    || !taken.canBeTaken(from: metadata, storedByteCount: stored.count)
             {
-                deltas.writeCountedBytes(key)
-                deltas.write(delta, of: metadata, stored: stored)
-                content.deltaCount += 1
+                delta = nil
+            }
+            if _slowPath(referencedSlots != nil), !change.isRepetition, let version = change.version,
+                metadata.version.origin == version.origin,
+                isReferenced(change.slot, byteCount: delta?.range.count ?? stored.count)
+            {
+                delta = .offering(metadata.version)
+            }
+            if let delta {
+                write(key, delta, metadata, stored)
             } else {
                 write(key, metadata, stored)
                 entryCount += 1
@@ -125,10 +136,14 @@ struct BatchComposer {
         isEmpty = false
         stepCount += 1
         switch item {
-        case .carried(let key, _, let form, let isRepetition):
-            write(key.span, form.metadata, form.bytes.span)
+        case .carried(let key, let slot, let form, let isRepetition):
+            if !isRepetition, isReferenced(slot, byteCount: form.bytes.count) {
+                write(key.span, .offering(form.metadata.version), form.metadata, Span())
+            } else {
+                write(key.span, form.metadata, form.bytes.span)
+                entryCount += 1
+            }
             if !isRepetition { noteChange(form.metadata.version) }
-            entryCount += 1
             content.keyCount += 1
         case .slot(let delivery, let cursor):
             let start = entries.count
@@ -149,6 +164,18 @@ struct BatchComposer {
         }
         let plain = metadata.withoutExtensions
         entries.writeEntry(key: key, metadata: plain, stored: plain.isTombstone ? Span() : stored)
+    }
+
+    private mutating func write(
+        _ key: Span<UInt8>, _ delta: ValueDelta, _ metadata: EntryMetadata, _ stored: Span<UInt8>
+    ) {
+        deltas.writeCountedBytes(key)
+        deltas.write(delta, of: metadata, stored: stored)
+        content.deltaCount += 1
+    }
+
+    private func isReferenced(_ slot: KeySlot, byteCount: Int) -> Bool {
+        byteCount >= ValueDelta.minimumReferencedByteCount && referencedSlots?.contains(slot) == true
     }
 
     private mutating func noteChange(_ version: Version) {

@@ -173,8 +173,14 @@ package final class Outbox: Sendable {
     /// Returns the next slots to compare with the owner's copies, or `nil` when there are none.
     ///
     /// - Precondition: the slots that were returned before are finished or abandoned.
-    package func beginComparison() -> (slots: SlotSet, reason: RepairReason)? {
-        state.withLock { $0.beginComparison() }
+    package func beginComparison(at now: Instant = .distantFuture) -> (slots: SlotSet, reason: RepairReason)?
+    {
+        state.withLock { $0.beginComparison(at: now) }
+    }
+
+    /// The slots that wait for a ``RepairReason/laterHandOver`` are not compared before `end`.
+    package func postponeLaterHandOvers(until end: Instant) {
+        state.withLock { $0.laterHandOversAt = max($0.laterHandOversAt ?? end, end) }
     }
 
     package var missed: MissedChanges { state.withLock { $0.missed } }
@@ -216,17 +222,19 @@ package final class Outbox: Sendable {
     ///
     /// What the owner lacks of slots follows all changed keys, up to `slotByteLimit`; with zero it waits.
     /// With `allowsDelay` a batch of a few changed keys lets its acknowledgement wait, unless somebody has asked about deliveries lately.
+    /// Of changes in `referencedSlots` only key and version are written, because another owner passes the bytes on.
     /// `settled` returns those slots of a set in which this node is settled: the owner then is too, once it has all of them.
     ///
     /// - Returns: what is in the batch, or `nil` when there was nothing to send; nothing is written then.
     package func writeBatch(
         _ batch: UInt64, from store: ShardedStore, byteLimit: Int, slotByteLimit: Int? = nil,
         allowsDeltas: Bool = false, allowsLabels: Bool = true, allowsDelay: Bool = false,
-        into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
+        referencedSlots: SlotSet? = nil, into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
     ) -> BatchContent? {
         var composer = BatchComposer(
             byteLimit: byteLimit, slotByteLimit: slotByteLimit ?? byteLimit, allowsDeltas: allowsDeltas,
-            allowsLabels: allowsLabels, behind: exchange(&writer, with: WireWriter()))
+            allowsLabels: allowsLabels, referencedSlots: referencedSlots,
+            behind: exchange(&writer, with: WireWriter()))
         var group = state.withLock { exchange(&$0.spareGroup, with: KeyLog.Group()) }
         while !composer.isFull {
             let item: OutboxItem? = state.withLock { state in

@@ -46,6 +46,8 @@ struct OutboxState: Sendable {
     /// No entry that is carried expires earlier.
     private var firstExpiry = WallTime.maximum
     var slots = RepairQueue()
+    /// Until when later handoffs wait, because the owner gets those slots from its own zone.
+    var laterHandOversAt: Instant?
     var missed = MissedChanges()
     /// What comparisons found that the owner lacks, or what it asked for.
     private var deliveries = Deliveries()
@@ -100,7 +102,10 @@ struct OutboxState: Sendable {
             carriedByteCount * 100 / max(1, limits.carriedByteCount))
     }
 
-    var isHandingOver: Bool { !slots[.handOver].isEmpty || slotCountToSend > 0 }
+    var isHandingOver: Bool {
+        !slots[.handOver].isEmpty || slotCountToSend > 0
+            || laterHandOversAt != nil && !slots[.laterHandOver].isEmpty
+    }
 
     var holdsOnlySlots: Bool { keyCount == 0 && slotCountToSend > 0 }
 
@@ -282,8 +287,10 @@ struct OutboxState: Sendable {
 
     // MARK: Comparing
 
-    mutating func beginComparison() -> (slots: SlotSet, reason: RepairReason)? {
-        slots.take(isSending: slotCountToSend > 0 || flights.contains(where: \.hasSlots))
+    mutating func beginComparison(at now: Instant) -> (slots: SlotSet, reason: RepairReason)? {
+        let isPostponed = laterHandOversAt.map { now < $0 } ?? false
+        return slots.take(
+            isSending: isPostponed || slotCountToSend > 0 || flights.contains(where: \.hasSlots))
     }
 
     mutating func finishComparison(with delivery: SlotDelivery) {

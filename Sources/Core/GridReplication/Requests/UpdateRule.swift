@@ -91,6 +91,11 @@ package struct UpdateRule: Hashable, Sendable {
         }
     }
 
+    /// Whether it leaves the same whatever the entry is: it is blind, or a delete that only tells whether there was one.
+    package var isUnconditional: Bool {
+        labelling != .leasing && (isBlind || action == .delete && condition == .ifPresent && !reportsPrevious)
+    }
+
     /// Whether the change can be made without looking at the current entry.
     package var isBlind: Bool {
         guard case .always = condition, !reportsPrevious else { return false }

@@ -1,0 +1,50 @@
+import GridDeterminism
+import GridIdentity
+import GridReplication
+import GridStore
+import GridVersioning
+
+/// A request that an owner answers from its own copy, because the primary is in another zone and farther away.
+///
+/// That is so for reads of level `one`, and for the writes of concern `local` that depend on no value.
+struct NearRoute: Hashable, Sendable {
+    /// Whether an owner can answer such a request.
+    enum Readiness {
+        case ready
+        /// It has yet to get the write of the entry node.
+        case behind
+        /// It is no owner, or has yet to receive the slot.
+        case unable
+    }
+
+    let owner: UInt16
+    /// The version that the owner must hold, at least; `nil` for a plain read that any owner may answer.
+    let floor: Version?
+
+    /// The route of an update; `nil` if the primary is to decide it.
+    @inline(never)
+    static func of(
+        _ rule: UpdateRule, _ concern: WriteConcern, _ key: KeyFingerprint, under ownership: Ownership,
+        at replica: Replica, _ wall: WallTime
+    ) -> NearRoute? {
+        guard concern == .local, rule.isRead ? !replica.readsFromPrimary : rule.isUnconditional,
+            let owner = ownership.nearerOwner(of: key.slot)
+        else { return nil }
+        let isLocal = owner == ownership.localIndex
+        switch replica.recentWrites.requirement(for: key, at: wall) {
+        // This node has tried its own copy.
+        case _ where rule.isRead && isLocal, .primary where rule.isRead: return nil
+        case .atLeast(let version) where rule.isRead || !(isLocal || rule.isBlind || version.standsForLoss):
+            return NearRoute(owner: owner, floor: version)
+        case .nothing, .atLeast, .primary: return NearRoute(owner: owner, floor: .least)
+        }
+    }
+
+    /// The one rule for the owner; an entry that is evicted afterwards causes a miss, as it does for any read.
+    static func readiness(
+        of replica: Replica, forKey key: Span<UInt8>, in slot: KeySlot, atLeast floor: Version
+    ) -> Readiness {
+        guard replica.owns(slot), replica.isSettled(slot) else { return .unable }
+        return replica.store.metadata(forKey: key, in: slot)?.version ?? .least >= floor ? .ready : .behind
+    }
+}
