@@ -6,7 +6,7 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// Under any fault, a near copy ends within its lifetime after its owner has replaced or evicted the entry, or has ended itself.
+/// Under any fault, a near copy ends within its lifetime after its source has replaced or evicted the entry, or that or the primary has ended.
 struct NearCopyChecker {
     /// A copy that serves although its owner does not hold it.
     private struct Orphan {
@@ -30,7 +30,10 @@ struct NearCopyChecker {
                 guard let copy = life.replica.nearCopy(ofKey: bytes.span, at: now),
                     let primary = table.primary(of: slot).map({ table.members[Int($0)].id })
                 else { continue }
-                let owner = world.members.lazy.compactMap(\.life).first { $0.id == primary }
+                let source =
+                    life.replica.ownership.neighbor(in: slot).map { table.members[Int($0)].id } ?? primary
+                let lives = world.members.lazy.compactMap(\.life)
+                let owner = lives.contains { $0.id == primary } ? lives.first { $0.id == source } : nil
                 guard owner?.replica.store.metadata(forKey: bytes.span, in: slot)?.version != copy.version
                 else {
                     findings.append(nil)
@@ -44,7 +47,7 @@ struct NearCopyChecker {
                 findings.append(
                     age <= bound
                         ? nil
-                        : "\(life.id.name) serves key-\(key) at \(copy.version), which \(primary.name) has not held for \(age)"
+                        : "\(life.id.name) serves key-\(key) at \(copy.version), which \(source.name) has not held for \(age)"
                 )
             }
         }

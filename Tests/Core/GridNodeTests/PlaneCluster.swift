@@ -40,9 +40,10 @@ func makeReplica(_ number: Int, epoch: UInt64 = 1, hotCacheCapacity: Int = 0, re
 /// The ownership that `local` sees in a cluster of `count` members with two copies of each key.
 func makeOwnership(
     local: Int, count: Int, replicaCount: Int = 2, limits: Outbox.Limits = Outbox.Limits(),
-    legacy: Set<Int> = [], replacing former: Ownership = .none, at stamp: HybridTimestamp = .zero
+    legacy: Set<Int> = [], replacing former: Ownership = .none, at stamp: HybridTimestamp = .zero,
+    zones: [String] = []
 ) -> Ownership {
-    let members = (0..<count).map { RingMember(id: identity($0).node) }
+    let members = (0..<count).map { RingMember(id: identity($0).node, zone: zones.isEmpty ? "" : zones[$0]) }
     let table = PlacementTable(
         members: members,
         configuration: PlacementConfiguration(virtualNodeCount: 64, replicaCount: replicaCount))
@@ -76,7 +77,7 @@ final class PlaneCluster {
     init(
         _ count: Int = 3, replicaCount: Int = 2, isSettled: Bool = true,
         limits: Outbox.Limits = Outbox.Limits(), hotCacheCapacity: Int = 0, readsFromPrimary: Bool = false,
-        legacy: Set<Int> = [],
+        legacy: Set<Int> = [], zones: [String] = [],
         _ change: (inout DataPlaneConfiguration) -> Void = { _ in }
     ) {
         var configuration = DataPlaneConfiguration()
@@ -95,7 +96,8 @@ final class PlaneCluster {
         for number in 0..<count {
             wire.stations[number].onEffects = { [unowned self] in perform($0, of: number) }
             let ownership = makeOwnership(
-                local: number, count: count, replicaCount: replicaCount, limits: limits, legacy: legacy)
+                local: number, count: count, replicaCount: replicaCount, limits: limits, legacy: legacy,
+                zones: zones)
             replicas[number].publish(ownership)
             if isSettled { settle(number) }
             wire.run(number) { $0.ownershipChanged(to: ownership, at: $1, into: &$2) }

@@ -14,7 +14,7 @@ struct RequestBatchReplies {
         /// Nothing was done, or the reply is of no use.
         case declined
         /// The ``WriteCoordinator`` has to finish it: it has taken the request over, or has to fetch the new entry.
-        case unfinished(OrderAnswer)
+        case unfinished(OrderAnswer, isMerged: Bool = false)
     }
 
     private let adoption: AnswerAdoption
@@ -96,8 +96,9 @@ struct RequestBatchReplies {
             adoption.replica.hotCache.removeCopy(ofKey: key)
             let isOwner = adoption.merges(slot)
             let hasCopy = try readCopy(&reader, ofKey: key, in: slot, operand, merges: isOwner, at: wall)
-            guard isWanted, isRead || !isOwner || hasCopy && item.task.wantsCopy else {
-                return .unfinished(.decided(answer))
+            let isMerged = isOwner && hasCopy && item.task.wantsCopy
+            guard isWanted, isRead || !isOwner || isMerged else {
+                return .unfinished(.decided(answer), isMerged: isMerged)
             }
             if !isRead {
                 adoption.announce(

@@ -259,11 +259,11 @@ struct RequestBatcher: ~Copyable {
                 rpc.complete(item.id, with: answer)
             case (.declined, .batched):
                 begin(index, of: pending, &reads, &writes, over: &rpc, at: now)
-            case (.unfinished(let answer), .batched):
+            case (.unfinished(let answer, _), .batched):
                 let request = handOver(index, of: pending, &writes, over: &rpc, at: now)
                 writes.receive(answer, clock: clock, to: request, over: &rpc, at: now)
-            case (.unfinished(let answer), .adopted(let request)):
-                writes.receive(answer, clock: clock, to: request, over: &rpc, at: now)
+            case (.unfinished(let answer, let isMerged), .adopted(let request)):
+                writes.receive(answer, isMerged: isMerged, clock: clock, to: request, over: &rpc, at: now)
             case (.declined, .adopted(let request)), (.told, .adopted(let request)):
                 writes.receive(.again, clock: clock, to: request, over: &rpc, at: now)
             case (_, .hedged):

@@ -31,7 +31,7 @@ struct ReadRouter {
         let (slot, isPlain) = (fingerprint.slot, level == .one && floor == nil)
         let copies = isPlain && replica.hotCache.isEnabled && !ownership.owns(slot)
         var ticket: HotCache.Ticket = 0
-        let nearer =
+        var nearer =
             _slowPath(replica.recentWrites.isByKey) && isPlain && !replica.readsFromPrimary
                 && !ownership.owns(slot)
             ? ownership.nearerOwner(of: slot) : nil
@@ -39,9 +39,11 @@ struct ReadRouter {
             if let entry = replica.nearCopy(ofKey: key, at: now) { return .answered(.found(entry)) }
             // Reserved before the recent writes are looked at: a write is noted there before it removes the reservation.
             if part == .whole, let primary = ownership.table.primary(of: slot) {
+                let neighbor = nearer == nil ? nil : ownership.neighbor(in: slot)
                 ticket = replica.hotCache.reserve(
-                    key, from: ownership.copySources[Int(nearer ?? primary)],
-                    behind: nearer == nil ? nil : ownership.copySources[Int(primary)], at: now.instant)
+                    key, from: ownership.copySources[Int(neighbor ?? primary)],
+                    behind: neighbor == nil ? nil : ownership.copySources[Int(primary)], at: now.instant)
+                if ticket != 0 { nearer = neighbor }
             }
         } else if ownership.owns(slot), level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 {
             switch replica.localAnswer(forKey: key, fingerprint, part: part, at: now.wall) {

@@ -289,14 +289,13 @@ struct RepairScheduler: Sendable {
         if !outcome.isHandOver, outcome.difference.toSend == .nothing, lastComparisons.remove(outcome.slot) {
             outbox.forgetMissed(SlotSet([outcome.slot]))
         }
-        // A repair with a veto ends like a handoff, so that the owner adopts the veto and takes the value from no third one.
-        let isHandOver =
-            outcome.isHandOver || outbox.missed.veto(in: outcome.slot, evictedStamp: vetoes.stamp) != 0
+        // The owner adopts a veto, so that it takes the value from no third one.
+        let hasVeto = outbox.missed.veto(in: outcome.slot, evictedStamp: vetoes.stamp) != 0
         if outcome.difference.toSend == .nothing, outcome.difference.withheld == .nothing {
             outbox.forgetRefusal(in: outcome.slot)
         }
         outbox.finishComparison(
-            of: outcome.slot, isHandOver: isHandOver, lacking: outcome.difference.toSend,
-            mayReplace: outcome.difference.mayReplace)
+            of: outcome.slot, isHandOver: outcome.isHandOver, lacking: outcome.difference.toSend,
+            mayReplace: outcome.difference.mayReplace, hasVeto: hasVeto)
     }
 }

@@ -212,9 +212,11 @@ package struct Executor: Sendable {
         }
         // Looked up before the store: what a handoff brings in between must not be reported as missing.
         let (isSettled, isWhole) = (replica.isSettled(slot), part == .whole)
+        var held: Version?
         var isHeld =
             !isWhole
             && store.visitEntry(forKey: key, fingerprint, part: part, at: wall) { bytes, outline in
+                held = outline.version
                 let encoding: EntryMetadata.Encoding = outline.kind.map { .collection($0) } ?? .raw
                 body(
                     EntryMetadata(version: outline.version, expiry: outline.expiry, encoding: encoding),
@@ -225,13 +227,13 @@ package struct Executor: Sendable {
             isHeld = store.visitStoredEntry(
                 forKey: key, fingerprint, readAt: isWhole ? wall : nil, extent: .outline
             ) {
+                held = $0.version
                 body($0, $1, nil)
             }
         }
         let lacksEntry =
             isOrdered
-            && replica.losses.mayHide(
-                keyHeldAs: isHeld ? store.metadata(forKey: key, in: slot)?.version : nil, in: slot, of: store)
+            && replica.losses.mayHide(keyHeldAs: isHeld ? held : nil, in: slot, of: store)
         if let obstacle = authority.obstacle(
             to: .read, ofKey: key, in: slot, lacksEntry: lacksEntry, at: replica)
         {

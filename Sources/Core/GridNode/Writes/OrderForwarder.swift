@@ -175,7 +175,8 @@ struct OrderForwarder: ~Copyable {
 
     /// Takes the answer to an attempt; `clock` is that of its sender.
     mutating func receive(
-        _ answer: OrderAnswer, clock: HybridTimestamp, for key: Key, over rpc: inout PeerRPC, at now: Moment
+        _ answer: OrderAnswer, isMerged: Bool = false, clock: HybridTimestamp, for key: Key,
+        over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
         let answer = answer.withoutBlame(on: replica.node)
         guard let sent = takeSent(key, abandonedWith: answer) else { return nil }
@@ -191,7 +192,7 @@ struct OrderForwarder: ~Copyable {
                     || order.isForUser
                         && !AnswerAdoption(replica: replica).mergeDifferences(
                             among: copies, of: order, at: now.wall)
-                : replica.owns(order.slot)
+                : replica.owns(order.slot) && !isMerged
             guard lacksCopies, order.decision.isUpdate, order.isForUser else {
                 return .answer(order, answer)
             }

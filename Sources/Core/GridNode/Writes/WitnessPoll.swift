@@ -57,9 +57,6 @@ struct WitnessPoll: ~Copyable {
         /// Whether anybody who answered would know of an entry.
         var isSettled: Bool
         var tally: TakeoverTally
-
-        /// For each inquiry the entry that counts, if it came.
-        var entries: [StoredForm?] { evidence.map { $0.newest?.entry } }
     }
 
     /// How soon a witness is looked at again that could not be asked yet.
@@ -308,8 +305,8 @@ struct WitnessPoll: ~Copyable {
         let isHasty =
             !poll.round.missed.isEmpty && !order.decision.isBlind && replica.stalls.isRecovering(at: now.wall)
         guard isCurrent, !isHasty else { return .retry(order, after: .again) }
-        let lacksEntry = zip(poll.inquiries, poll.entries).contains {
-            $0.wantsEntry && $0.known == nil && $1 == nil
+        let lacksEntry = zip(poll.inquiries, poll.evidence).contains {
+            $0.wantsEntry && $0.known == nil && $1.newest?.entry == nil
         }
         if lacksEntry, !poll.isSettled, !poll.round.missed.isEmpty, poll.reason != .eviction {
             let missed = ownership.nodes(poll.round.missed)
@@ -324,9 +321,9 @@ struct WitnessPoll: ~Copyable {
             poll.tally.confirm(order.slots, at: replica)
         }
         var findings = poll.findings
-        findings.expectedKeys = zip(poll.inquiries, poll.entries).filter {
+        findings.expectedKeys = zip(poll.inquiries, poll.evidence).filter {
             replica.slots.isIncomplete(KeySlot(of: $0.key.span))
-                && ($1?.metadata.isLive(at: now.wall) ?? ($0.known?.standsForLoss == false))
+                && ($1.newest?.entry?.metadata.isLive(at: now.wall) ?? ($0.known?.standsForLoss == false))
         }.map(\.0.key)
         return .decide(order, after: findings)
     }
@@ -375,8 +372,8 @@ struct WitnessPoll: ~Copyable {
         throws(OperationFailure) -> Bool
     {
         let store = replica.store
-        for (inquiry, entry) in zip(poll.inquiries, poll.entries) where inquiry.wantsEntry {
-            let slot = KeySlot(of: inquiry.key.span)
+        for (inquiry, evidence) in zip(poll.inquiries, poll.evidence) where inquiry.wantsEntry {
+            let (slot, entry) = (KeySlot(of: inquiry.key.span), evidence.newest?.entry)
             if store.metadata(forKey: inquiry.key.span, in: slot) == nil,
                 inquiry.known != nil || store.evictedStamp(in: slot) > poll.stamp.packed
             {

@@ -206,13 +206,16 @@ struct WriteCoordinator: ~Copyable {
         forwarder.adopt(order, sentTo: node, in: ownership, dispatch, over: &rpc, at: now)
     }
 
-    /// The answer to such an order has come with its request batch.
+    /// The answer to such an order has come with its request batch; the new entry `isMerged` already if it came along.
     mutating func receive(
-        _ answer: OrderAnswer, clock: HybridTimestamp, to request: PeerRequest.Key, over rpc: inout PeerRPC,
+        _ answer: OrderAnswer, isMerged: Bool = false, clock: HybridTimestamp, to request: PeerRequest.Key,
+        over rpc: inout PeerRPC,
         at now: Moment
     ) {
         guard case .write(.order(let key)) = rpc.take(request)?.purpose else { return }
-        proceed(forwarder.receive(answer, clock: clock, for: key, over: &rpc, at: now), over: &rpc, at: now)
+        proceed(
+            forwarder.receive(answer, isMerged: isMerged, clock: clock, for: key, over: &rpc, at: now),
+            over: &rpc, at: now)
     }
 
     /// A question will not be answered; `wasSent` tells whether it may have been acted on all the same.

@@ -1,4 +1,4 @@
-import GridIdentity
+package import GridIdentity
 import GridPlacement
 
 /// Which owner of a slot serves a zone.
@@ -12,6 +12,11 @@ extension Ownership {
         var nearest = primary
         for owner in table.owners(of: slot) where proximity.isNearer(owner, than: nearest) { nearest = owner }
         return nearest == primary ? nil : nearest
+    }
+
+    /// The same if it is in this node's zone; near copies come from there, and otherwise from the primary.
+    package func neighbor(in slot: KeySlot) -> UInt16? {
+        nearerOwner(of: slot).flatMap { proximity.zone(of: $0).isLocal ? $0 : nil }
     }
 
     /// The owners of a slot without this node, the nearest first.

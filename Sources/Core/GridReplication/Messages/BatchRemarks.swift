@@ -20,7 +20,7 @@ package struct BatchRemarks: Hashable, Sendable {
     package var gaps = SlotSet()
     /// Whether the acknowledgement may wait for other traffic, because the sender expects to go on and nobody waits for it.
     package var allowsDelay = false
-    /// The sender's vetoes in the slots whose handoff is complete with this batch; the receiver adopts them as eviction stamps.
+    /// The sender's vetoes in the slots whose handoff or repair is complete with this batch; the receiver adopts them as eviction stamps.
     ///
     /// The slots ascend.
     package var vetoes: [SlotStamp] = []

@@ -10,7 +10,7 @@ package struct BatchContent: Hashable, Sendable {
     package fileprivate(set) var keyCount = 0
     /// How many of them went as deltas, whose counted list then comes first.
     package fileprivate(set) var deltaCount = 0
-    /// The slots whose handoff it completes.
+    /// The slots whose handoff, or whose repair with a veto, it completes.
     package internal(set) var finishedSlots = SlotSet()
     package var remarks = BatchRemarks()
 }
@@ -205,6 +205,8 @@ struct BatchComposer {
             scan = .slot(delivery, from: cursor)
         } else if delivery.isHandOver {
             finishedSlots.insert(delivery.slot)
+        } else if delivery.hasVeto {
+            content.finishedSlots.insert(delivery.slot)
         }
     }
 

@@ -198,10 +198,12 @@ package final class Outbox: Sendable {
 
     /// It is known what the owner lacks of a slot: it will be sent.
     package func finishComparison(
-        of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection, mayReplace: Bool = true
+        of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection, mayReplace: Bool = true,
+        hasVeto: Bool = false
     ) {
         let delivery = SlotDelivery(
-            slot: slot, selection: selection, isHandOver: isHandOver, mayReplace: mayReplace)
+            slot: slot, selection: selection, isHandOver: isHandOver, mayReplace: mayReplace, hasVeto: hasVeto
+        )
         state.withLock { $0.finishComparison(with: delivery) }
     }
 
@@ -256,7 +258,7 @@ package final class Outbox: Sendable {
             return nil
         }
         var content = composer.content
-        content.finishedSlots = composer.finishedSlots
+        content.finishedSlots.formUnion(composer.finishedSlots)
         state.withLock { state in
             state.spareGroup = group
             content.remarks.allowsDelay = state.takeDelay() && allowsDelay && composer.hasFewChanges

@@ -22,4 +22,6 @@ struct SlotDelivery: Hashable, Sendable {
     let isHandOver: Bool
     /// Whether the owner may hold older versions of these entries, which it would keep if they were evicted here first.
     var mayReplace = true
+    /// Whether the owner is told this node's veto afterwards, as it is after a handoff.
+    var hasVeto = false
 }

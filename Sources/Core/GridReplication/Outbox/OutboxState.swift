@@ -296,7 +296,7 @@ struct OutboxState: Sendable {
     mutating func finishComparison(with delivery: SlotDelivery) {
         slots.finish(delivery.slot)
         if delivery.isHandOver, isHandOverCancelled { return }
-        if delivery.selection != .nothing {
+        if delivery.selection != .nothing || delivery.hasVeto && !delivery.isHandOver {
             deliveries.append(delivery)
         } else if delivery.isHandOver {
             complete.insert(delivery.slot)

@@ -172,18 +172,18 @@ package struct SlotComparison: Sendable {
             toSend: SlotSelection(news),
             toRequest: SlotSelection(Self.news(in: theirs, to: mine, floor: ownEvictedStamp)))
         difference.mayReplace = news.contains { held.containsInOrder($0.keyHash) }
-        difference.doubtful = Self.unwanted(in: theirs, by: mine, floor: ownEvictedStamp)
-        difference.withheld = Self.unwanted(in: mine, by: theirs, floor: floor)
+        difference.doubtful = Self.unwanted(
+            in: theirs, by: mine.map(\.keyHash).sorted(), floor: ownEvictedStamp)
+        difference.withheld = Self.unwanted(in: mine, by: held, floor: floor)
         if difference.withheld != .nothing { difference.evictedStamp = HybridTimestamp(packed: floor) }
         return difference
     }
 
-    /// The versions up to `floor` of keys that the holder of `known` lacks.
-    private static func unwanted(in versions: [KeyVersion], by known: [KeyVersion], floor: UInt64)
+    /// The versions up to `floor` of keys whose hashes are not among the sorted ones that are `held`.
+    private static func unwanted(in versions: [KeyVersion], by held: [UInt32], floor: UInt64)
         -> SlotSelection
     {
-        let held = known.map(\.keyHash).sorted()
-        return SlotSelection(versions.filter { $0.timestamp <= floor && !held.containsInOrder($0.keyHash) })
+        SlotSelection(versions.filter { $0.timestamp <= floor && !held.containsInOrder($0.keyHash) })
     }
 
     /// The versions that the holder of `known` wants: newer ones of the same keys, and other keys above `floor`.

@@ -1,0 +1,201 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridMembership
+import GridPlacement
+import GridReplication
+import GridStore
+import GridVersioning
+import GridWire
+import Testing
+
+@testable import GridNode
+
+@Suite("Replication between zones")
+struct ZoneReplicationTests {
+    private let cluster = PlaneCluster.inTwoZones()
+    /// Its primary is in the east, and member 3 is the gateway of member 4 in the west.
+    private let key: [UInt8]
+    private let noise: [UInt8]
+
+    init() {
+        key = cluster.key(ownedBy: [0, 3, 4])
+        var random = SeededRandom(seed: 1)
+        noise = (0..<4_000).map { _ in UInt8(truncatingIfNeeded: random.next()) }
+    }
+
+    /// How many bytes a member sends to the other zone for a change.
+    private func cost(of update: EntryUpdate, _ concern: WriteConcern = .one, at number: Int = 0) -> UInt64 {
+        let before = cluster.crossings(from: number)?.sentByteCount ?? 0
+        cluster.wait(for: .update(update, concern: concern), at: number)
+        cluster.wire.advance(by: .milliseconds(50))
+        return (cluster.crossings(from: number)?.sentByteCount ?? 0) - before
+    }
+
+    private var heldVersions: [Version?] {
+        [0, 3, 4].map {
+            cluster.replicas[$0].store.metadata(forKey: key.span, in: KeySlot(of: key.span))?.version
+        }
+    }
+
+    private var isConfirmed: Bool {
+        cluster.replicas.flatMap(\.ownership.outboxes).allSatisfy { $0?.statistics.isEmpty ?? true }
+    }
+
+    @Test("A value, an appended part and a member of a set each cross once for two copies", arguments: 0..<3)
+    func once(kind: Int) {
+        let member = CollectionOperation(.put, of: .set)
+        let (first, second): (EntryUpdate, EntryUpdate) =
+            switch kind {
+            case 0:
+                (
+                    EntryUpdate(key: key, value: .store(noise.reversed())),
+                    EntryUpdate(key: key, value: .store(noise))
+                )
+            case 1:
+                (
+                    EntryUpdate(key: key, value: .store(noise + noise)),
+                    EntryUpdate(key: key, value: .edit(.append(noise)), expiry: .keep)
+                )
+            default:
+                (
+                    EntryUpdate(key: key, member.appending(Array(noise.reversed()))),
+                    EntryUpdate(key: key, member.appending(noise))
+                )
+            }
+        _ = cost(of: first)
+
+        #expect((4_000..<4_400).contains(cost(of: second)))
+        #expect(heldVersions[0] != nil)
+        #expect(heldVersions == [heldVersions[0], heldVersions[0], heldVersions[0]])
+        #expect(isConfirmed)
+    }
+
+    @Test("So does a value that another node of the primary's zone has stamped")
+    func carried() {
+        #expect(
+            (4_000..<4_400).contains(cost(of: EntryUpdate(key: key, value: .store(noise)), .local, at: 1)))
+        #expect(heldVersions.allSatisfy { $0 != nil })
+        #expect(isConfirmed)
+    }
+
+    @Test("A change stays unconfirmed while the gateway does not pass it on, and is then sent directly")
+    func silentGateway() throws {
+        let outbox = try #require(cluster.replicas[0].ownership.outboxes[4])
+        cluster.wire.stations[3].isDeaf = true
+
+        _ = cost(of: EntryUpdate(key: key, value: .store(noise)))
+        #expect(heldVersions[2] == nil)
+        #expect(outbox.isSending(key))
+
+        cluster.wire.advance(by: .milliseconds(500))
+        #expect(heldVersions[2] == heldVersions[0])
+        #expect(!outbox.isSending(key))
+    }
+
+    @Test("Owners of an earlier release are sent whole, uncompressed values", arguments: [3, 4])
+    func earlierRelease(legacy: Int) {
+        let mixed = PlaneCluster.inTwoZones(legacy: [legacy])
+        let value = String(repeating: "text ", count: 100)
+
+        #expect(mixed.write(value, key, at: 0) == applied)
+        mixed.wire.advance(by: .milliseconds(5))
+
+        #expect([3, 4].map { mixed.held(key, at: $0) } == [value, value])
+    }
+
+    @Test("Messages are compressed for another zone only")
+    func compression() {
+        let text = [UInt8](repeating: 97, count: 4_000)
+
+        #expect(cost(of: EntryUpdate(key: key, value: .store(text))) < 400)
+        #expect(cluster.held(key, at: 4)?.utf8.count == 4_000)
+        #expect(
+            cluster.replicas[3].ownership.proximity.zones.first(where: \.isLocal)?.sentByteCount ?? 0 > 4_000)
+    }
+
+    @Test("A compressed message is refused if it is cut short, too large, or contains another")
+    func forgedCompression() throws {
+        let text = [UInt8](repeating: 97, count: 1_000)
+        let sound = try #require(CompressedMessage.payload(kind: DataKind.replicate, text))
+        let nested = try #require(CompressedMessage.payload(kind: DataKind.compressed, text))
+        #expect(try CompressedMessage(sound.span, maximumByteCount: 1_000).payload == text)
+
+        let forgeries =
+            sound.indices.map { (Array(sound.prefix($0)), 1_000) } + [(sound, 999), (nested, 1_000)]
+        for (payload, maximum) in forgeries {
+            #expect(throws: WireError.self) { try CompressedMessage(payload.span, maximumByteCount: maximum) }
+        }
+    }
+
+    @Test("More batches are in flight on a long link", arguments: [(0, 4), (20, 24), (150, 64)])
+    func window(milliseconds: Int, expected: Int) throws {
+        let ownership = cluster.replicas[0].ownership
+        ownership.proximity.note(roundTrip: .milliseconds(milliseconds), to: 3)
+        cluster.wire.stations[3].isDeaf = true
+
+        for number in 0..<80 {
+            #expect(cluster.write("\(number)", key, at: 0) == applied)
+            cluster.wire.advance(by: .milliseconds(6))
+        }
+
+        #expect(ownership.outboxes[3]?.statistics.batchesInFlight == expected)
+    }
+
+    @Test("A joining node is handed its slots by its own zone, and other zones wait")
+    func handoff() throws {
+        let zones = ["east", "east", "east", "west", "west", "west", "west"]
+        var offered: [Int] = []
+
+        for number in 0..<6 {
+            let old = makeOwnership(local: number, count: 6, replicaCount: 3, zones: zones)
+            let new = makeOwnership(local: number, count: 7, replicaCount: 3, replacing: old, zones: zones)
+            _ = OwnershipChange(from: old, to: new).enqueueHandOvers(postponedUntil: .zero + .seconds(3))
+            let outbox = try #require(new.outboxes[6])
+            offered.append(outbox.beginComparison(at: .zero)?.slots.count ?? 0)
+            if number < 3 { #expect(outbox.beginComparison(at: .zero + .seconds(3))?.slots.isEmpty == false) }
+        }
+
+        let gained = makeOwnership(local: 6, count: 7, replicaCount: 3, zones: zones).localSlots.count
+        #expect(offered[..<3] == [0, 0, 0])
+        #expect(offered.reduce(0, +) == gained)
+    }
+
+    @Test("Round trips to another zone are known right after a join")
+    func measurement() {
+        var zones = ["east", "west", "west"]
+        let nodes = NodeCluster(3) {
+            $0.zone = zones.removeFirst()
+            $0.membership.probeInterval = .seconds(60)
+        }
+
+        nodes.startAll()
+
+        #expect(nodes.replicas[0].ownership.proximity.zones.map { $0.roundTrip != nil } == [false, true])
+    }
+
+    @Test(
+        "The table of written keys never names an earlier version, however small it is",
+        arguments: [0, 1 << 14, 1 << 22])
+    func writtenKeys(limitInBytes: Int) {
+        let keys = WrittenKeys(limitInBytes: limitInBytes)
+        var random = SeededRandom(seed: 7)
+        let hashes = (0..<5_000).map { _ in random.next() }
+        var latest: [UInt64: Version] = [:]
+
+        for _ in 0..<20_000 {
+            let hash = hashes[random.next(below: hashes.count)]
+            let version = Version(
+                timestamp: HybridTimestamp(packed: random.next() >> 1), origin: OriginTag(rawValue: 1))
+            keys.note(version, for: hash, keepingAfter: .least)
+            latest[hash] = max(latest[hash] ?? version, version)
+        }
+
+        #expect(latest.allSatisfy { keys.version(for: $0) >= $1 })
+        #expect(latest.allSatisfy { keys.version(for: $0) == $1 } == (limitInBytes == 1 << 22))
+        #expect(keys.byteCount <= max(limitInBytes, 4_096))
+        keys.removeAll(
+            upTo: Version(timestamp: HybridTimestamp(packed: .max), origin: OriginTag(rawValue: 0)))
+        #expect(keys.byteCount == 0)
+    }
+}
