@@ -27,13 +27,14 @@ def tool(name: str) -> str:
     return path
 
 
-def _run(*command: str, script: str = "") -> None:
+def run_tool(*command: str, script: str = "") -> str:
     words = [tool(command[0]), *command[1:]]
     result = subprocess.run(
         words, input=script, capture_output=True, text=True, timeout=TOOL_TIMEOUT_SECONDS, check=False
     )
     if result.returncode != 0:
         raise CheckError(f"{' '.join(command)} failed: {result.stderr.strip()}")
+    return result.stdout
 
 
 class Sandbox:
@@ -51,14 +52,14 @@ class Sandbox:
             Path("/proc/self", name).write_text(text)
         # iproute2 keeps the names of namespaces in the first; libfaketime leaves files in the second.
         for folder in ("/run", "/dev/shm"):
-            _run("mount", "-t", "tmpfs", "tmpfs", folder)
+            run_tool("mount", "-t", "tmpfs", "tmpfs", folder)
         script = f"""
             link set dev lo up
             link add name peers up type bridge
             link add name clients up type bridge
             address add {CLIENT_NETWORK}.254/24 dev clients
         """
-        _run("ip", "-batch", "-", script=script)
+        run_tool("ip", "-batch", "-", script=script)
 
     def network(self, names: Iterable[str]) -> "Network":
         return Network(names)
@@ -72,9 +73,10 @@ class Network:
 
     def __enter__(self) -> Self:
         for name, number in self._numbers.items():
+            bridge = self._bridge(name)
             outside = f"""
                 netns add {name}
-                link add name {name}-peers up master peers type veth peer name peers netns {name}
+                link add name {name}-peers up master {bridge} type veth peer name peers netns {name}
                 link add name {name}-clients up master clients type veth peer name clients netns {name}
             """
             # Without segmentation offload, the firewall sees the packets that a wire would carry.
@@ -85,7 +87,7 @@ class Network:
                 link set dev clients up
                 link set dev lo up
             """
-            _run("ip", "-batch", "-", script=outside)
+            run_tool("ip", "-batch", "-", script=outside)
             self._run_at(name, "ip", "-batch", "-", script=inside)
         self.heal()
         return self
@@ -96,7 +98,7 @@ class Network:
             f"link delete {name}-peers\nlink delete {name}-clients\nnetns delete {name}\n"
             for name in self._numbers
         )
-        _run("ip", "-batch", "-", script="".join(lines) + "neighbour flush dev clients\n")
+        run_tool("ip", "-batch", "-", script="".join(lines) + "neighbour flush dev clients\n")
 
     def host(self, name: str) -> Host:
         # The node dies with this process, even if that is killed.
@@ -146,6 +148,10 @@ class Network:
         for name in names:
             self._run_at(name, "nft", "--file", "-", script=rule)
 
+    def _bridge(self, name: str) -> str:
+        """What the link of this host to its peers is plugged into."""
+        return "peers"
+
     def _peer_ip(self, name: str) -> str:
         return f"{PEER_NETWORK}.{self._numbers[name]}"
 
@@ -153,4 +159,4 @@ class Network:
         return tool("nsenter"), f"--net=/run/netns/{name}"
 
     def _run_at(self, name: str, program: str, *arguments: str, script: str = "") -> None:
-        _run(*self._entrance(name), tool(program), *arguments, script=script)
+        run_tool(*self._entrance(name), tool(program), *arguments, script=script)
