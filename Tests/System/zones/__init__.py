@@ -1,0 +1,1 @@
+"""Real nodes in zones with delay between them: what crosses, and how long requests take."""
