@@ -59,7 +59,7 @@ def run(case: Case, site: Site, figures: list[Figure]) -> list[str]:
     began, findings = time.monotonic(), []
     try:
         if not case.starts_cold:
-            site.settle()
+            site.warm_up()
         for figure in case.run(site):
             figures.append(replace(figure, name=f"{case.name}: {figure.name}"))
             findings += [figure.finding] if figure.is_broken else []

@@ -50,8 +50,8 @@ class Outcome:
         reply = self.reply.message if isinstance(self.reply, ErrorReply) else repr(self.reply)
         return (
             f"{self.request.command[0]!s} at {self.node}, answered after {self.seconds * 1000:.0f} ms "
-            f"with {reply:.120} instead of {self.request.expected!r:.40}"
-        )
+            f"with {reply:.160}"
+        ) + ("" if self.has_failed else f" instead of {self.request.expected!r:.40}")
 
 
 def milliseconds(outcomes: Sequence[Outcome], percentile: int) -> float:

@@ -26,6 +26,8 @@ READ_COUNT = 2400
 # Reads that stay in the zone are done long before; this ends a measurement of those that do not.
 READ_SECONDS, MIXED_SECONDS = 3, 6
 WRITE_SHARE = 0.1
+# On a longer link, a read that has left may be overtaken by its hedge in the zone, before a round trip ends.
+SLOW_SECONDS = 0.05
 
 
 def reads(site: Site) -> Iterator[Figure]:
@@ -66,7 +68,7 @@ def reads(site: Site) -> Iterator[Figure]:
 
 def slow_percent(site: Site, outcomes: Sequence[Outcome]) -> float:
     # The wire counts whole milliseconds, so each way can be up to one shorter.
-    threshold = site.variant.round_trip_seconds - 0.002
+    threshold = min(site.variant.round_trip_seconds - 0.002, SLOW_SECONDS)
     return 100 * sum(each.seconds >= threshold for each in outcomes) / len(outcomes)
 
 

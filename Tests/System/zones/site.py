@@ -17,6 +17,7 @@ from Tests.System.rig.network import Sandbox
 from Tests.System.rig.node import Node, wait_for
 from Tests.System.rig.resp import CheckError, Command
 from Tests.System.rig.zoned_network import ZonedNetwork
+from Tests.System.zones.load import Request, converse_together, random_key
 
 COPIES = 3
 # From this one-way delay on, the nodes get the profile `wan`.
@@ -70,6 +71,7 @@ class Site:
         zones = {name: name[0] for name in (*layout.names, NEWCOMER)}
         self.network = ZonedNetwork(sandbox, zones, variant.one_way_milliseconds)
         self._binaries = binaries
+        self._is_warm = False
 
     def __enter__(self) -> Self:
         with ExitStack() as stack:
@@ -101,6 +103,19 @@ class Site:
     def settle(self) -> None:
         self.cluster.settle()
         wait_for("all nodes to be ready", lambda: all(node.is_ready() for node in self.cluster.nodes))
+
+    def warm_up(self) -> None:
+        """Once, settles the cluster and has its threads connect to their peers, which they do on demand."""
+        if self._is_warm:
+            return
+        self.settle()
+        scripts = [
+            [Request(("DEL", random_key(self.dice, 16)), 0) for _ in range(8)]
+            for _ in range(6 * len(self.cluster.nodes))
+        ]
+        converse_together(self.cluster.nodes, scripts)
+        self.await_replication()
+        self._is_warm = True
 
     def nodes_in(self, zone: str) -> list[Node]:
         return [node for node in self.cluster.nodes if node.name[0] == zone]

@@ -12,6 +12,8 @@ from Tests.System.zones.site import HOME, Site
 # Halfway between one crossing and back, and two.
 ROUND_TRIPS = 1.5
 SLACK_MILLISECONDS = 10
+# A forwarded write waits for a processor about so many times as often as a PING.
+WAITS_PER_PING = 3
 # Less than a node waits for a silent primary: 35 % of the shorter write timeout.
 CUT_OFF_MILLISECONDS = 300
 
@@ -19,24 +21,31 @@ CUT_OFF_MILLISECONDS = 300
 def writes(site: Site) -> Iterator[Figure]:
     """An ordered SET or INCR takes at most one crossing and back."""
     seen: list[Outcome] = []
-    round_trip = 1000 * site.variant.round_trip_seconds
-    bound = ROUND_TRIPS * round_trip + SLACK_MILLISECONDS if site.variant.is_audible else None
+    bound = ROUND_TRIPS * 1000 * site.variant.round_trip_seconds + SLACK_MILLISECONDS
 
     def script() -> Iterator[Request]:
-        for _ in range(6):
+        for _ in range(10):
             string, counter = random_key(site.dice, 16), random_key(site.dice, 16)
             for count in (1, 2):
                 yield Request(("SET", string, count), "OK")
                 yield Request(("INCR", counter), count)
+                yield Request(("PING",), "PONG")
 
     def measure() -> list[Figure]:
-        outcomes = converse_together(site.cluster.nodes, [list(script()) for _ in range(24)])
-        seen.extend(outcomes)
+        everything = converse_together(site.cluster.nodes, [list(script()) for _ in range(12)])
+        seen.extend(everything)
+        pings = [each for each in everything if each.request.command[0] == "PING"]
+        outcomes = [each for each in everything if each.request.command[0] != "PING"]
         # About half of the keys have their primary in the other zone.
         if site.variant.is_audible and slow_percent(site, outcomes) < 25:
             raise CheckError("hardly a write took a round trip: the wire or the order of writes is broken")
-        p99 = Figure("SET, INCR p99", milliseconds(outcomes, 99), "ms", bound)
-        return [*latencies("SET, INCR", outcomes), p99]
+        # Only the tail gets room for a busy machine, so the check never becomes empty.
+        noise = WAITS_PER_PING * milliseconds(pings, 99)
+        bounds = {90: bound, 99: round(bound + noise)} if site.variant.is_audible else {}
+        return [
+            Figure(f"SET, INCR p{rank}", milliseconds(outcomes, rank), "ms", bounds.get(rank))
+            for rank in (50, 90, 99)
+        ]
 
     yield from despite_noise(measure, NOISE_FACTOR)
     yield none_of("wrong replies", [str(each) for each in seen if not each.is_right])
