@@ -21,6 +21,26 @@ struct NamespaceTests {
         #expect((users.statistics.decodeFailureCount, users.statistics.missCount) == (2, 1))
     }
 
+    @Test("A namespace's writes have its own concern, and those of others the cache's")
+    func writeConcern() async throws {
+        let cluster = try TestCluster.ofFour { $0.writeConcern = .all }
+        let owners = cluster.owners(of: "n:k")
+        let cache = cluster[owners[1]].cache
+        let hasty = cache.namespace("n", of: Int.self, options: NamespaceOptions(writeConcern: .local))
+        cluster[owners[0]].pause(for: .seconds(10))
+        let start = cluster.elapsed
+
+        try await hasty.set("k", to: 1)
+        #expect(try await hasty.get("k") == 1)
+        try await hasty.delete("k")
+        try await hasty.delete(keys: ["k"])
+
+        #expect(cluster.elapsed - start < .milliseconds(50))
+        await #expect(throws: GridCacheError.self) {
+            try await cache.namespace("n", of: Int.self).set("k", to: 2)
+        }
+    }
+
     @Test("Updates through all members lose nothing, and keep tags and expiry")
     func update() async throws {
         let cluster = try TestCluster.ofFour()

@@ -83,7 +83,7 @@ struct HeldLease: Sendable {
     /// Follows the lease until its update is applied; returns whether it was, or `nil` when the cluster has failed.
     private mutating func apply(isPatient: Bool = true, _ change: (Lease) -> EntryUpdate?) async -> Bool? {
         func perform(_ update: EntryUpdate) async -> UpdateResult? {
-            let request = CacheRequest.update(update, concern: cache.options.writeConcern.core)
+            let request = CacheRequest.update(update, concern: entries.writeConcern.core)
             let answer =
                 isPatient ? await entries.performPatiently(request).answer : await cache.perform(request)
             return if case .updated(let result) = answer { result } else { nil }

@@ -51,7 +51,8 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     public func set(
         _ key: some CacheKey, to value: Value, tags: [String] = [], expiring expiry: Expiry? = nil
     ) async throws -> EntryVersion {
-        try await entries.cache.write(storing(value, under: key, if: .always, tags: tags, expiry), nil)
+        let update = try storing(value, under: key, if: .always, tags: tags, expiry)
+        return try await entries.cache.write(update, entries.writeConcern)
     }
 
     /// Stores many values, several at a time; it is not atomic.
@@ -83,7 +84,8 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
         var new: Value?
         let revision = EntryRevision(
             cache: cache, key: name, expiry: expiry, standardExpiry: entries.expiry,
-            tags: try entries.tags(named: tags), staleWindow: entries.options.staleWindow)
+            tags: try entries.tags(named: tags), staleWindow: entries.options.staleWindow,
+            concern: entries.writeConcern)
         _ = try await revision.carryOut { bytes in
             new = try await transform(bytes.map { try decoded($0, named: name) })
             return try new.map(codec.encode)
@@ -96,14 +98,14 @@ public struct CacheNamespace<Value: Sendable>: Sendable {
     /// - Throws: ``GridCacheError``, as ``GridCache/GridCache/set(_:to:expiring:concern:)`` does.
     @discardableResult @_disfavoredOverload
     public func delete(_ key: some CacheKey) async throws(GridCacheError) -> EntryVersion {
-        try await entries.cache.delete(name(of: key))
+        try await entries.cache.delete(name(of: key), concern: entries.writeConcern)
     }
 
     /// Deletes many keys, several at a time; it is not atomic.
     ///
     /// - Throws: the first ``GridCacheError``; any of the keys may have been deleted then.
     public func delete(keys: [some CacheKey]) async throws(GridCacheError) {
-        try await entries.cache.delete(keys.map { name(of: $0) })
+        try await entries.cache.delete(keys.map { name(of: $0) }, concern: entries.writeConcern)
     }
 
     /// Ends every value that was stored through the namespace, in about one round trip however many there are.

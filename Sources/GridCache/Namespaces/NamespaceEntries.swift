@@ -53,6 +53,8 @@ final class NamespaceEntries: Sendable {
             sharing: options.decodedValues)
     }
 
+    var writeConcern: WriteConcern { options.writeConcern ?? cache.options.writeConcern }
+
     // MARK: Names and labels
 
     /// The key under which the cluster keeps a value.

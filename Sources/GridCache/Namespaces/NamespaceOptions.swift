@@ -29,9 +29,16 @@ public struct NamespaceOptions: Hashable, Sendable {
     public var maximumConcurrentLoadCount: Int?
     /// Which values this member keeps decoded, and so returns to several callers.
     public var decodedValues = DecodedValueSharing.unlessClasses
+    /// The write concern of the namespace's writes and deletes, and of loaded values; `nil` for the cache's default.
+    public var writeConcern: WriteConcern?
 
     /// Makes the default options.
     public init() {}
+
+    /// Makes the default options with another ``writeConcern``.
+    public init(writeConcern: WriteConcern?) {
+        self.writeConcern = writeConcern
+    }
 
     /// Makes options that differ from the defaults in what is given; each parameter is the property of its name.
     public init(
