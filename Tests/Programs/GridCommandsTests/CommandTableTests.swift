@@ -266,9 +266,9 @@ struct CommandTableTests {
     @Test("A command is described as Redis describes it")
     func rowsEqualThoseOfRedis() {
         let commands = CommandTable.standard.commands.flatMap { [$0] + $0.subcommands }
-        // Redis 7.0 does not know these two; they came with 7.2. No Redis knows the commands for tags.
+        // Redis 7.0 does not know these two; they came with 7.2. No Redis knows the commands with a dot.
         let laterNames = ["client|no-touch", "client|setinfo"]
-        let rows = commands.filter { !laterNames.contains($0.name) && !$0.name.hasPrefix("tag.") }.map(row)
+        let rows = commands.filter { !laterNames.contains($0.name) && !$0.name.contains(".") }.map(row)
 
         #expect(rows.sorted() == recordedSpecifications.sorted())
     }

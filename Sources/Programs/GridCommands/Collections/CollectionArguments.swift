@@ -153,7 +153,7 @@ extension ClientState {
 
     @inline(__always)
     func concern(isRead: Bool) -> WriteConcern {
-        guard isRead else { return configuration.writeConcern }
+        guard isRead else { return writeConcern }
         return readsOneCopy ? .local : .one
     }
 

@@ -104,6 +104,8 @@ struct CommandManual {
         client|trackinginfo: Returns the connection's tracking settings.
         client|unblock id [TIMEOUT | ERROR]: Ends the blocking command of a connection to this node.
         client|unpause: Resumes paused clients.
+        concern.get: Returns the connection's write concern.
+        concern.set (LOCAL | ONE | QUORUM | ALL | DEFAULT): Sets the connection's write concern.
         echo message: Returns the message.
         hello [number [AUTH user password] [SETNAME name]]: Selects the protocol version and describes the node.
         ping [message]: Returns PONG or the message.

@@ -31,6 +31,8 @@ extension CommandTable {
         .init(
             "command", arity: -1, [.whileLoading, .whileStale], .connection, subcommands: commandSubcommands,
             describeAllCommands),
+        .init("concern.get", arity: 1, [.ofConnection, .isFast], .connection, ConcernCommands.get),
+        .init("concern.set", arity: 2, [.ofConnection, .isFast], .connection, ConcernCommands.set),
         .init("echo", arity: 2, [.whileLoading, .whileStale, .isFast], .connection, echo),
         .init(
             "hello", arity: -1, [.ofConnection, .isFast, .withoutAuthentication, .whileBusy], .connection,

@@ -53,7 +53,7 @@ struct ScriptRequest: Sendable {
             keys.reduce(call.count + keys[0].count, { $0 + $1.count })
                 <= min(Self.maximumForwardedByteCount, client.configuration.limits.maximumBulkByteCount)
         else { return nil }
-        let concern = client.configuration.writeConcern
+        let concern = client.writeConcern
         return concern == .local || isReadOnly ? .one : concern
     }
 

@@ -25,6 +25,8 @@ struct ClientState: Sendable {
     /// The fingerprint of the placement by which it was told last.
     var placementOfRedirection: UInt64?
     var keySpace = KeySpace.zero
+    /// That of the configuration, unless the client has chosen another.
+    var writeConcern: WriteConcern
     /// The name that the client gave the connection; empty when it gave none.
     var name: [UInt8] = []
     var libraryName: [UInt8] = []
@@ -58,6 +60,7 @@ struct ClientState: Sendable {
         self.connection = connection
         self.configuration = configuration
         self.facilities = facilities
+        writeConcern = configuration.writeConcern
         now = connection.openedAt
         random = SeededRandom(
             seed: facilities.nodeSeed ^ UInt64(connection.id) ^ connection.openedAt.milliseconds << 20)
@@ -77,6 +80,7 @@ struct ClientState: Sendable {
         transaction = Transaction()
         tracking = Tracking()
         keySpace = .zero
+        writeConcern = configuration.writeConcern
         mutedCommandCount = 0
         reply.unmute()
         become(facilities.users == nil ? .everybody : facilities.users?.anonymousUser)
@@ -133,9 +137,9 @@ struct ClientState: Sendable {
         .read(key: key, level: configuration.readLevel)
     }
 
-    /// Makes `update` with the configured concern.
+    /// Makes `update` with the connection's concern.
     func change(_ update: EntryUpdate) -> CacheRequest {
-        .update(update, concern: configuration.writeConcern)
+        .update(update, concern: writeConcern)
     }
 
     /// Whether one owner can carry out a ``SlotTransaction`` with these keys.
@@ -151,9 +155,9 @@ struct ClientState: Sendable {
         return replica.decidesTogether(slots, under: replica.ownership)
     }
 
-    /// Has an owner decide `transaction`, with the configured concern.
+    /// Has an owner decide `transaction`, with the connection's concern.
     func decide(_ transaction: SlotTransaction) -> CacheRequest {
-        .transaction(transaction, concern: configuration.writeConcern)
+        .transaction(transaction, concern: writeConcern)
     }
 }
 

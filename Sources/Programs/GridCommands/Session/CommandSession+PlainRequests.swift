@@ -141,7 +141,7 @@ extension CommandSession {
             // The value lies within the bytes, too.
             let version = try Executor.store(
                 unsafe bytes.extracting(unchecked: request.value), forKey: key, fingerprint, expiry: expiry,
-                client.configuration.writeConcern, in: replica, at: now,
+                client.writeConcern, in: replica, at: now,
                 waking: &wokenOutboxes)
             guard version != nil else { return false }
             client.reply.writeOkay()

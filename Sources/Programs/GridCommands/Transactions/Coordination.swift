@@ -28,7 +28,7 @@ struct Coordination: Sendable {
             CrossSlotTransaction(
                 requiring: transaction.requirements, steps: transaction.steps,
                 holder: replica.locks.makeHolder(),
-                concern: client.configuration.writeConcern), then: continuation)
+                concern: client.writeConcern), then: continuation)
     }
 
     /// With `isAbandoned` nothing is done but releasing the locks that its holder has.

@@ -260,7 +260,7 @@ struct Rehearsal: Sendable {
         -> CommandOutcome
     {
         try checkLength(of: update, client)
-        let concern = client.configuration.writeConcern
+        let concern = client.writeConcern
         return .proceed([.update(update, concern: concern == .local ? .one : concern)]) {
             answers, client throws(CommandError) in
             try Self.check(answers)
@@ -297,7 +297,7 @@ struct Rehearsal: Sendable {
             return Coordination.carryOut(
                 CrossSlotTransaction(
                     requiring: requirements, steps: steps, heldKeys: keys, holder: holder,
-                    concern: client.configuration.writeConcern),
+                    concern: client.writeConcern),
                 then: continuation)
         }
         guard steps.isEmpty else {
@@ -367,7 +367,7 @@ struct Rehearsal: Sendable {
         // Writes of concern `local` pass locks, so on a single node only the comparison keeps scripts atomic beside them.
         if holder == nil, next.conflictCount >= Self.optimisticConflictCount,
             let replica = client.facilities.replica, replica.collections.isOpen,
-            !replica.slots.isAlone || client.configuration.writeConcern != .local
+            !replica.slots.isAlone || client.writeConcern != .local
         {
             next.holder = replica.locks.makeHolder()
         }
