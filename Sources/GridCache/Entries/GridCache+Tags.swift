@@ -24,16 +24,16 @@ extension GridCache {
     /// Any store, with tags or without; returns `nil` when the condition does not hold.
     package func store(
         _ key: [UInt8], _ value: [UInt8], tags: [String], if condition: StoreCondition,
-        expiring expiry: Expiry
+        expiring expiry: Expiry, concern: WriteConcern?
     ) async throws(GridCacheError) -> EntryVersion? {
         var update = try update(key, value, tags: tags, expiry)
         switch condition {
-        case .always: return try await write(update, nil)
+        case .always: return try await write(update, concern)
         case .ifAbsent: update.condition = .ifAbsent
         case .ifPresent: update.condition = .ifPresent
         case .ifVersion(let version): update.condition = .ifVersion(version.core)
         }
-        return try await decide(update, nil).version.map(EntryVersion.init)
+        return try await decide(update, concern).version.map(EntryVersion.init)
     }
 
     private func update(_ key: [UInt8], _ value: [UInt8], tags: [String], _ expiry: Expiry)

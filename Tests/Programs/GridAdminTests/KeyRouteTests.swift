@@ -49,6 +49,16 @@ struct KeyRouteTests {
         #expect(await ask("GET").status == .notFound)
     }
 
+    @Test("A write waits for as many owners as its concern says", arguments: ["PUT", "DELETE"])
+    func concern(method: String) async {
+        let owners = cluster.owners(of: "key")
+        cluster[owners[1]].pause(for: .seconds(10))
+
+        #expect(await ask(method, "key", "?concern=local", member: owners[0]).status == .noContent)
+        #expect(await ask(method, "key", "?concern=all", member: owners[0]).status.rawValue >= 503)
+        #expect(await ask(method, "key", "?concern=two", member: owners[0]).status == .badRequest)
+    }
+
     @Test("A mistyped parameter is refused, and nothing is stored")
     func unknownParameter() async {
         #expect(await ask("PUT", "key", "?tll=2s", body: "value").status == .badRequest)

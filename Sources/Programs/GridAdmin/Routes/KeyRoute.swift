@@ -6,6 +6,11 @@ import GridIdentity
 ///
 /// Source: RFC 9110, sections 9.3 and 13.1.
 struct KeyRoute {
+    private static let parameters = ["PUT": ["ttl", "tags", "concern"], "DELETE": ["concern"]]
+    private static let concerns: [String: WriteConcern] = [
+        "local": .local, "one": .one, "quorum": .quorum, "all": .all,
+    ]
+
     let cache: GridCache
 
     func response(to request: HTTPRequest, encodedKey: Substring) async -> HTTPResponse {
@@ -14,17 +19,22 @@ struct KeyRoute {
         }
         // A parameter that is mistyped must not let an entry live for ever.
         if let name = request.parameters.keys.first(where: {
-            !["ttl", "tags"].contains($0) || request.method != "PUT"
+            Self.parameters[request.method]?.contains($0) != true
         }) {
             return .text(
                 .badRequest,
-                "unknown parameter '\(name)' for \(request.method); PUT takes ttl, such as ttl=60s, and tags")
+                "unknown parameter '\(name)' for \(request.method); PUT takes ttl, such as ttl=60s, tags and "
+                    + "concern, and DELETE takes concern")
+        }
+        let concern = request.parameters["concern"].flatMap { Self.concerns[$0] }
+        guard concern != nil || request.parameters["concern"] == nil else {
+            return .text(.badRequest, "concern takes local, one, quorum or all")
         }
         do throws(GridCacheError) {
             return switch request.method {
             case "GET", "HEAD": try await read(key, request)
-            case "PUT": try await store(key, request)
-            case "DELETE": try await delete(key, request)
+            case "PUT": try await store(key, request, concern)
+            case "DELETE": try await delete(key, request, concern)
             default: .notAllowed("use GET, HEAD, PUT or DELETE on a key", "GET, HEAD, PUT, DELETE")
             }
         } catch {
@@ -44,7 +54,9 @@ struct KeyRoute {
         return response.with("ETag", tag).with("GridCache-TTL", timeToLive)
     }
 
-    private func store(_ key: [UInt8], _ request: HTTPRequest) async throws(GridCacheError) -> HTTPResponse {
+    private func store(_ key: [UInt8], _ request: HTTPRequest, _ concern: WriteConcern?)
+        async throws(GridCacheError) -> HTTPResponse
+    {
         let expiry: Expiry
         switch request.parameters["ttl"] {
         case nil: expiry = .standard
@@ -68,14 +80,17 @@ struct KeyRoute {
         let tags = request.parameters["tags"]?.split(separator: ",", omittingEmptySubsequences: false).map(
             String.init)
         return .stored(
-            try await cache.store(key, request.body, tags: tags ?? [], if: condition, expiring: expiry))
+            try await cache.store(
+                key, request.body, tags: tags ?? [], if: condition, expiring: expiry, concern: concern))
     }
 
-    private func delete(_ key: [UInt8], _ request: HTTPRequest) async throws(GridCacheError) -> HTTPResponse {
+    private func delete(_ key: [UInt8], _ request: HTTPRequest, _ concern: WriteConcern?)
+        async throws(GridCacheError) -> HTTPResponse
+    {
         switch Precondition(request) {
-        case .none: .stored(try await cache.delete(key))
-        case .present: .stored(try await cache.deleteIfPresent(key))
-        case .version(let version): .stored(try await cache.delete(key, ifVersion: version))
+        case .none: .stored(try await cache.delete(key, concern: concern))
+        case .present: .stored(try await cache.deleteIfPresent(key, concern: concern))
+        case .version(let version): .stored(try await cache.delete(key, ifVersion: version, concern: concern))
         case .absent, .unknown: .unknownPrecondition
         }
     }
