@@ -96,12 +96,12 @@ extension GridCache {
             get { member.readsFromPrimary }
             set { member.readsFromPrimary = newValue }
         }
-        /// How long a read that needs other members may take.
+        /// How long a read that needs other members may take: by default 500 ms, or 1 s with ``NetworkProfile/wan``.
         public var readTimeout: Duration {
             get { member.dataPlane.readTimeout }
             set { member.dataPlane.readTimeout = newValue }
         }
-        /// How long a write may wait for other members.
+        /// How long a write may wait for other members: by default 1 s, or 2 s with ``NetworkProfile/wan``.
         public var writeTimeout: Duration {
             get { member.dataPlane.writeTimeout }
             set { member.dataPlane.writeTimeout = newValue }
@@ -261,9 +261,10 @@ extension GridCache {
 
         /// Makes the options of a single member that only this machine can reach.
         ///
-        /// - Parameter profile: the kind of network that the failure-detection timings are tuned for.
+        /// - Parameter profile: the kind of network that the failure-detection timings and the timeouts are tuned for.
         public init(profile: NetworkProfile = .lan) {
-            member.membership = profile.membership
+            member.membership = profile.core.configuration
+            (readTimeout, writeTimeout) = (profile.core.readTimeout, profile.core.writeTimeout)
             hotCacheCapacity = NearCacheSettings.maximumCapacity
         }
     }
@@ -281,7 +282,7 @@ extension GridCache {
     public enum NetworkProfile: String, Hashable, Sendable, CaseIterable {
         /// One data centre: a failed member is declared dead after two to four seconds.
         case lan
-        /// Several regions, with round trips of up to a few hundred milliseconds.
+        /// Several regions, with round trips of up to 200 ms; longer ones need longer timeouts.
         case wan
         /// Members on one machine.
         case local
@@ -289,12 +290,12 @@ extension GridCache {
         /// seconds.
         case fast
 
-        fileprivate var membership: MembershipConfiguration {
+        fileprivate var core: MembershipProfile {
             switch self {
-            case .lan: MembershipProfile.lan.configuration
-            case .wan: MembershipProfile.wan.configuration
-            case .local: MembershipProfile.local.configuration
-            case .fast: MembershipProfile.fast.configuration
+            case .lan: .lan
+            case .wan: .wan
+            case .local: .local
+            case .fast: .fast
             }
         }
     }

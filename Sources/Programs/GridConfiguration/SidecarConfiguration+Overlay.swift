@@ -1,4 +1,5 @@
 package import GridDocument
+private import GridMembership
 private import GridStore
 
 /// What became of settings that were laid over a configuration.
@@ -67,7 +68,11 @@ extension SidecarConfiguration {
     /// The settings that differ from `standard`, as a gridcached file has them.
     package func document(comparedWith standard: SidecarConfiguration) -> DocumentValue {
         var fields: [DocumentValue.Field] = []
-        for setting in Setting.all where setting.text(of: self) != setting.text(of: standard) {
+        // A value that overrides the profile is needed even if it is the standard one.
+        var preset = standard
+        if membership.profile != standard.membership.profile { preset.adopt(membership.profile) }
+        for setting in Setting.all
+        where [standard, preset].contains(where: { setting.text(of: $0) != setting.text(of: self) }) {
             fields.append(setting.value(in: self), at: setting.path.split(separator: ".")[...])
         }
         return .map(fields)

@@ -23,6 +23,25 @@ struct PrecedenceTests {
         #expect(configuration.member.virtualNodeCount == 256)
     }
 
+    @Test("A profile supplies the timeouts that no source sets")
+    func profile() throws {
+        var sources = ConfigurationSources(file: "read_timeout: 300ms\nwrite_timeout: null\n")
+        sources.flags += ["--membership-profile", "wan"]
+
+        let plane = try sources.configuration().member.dataPlane
+
+        #expect((plane.readTimeout, plane.writeTimeout) == (.milliseconds(300), .seconds(2)))
+    }
+
+    @Test("Written settings keep a standard value that overrides the profile")
+    func overriddenProfile() throws {
+        let sources = ConfigurationSources("--membership-profile", "wan", "--write-timeout", "1s")
+
+        let text = try sources.configuration().document(comparedWith: SidecarConfiguration()).jsonLine
+
+        #expect(text.contains(#""write_timeout": "1s""#))
+    }
+
     @Test("Every value remembers where it was set")
     func origins() throws {
         let configuration = try sources.configuration()

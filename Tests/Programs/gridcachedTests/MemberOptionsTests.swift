@@ -39,6 +39,15 @@ struct MemberOptionsTests {
         #expect(options.compressionThresholdInBytes == nil)
     }
 
+    @Test("The wan profile has the same timeouts in the program and in the library")
+    func profile() throws {
+        let loaded = GridCache.Options(try load("--membership-profile", "wan"))
+
+        for options in [loaded, GridCache.Options(profile: .wan)] {
+            #expect((options.readTimeout, options.writeTimeout) == (.seconds(1), .seconds(2)))
+        }
+    }
+
     @Test("The longest value that a client may send is the longest that the cache takes")
     func limits() throws {
         let configuration = try load("--storage-max-value-mb", "32", "--storage-max-memory-mb", "8192")

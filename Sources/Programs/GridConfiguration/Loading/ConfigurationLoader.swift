@@ -1,6 +1,7 @@
 package import GridDocument
 private import GridIdentity
-private import GridMembership
+package import GridMembership
+private import GridNode
 private import GridStore
 
 /// Turns flags, environment variables and a file into the configuration of one node.
@@ -125,15 +126,22 @@ extension SidecarConfiguration {
         return origins[index]
     }
 
-    /// Gives the settings of the membership the values of the profile that `layer` names, if it names one; what is set
-    /// itself is applied afterwards.
+    /// Adopts the profile that `layer` names, if it names one; what is set itself is applied afterwards.
     mutating func adoptProfile(of layer: SettingLayer) {
         for assignment in layer.assignments where Setting.all[assignment.index].path == "membership.profile" {
             // What is wrong with it is reported when everything is applied.
             var problems: [ConfigurationProblem] = []
             assignment.apply(to: &self, &problems)
-            membership.parameters = membership.profile.configuration
+            adopt(membership.profile)
         }
+    }
+
+    /// Gives the settings of the membership and the timeouts the values of a profile.
+    package mutating func adopt(_ profile: MembershipProfile) {
+        membership.profile = profile
+        membership.parameters = profile.configuration
+        member.dataPlane.readTimeout = profile.readTimeout
+        member.dataPlane.writeTimeout = profile.writeTimeout
     }
 
     /// Fills in the defaults that depend on other values.

@@ -152,10 +152,11 @@ extension Setting {
                 + "disables the near cache, and any replica answers while the primary is unreachable."),
         Setting(
             "read_timeout", \.member.dataPlane.readTimeout, .duration(in: .milliseconds(1)...(.seconds(60))),
-            "Time limit for a read."),
+            derivedDefault: "<500ms, or 1s with the wan profile>", "Time limit for a read."),
         Setting(
             "write_timeout", \.member.dataPlane.writeTimeout,
             .duration(in: .milliseconds(1)...(.seconds(60))),
+            derivedDefault: "<1s, or 2s with the wan profile>",
             "Time limit for a write to reach the replicas that its write concern requires."),
     ]
 
@@ -163,8 +164,9 @@ extension Setting {
         Setting(
             "membership.profile", \.membership.profile,
             .choice(["lan": .lan, "wan": .wan, "local": .local, "fast": .fast]),
-            "Preset for the membership settings: lan for one data centre, wan for several regions, local "
-                + "for one machine, fast for failure detection in about a second."),
+            "Preset for the membership settings, read_timeout and write_timeout: lan for one data centre, "
+                + "wan for several regions, local for one machine, fast for failure detection in about a "
+                + "second."),
         Setting(
             "membership.min_probe_timeout", \.membership.parameters.minimumProbeTimeout,
             .duration(in: .milliseconds(1)...(.seconds(60))),
