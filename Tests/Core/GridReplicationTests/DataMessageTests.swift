@@ -202,6 +202,7 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         .list(
             KeyListQuestion(placement: 1, part: .all, isThorough: false, place: 0, limit: 1, pattern: nil)),
         .count, .draw(.max), .clientAddress, .custody, .keyEvents(StampedSetting(stamp: .max, value: 0x1040)),
+        .load,
     ]
 
     static let memberAnswers: [MemberAnswer] = {
@@ -209,7 +210,12 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         page.keys = [bytes("one"), [UInt8](repeating: 0, count: 65_535)]
         page.examinedCount = 300
         page.nextPlace = 1 << 30
+        var load = MemberLoad()
+        (load.entryCount, load.memoryByteCount, load.memoryLimitInBytes, load.hitCount) = (1, 2, 3, .max)
+        (load.missCount, load.acceptedWriteCount, load.evictionCount) = (5, 6, 7)
+        load.roundTrips = [MemberLoad.RoundTrip(zone: "east", duration: .microseconds(150_001))]
         return [
+            .load(load), .load(MemberLoad()),
             .listed(page), .listed(KeyPage(isComplete: false)), .counted(1 << 40), .drawn(nil), .drawn([7]),
             .serves(nil), .adopted,
             .serves(NodeAddress("10.0.0.1:6379")),
@@ -279,6 +285,12 @@ struct DataMessageTests {
                 read(encoded) { reader throws(WireError) in try reader.readMemberAnswer() }
                     == .success(answer))
         }
+    }
+
+    @Test("The question for the load begins with that for the count, which older members answer")
+    func loadQuestion() {
+        #expect(write { $0.write(MemberQuestion.count) } == [1])
+        #expect(write { $0.write(MemberQuestion.load) } == [1, 7])
     }
 
     @Test("No message is read from fewer bytes than it has", arguments: Message.allCases)

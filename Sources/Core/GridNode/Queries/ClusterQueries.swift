@@ -171,7 +171,7 @@ extension MemberQuestion {
         switch self {
         case .list(let question): question.isThorough
         case .draw, .count: true
-        case .clientAddress, .custody, .snapshots, .keyEvents: false
+        case .clientAddress, .custody, .snapshots, .keyEvents, .load: false
         }
     }
 }

@@ -2,7 +2,7 @@ import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridPlacement
-import GridReplication
+package import GridReplication
 import GridStore
 
 /// What this node tells, itself or a peer, about itself and the keys that it holds.
@@ -23,6 +23,7 @@ struct MemberReport {
         case .draw(let draw): .drawn(KeyListing(of: replica.store).anyKey(draw, at: wall))
         case .clientAddress: .serves(replica.clients.address)
         case .custody: .owns(custody)
+        case .load: .load(replica.load)
         case .snapshots(let bytes): .snapshots(replica.snapshots.answer(bytes))
         }
     }
@@ -86,5 +87,24 @@ struct MemberReport {
             return page.examinedCount < question.limit && byteCount < Self.maximumPageByteCount
         }
         return page
+    }
+}
+
+extension Replica {
+    /// - Complexity: O(shards + members).
+    package var load: MemberLoad {
+        let held = store.statistics
+        var load = MemberLoad()
+        load.entryCount = UInt64(clamping: held.liveEntryCount)
+        load.memoryByteCount = UInt64(clamping: held.accountedByteCount)
+        load.memoryLimitInBytes = UInt64(clamping: store.memoryLimitInBytes)
+        load.hitCount = held.hitCount + hotCache.hitCount
+        load.missCount = held.missCount
+        load.acceptedWriteCount = statistics.acceptedWriteCount
+        load.evictionCount = held.evictionCount
+        load.roundTrips = ownership.proximity.zones.compactMap { report in
+            report.roundTrip.map { MemberLoad.RoundTrip(zone: report.zone, duration: $0) }
+        }
+        return load
     }
 }

@@ -12,6 +12,8 @@ private enum Tag {
     static let custody: UInt8 = 4
     static let snapshots: UInt8 = 5
     static let keyEvents: UInt8 = 6
+    /// As a question it follows ``count``, where an older member skips it, so it needs no capability.
+    static let load: UInt8 = 7
 }
 
 /// What else is said of a list, as bits.
@@ -96,6 +98,9 @@ extension WireWriter {
         case .keyEvents(let setting):
             write(Tag.keyEvents)
             write(setting)
+        case .load:
+            write(Tag.count)
+            write(Tag.load)
         }
     }
 
@@ -123,6 +128,9 @@ extension WireWriter {
         case .snapshots(let bytes):
             write(Tag.snapshots)
             writeCountedBytes(bytes.span)
+        case .load(let load):
+            write(Tag.load)
+            load.write(to: &self)
         case .adopted:
             write(Tag.keyEvents)
         case .owns(let custody):
@@ -153,7 +161,9 @@ extension WireReader {
                 KeyListQuestion(
                     placement: placement, part: part, isThorough: flags & Flag.isThorough != 0, place: place,
                     limit: limit, pattern: pattern))
-        case Tag.count: return .count
+        case Tag.count:
+            guard remainingByteCount > 0, try readUInt8() == Tag.load else { return .count }
+            return .load
         case Tag.draw: return .draw(try readUInt64())
         case Tag.clientAddress: return .clientAddress
         case Tag.custody: return .custody
@@ -179,6 +189,7 @@ extension WireReader {
             guard try readUInt8() != 0 else { return .serves(nil) }
             return .serves(try readNodeAddress())
         case Tag.keyEvents: return .adopted
+        case Tag.load: return .load(try MemberLoad(from: &self))
         case Tag.custody: return .owns(try Custody(from: &self))
         case Tag.snapshots:
             return .snapshots(

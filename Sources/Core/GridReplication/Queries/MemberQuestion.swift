@@ -15,6 +15,8 @@ package enum MemberQuestion: Hashable, Sendable {
     case snapshots([UInt8])
     /// It is to adopt this selection of keyspace notifications.
     case keyEvents(StampedSetting)
+    /// Its ``MemberLoad``; a member that is too old for the question answers ``count`` instead.
+    case load
 }
 
 /// A question for the next keys of a part.
@@ -54,6 +56,7 @@ package enum MemberAnswer: Hashable, Sendable {
     case serves(NodeAddress?)
     case owns(Custody)
     case adopted
+    case load(MemberLoad)
     case snapshots([UInt8])
 }
 

@@ -4,6 +4,7 @@ const interval = 2000;
 let token = sessionStorage.getItem("gridcache-token") || "";
 let cluster = null;
 let timer = 0;
+let isLoading = false;
 
 class Refused extends Error {}
 
@@ -31,14 +32,32 @@ function showHead() {
   else status("all members healthy", "alive");
 }
 
+// Apart from the rest of the page, which must not wait for a silent member.
+async function refreshLoad() {
+  if (isLoading) return;
+  isLoading = true;
+  try {
+    const load = await ask("/v1/load");
+    remember(load);
+    showTotals(load);
+    showLoads(load);
+    showRoundTrips(load);
+    document.body.dataset.loads = load.members.filter(function (member) { return member.status === "answered"; }).length;
+    document.body.dataset.samples = samples.length;
+  } catch (error) {
+    if (!(error instanceof Refused)) document.body.dataset.error = error;
+  }
+  isLoading = false;
+}
+
 async function refresh() {
   clearTimeout(timer);
+  refreshLoad();
   try {
     const [report, stats] = await Promise.all([ask("/v1/cluster"), ask("/v1/stats")]);
     cluster = report;
     if (!ring.report || ring.report.ring !== report.ring) ring.report = await ask("/v1/ring");
     ring.zones = Object.fromEntries(report.members.map(function (member) { return [member.name, member.zone]; }));
-    remember(stats, report.now_ms);
     byID("login").hidden = true;
     byID("content").hidden = false;
     showHead();
@@ -51,7 +70,6 @@ async function refresh() {
     showShares(report);
     drawRing();
     document.body.dataset.members = report.members.length;
-    document.body.dataset.samples = samples.length;
   } catch (error) {
     if (error instanceof Refused) return askForToken();
     status("node not responding", "dead");

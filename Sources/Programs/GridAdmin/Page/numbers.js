@@ -1,16 +1,26 @@
-// Figures of this node, and how they have changed while the page is open.
+// Figures of the cluster and of this node, and how they have changed while the page is open.
 
 const samples = [];
 const sampleCount = 150;
+let formerLoad = null;
 
-function remember(stats, now) {
-  samples.push({ at: now, hits: stats.hits, reads: stats.hits + stats.misses, writes: stats.accepted_writes });
+// Gives each member its rate of requests, and keeps what all have done since the former report.
+function remember(load) {
+  const former = new Map((formerLoad?.members || []).map(function (member) { return [member.name, member]; }));
+  const sample = { hits: 0, reads: 0, rate: 0 };
+  for (const member of load.members) {
+    const before = former.get(member.name);
+    // Sums would jump whenever a member restarts or misses a report.
+    if (member.status !== "answered" || before?.status !== "answered" || before.epoch !== member.epoch) continue;
+    const reads = member.hits + member.misses - before.hits - before.misses;
+    member.rate = (reads + member.accepted_writes - before.accepted_writes) / Math.max(0.001, (load.now_ms - formerLoad.now_ms) / 1000);
+    sample.hits += member.hits - before.hits;
+    sample.reads += reads;
+    sample.rate += member.rate;
+  }
+  if (formerLoad) samples.push(sample);
   if (samples.length > sampleCount) samples.shift();
-}
-
-// What happened between each sample and the one before.
-function changes(measure) {
-  return samples.slice(1).map(function (sample, index) { return measure(sample, samples[index]); });
+  formerLoad = load;
 }
 
 function drawLine(id, values, top) {
@@ -40,32 +50,63 @@ function showNumbers(cluster, stats) {
   byID("live-dots").replaceChildren(...cluster.members.slice(0, 48).map(function (member) {
     return element("i", { className: member.state, title: member.name });
   }));
-  say("live-note", zones.size > 0 ? "in " + zones.size + (zones.size === 1 ? " zone" : " zones") : "no zones configured");
-
-  const reads = stats.hits + stats.misses;
-  figure("ratio", reads ? percent(stats.hits, reads) : "–");
-  say("ratio-note", number(reads) + " local reads");
-  drawLine("ratio-line", changes(function (now, before) {
-    return now.reads > before.reads ? (now.hits - before.hits) / (now.reads - before.reads) : null;
-  }), 1);
-
-  const rates = changes(function (now, before) {
-    return (now.reads - before.reads + now.writes - before.writes) / Math.max(0.001, (now.at - before.at) / 1000);
-  });
-  figure("rate", rates.length > 0 ? number(Math.round(rates[rates.length - 1])) : "–");
-  say("rate-note", number(stats.clients) + (stats.clients === 1 ? " client" : " clients"));
-  drawLine("rate-line", rates, Math.max(1, ...rates));
-
-  const [used, limit] = [bytes(stats.memory_used_bytes), bytes(stats.memory_limit_bytes)];
-  figure("memory", used[0], used[1]);
-  fill("memory-bar", stats.memory_used_bytes, stats.memory_limit_bytes);
-  say("memory-note", "of " + limit.join(" ") + ", " + number(stats.entries) + " entries"
-    + (stats.evictions > 0 ? ", " + number(stats.evictions) + " evicted" : ""));
+  say("live-note", (zones.size > 0 ? "in " + zones.size + (zones.size === 1 ? " zone" : " zones") : "no zones configured")
+    + ", " + number(stats.clients) + (stats.clients === 1 ? " client" : " clients") + " on this node");
 
   figure("settled", percent(stats.settled_slots, stats.owned_slots), "synced");
   fill("settled-bar", stats.settled_slots, stats.owned_slots);
   const sending = stats.replication.reduce(function (sum, peer) { return sum + peer.waiting_slots; }, 0);
   say("settled-note", sending > 0 ? number(sending) + " slots to send" : "nothing to send");
+}
+
+function hitRatio(figures) {
+  return figures.hits + figures.misses > 0 ? percent(figures.hits, figures.hits + figures.misses) : "–";
+}
+
+function showTotals(load) {
+  const total = load.total;
+  const count = load.members.filter(function (member) { return member.status === "answered"; }).length;
+  const scope = count < load.members.length ? "on " + count + " of " + load.members.length + " members" : "on all members";
+  figure("ratio", hitRatio(total));
+  say("ratio-note", number(total.hits + total.misses) + " reads " + scope);
+  drawLine("ratio-line", samples.map(function (sample) { return sample.reads > 0 ? sample.hits / sample.reads : null; }), 1);
+
+  const rates = samples.map(function (sample) { return sample.rate; });
+  figure("rate", rates.length > 0 ? number(Math.round(rates[rates.length - 1])) : "–");
+  say("rate-note", "reads and writes " + scope);
+  drawLine("rate-line", rates, Math.max(1, ...rates));
+
+  figure("memory", ...bytes(total.memory_used_bytes));
+  fill("memory-bar", total.memory_used_bytes, total.memory_limit_bytes);
+  say("memory-note", "of " + bytes(total.memory_limit_bytes).join(" ") + " " + scope + ", " + number(total.entries)
+    + " entries with replicas" + (total.evictions > 0 ? ", " + number(total.evictions) + " evicted" : ""));
+}
+
+function cell(text) { return element("td", {}, text); }
+
+function showLoads(load) {
+  byID("loads").replaceChildren(...load.members.map(function (member) {
+    const row = element("tr", {}, cell(member.name), cell(member.zone || "–"));
+    if (member.status === "answered") {
+      row.append(...[member.rate === undefined ? "–" : number(Math.round(member.rate)), hitRatio(member), number(member.entries),
+        bytes(member.memory_used_bytes).join(" "), percent(member.memory_used_bytes, member.memory_limit_bytes)].map(cell));
+    } else {
+      const [text, state] = member.status === "silent" ? ["no reply", "dead"] : ["unknown: older version", "missing"];
+      row.append(element("td", { colSpan: 5, className: "state " + state }, text));
+    }
+    return row;
+  }));
+}
+
+function showRoundTrips(load) {
+  const zones = [...new Set(load.members.map(function (member) { return member.zone; }))].sort();
+  byID("zones").hidden = zones.length < 2;
+  const times = new Map(load.round_trips.map(function (trip) { return [JSON.stringify([trip.from, trip.to]), trip.seconds]; }));
+  const title = function (zone) { return zone || "no zone"; };
+  byID("zone-names").replaceChildren(...["Zone", ...zones.map(title)].map(function (name) { return element("th", { scope: "col" }, name); }));
+  byID("round-trips").replaceChildren(...zones.map(function (from) {
+    return element("tr", {}, cell(title(from)), ...zones.map(function (to) { return cell(seconds(times.get(JSON.stringify([from, to])) || 0)); }));
+  }));
 }
 
 function showSnapshots(cluster) {

@@ -14,8 +14,8 @@ struct Routes: Sendable {
     static let pathsOfKeys = ["/v1/keys/", "/v1/owners/", "/v1/tags/", "/v1/namespaces/"]
     /// The other paths that there are.
     static let paths = ControlRoute.paths.union([
-        "/", "/livez", "/readyz", "/metrics", "/v1/changes", "/v1/cluster", "/v1/ring", "/v1/safe-to-stop",
-        "/v1/stats", SnapshotRoute.path, TraceRoute.path,
+        "/", "/livez", "/readyz", "/metrics", "/v1/changes", "/v1/cluster", "/v1/load", "/v1/ring",
+        "/v1/safe-to-stop", "/v1/stats", SnapshotRoute.path, TraceRoute.path,
     ])
 
     let node: AdministeredNode
@@ -57,6 +57,7 @@ struct Routes: Sendable {
         case "/readyz": return await readyResponse
         case "/metrics": return metrics
         case "/v1/cluster": return .json(await clusterReport.document)
+        case "/v1/load": return .json(await LoadReport(of: node.cache).document)
         case "/v1/ring": return .json(node.cache.ring.document)
         case "/v1/safe-to-stop": return .json(await safetyReport.document)
         case "/v1/stats": return .json(statisticsReport.document)

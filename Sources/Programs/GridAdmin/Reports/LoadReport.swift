@@ -1,0 +1,97 @@
+import GridCache
+import GridDeterminism
+import GridDocument
+import GridDriver
+import GridIdentity
+import GridMembership
+import GridNode
+import GridReplication
+import GridRuntime
+
+/// What `/v1/load` tells: the figures of each live member, their sums, and the round trips between zones.
+struct LoadReport {
+    /// One live member.
+    struct Row {
+        let node: NodeID
+        let zone: String
+        /// `nil` when it is silent.
+        var answer: MemberAnswer?
+
+        var load: MemberLoad? { if case .load(let load) = answer { load } else { nil } }
+    }
+
+    /// How long members are waited for, however long `read_timeout` is.
+    private static let patience = Duration.seconds(2)
+
+    var rows: [Row]
+    /// When the members were asked.
+    let askedAt: WallTime
+
+    var document: DocumentValue {
+        .map([
+            .init("now_ms", .number(askedAt.milliseconds)),
+            .init("total", .map(Self.sums(of: rows.compactMap(\.load)))),
+            .init("members", .list(rows.map(Self.document))),
+            .init("round_trips", .list(roundTrips)),
+        ])
+    }
+
+    /// From each zone to each zone, the shortest that a member has measured.
+    private var roundTrips: [DocumentValue] {
+        Dictionary(grouping: rows, by: \.zone).sorted { $0.key < $1.key }.flatMap { source, rows in
+            let measured = rows.flatMap { $0.load?.roundTrips ?? [] }.map { ($0.zone, $0.duration) }
+            return Dictionary(measured, uniquingKeysWith: min).sorted { $0.key < $1.key }.map {
+                DocumentValue.map([
+                    .init("from", .text(source)), .init("to", .text($0.key)),
+                    .init("seconds", .literal($0.value.secondsText)),
+                ])
+            }
+        }
+    }
+
+    private static func document(of row: Row) -> DocumentValue {
+        let status = row.load != nil ? "answered" : row.answer == nil ? "silent" : "too_old"
+        let head: [DocumentValue.Field] = [
+            .init("name", .text(row.node.name)), .init("epoch", .text("\(row.node.epoch)")),
+            .init("zone", .text(row.zone)), .init("status", .text(status)),
+        ]
+        return .map(head + (row.load.map { sums(of: [$0]) } ?? []))
+    }
+
+    /// The figures have the names of `/v1/stats`.
+    private static func sums(of loads: [MemberLoad]) -> [DocumentValue.Field] {
+        func sum(_ name: String, _ figure: (MemberLoad) -> UInt64) -> DocumentValue.Field {
+            DocumentValue.Field(name, .number(loads.reduce(UInt64.zero) { $0 &+ figure($1) }))
+        }
+        return [
+            sum("entries", \.entryCount), sum("memory_used_bytes", \.memoryByteCount),
+            sum("memory_limit_bytes", \.memoryLimitInBytes), sum("hits", \.hitCount),
+            sum("misses", \.missCount), sum("accepted_writes", \.acceptedWriteCount),
+            sum("evictions", \.evictionCount),
+        ]
+    }
+}
+
+extension LoadReport {
+    /// Asks all members side by side, so that silent ones cost one timeout together.
+    init(of cache: GridCache) async {
+        let host = cache.host
+        let live = host.overview.members.filter { $0.state == .alive || $0.state == .suspect }
+        self.init(rows: live.map { Row(node: $0.id, zone: $0.zone) }, askedAt: SystemClock().wall)
+        let (answers, answered) = AsyncStream.makeStream(of: (Int, MemberAnswer?).self)
+        for (index, member) in live.enumerated() {
+            // A node that does not serve asks nobody, but knows its own figures.
+            guard member.id.name != cache.memberName else {
+                answered.yield((index, .load(host.replica.load)))
+                continue
+            }
+            host.perform(.member(member.id, .load)) { result in
+                let answer: MemberAnswer? = if case .success(let found) = result { found.answer } else { nil }
+                answered.yield((index, answer))
+            }
+        }
+        let cancel = host.schedule(after: Self.patience) { answered.finish() }
+        for await (index, answer) in answers.prefix(live.count) { rows[index].answer = answer }
+        cancel()
+    }
+}

@@ -1,0 +1,73 @@
+import GridCache
+import GridCacheTesting
+import GridDeterminism
+import GridDocument
+import GridIdentity
+import GridReplication
+import Testing
+
+@testable import GridAdmin
+
+@Suite("The load of the cluster")
+struct LoadReportTests {
+    @Test("Every member reports its own figures, and its round trip to the other zone")
+    func figures() async throws {
+        let cluster = try TestCluster(zones: ["east", "east", "west"])
+        for number in 0..<30 {
+            try await cluster[0].cache.set("key \(number)", to: "value", concern: .all)
+            _ = try await cluster[0].cache.get("key \(number)")
+        }
+        cluster.advance(by: .seconds(5))
+
+        let report = await LoadReport(of: cluster[0].cache)
+
+        let entryCounts = cluster.members.map { UInt64($0.cache.statistics.entryCount) }
+        #expect(report.rows.map(\.load?.entryCount) == entryCounts)
+        let text = report.document.jsonLine
+        #expect(text.contains(#""total": {"entries": 60,"#))
+        #expect(text.contains(#""hits": 30, "misses": 0, "accepted_writes": 30,"#))
+        #expect(text.contains(#"{"from": "west", "to": "east", "seconds": 0.0"#))
+    }
+
+    @Test("A member that does not answer is named, and the others report all the same")
+    func silence() async throws {
+        let cluster = try TestCluster(memberCount: 3)
+        cluster[1].pause(for: .seconds(10))
+
+        let report = await LoadReport(of: cluster[0].cache)
+
+        #expect(report.rows.map { $0.load != nil } == [true, false, true])
+        #expect(report.document.jsonLine.contains(#""status": "silent"}"#))
+    }
+
+    @Test("An older member has no figures, and the shortest round trip of a zone stands for it")
+    func olderMember() {
+        let answers = [40, 20].map { milliseconds in
+            var load = MemberLoad()
+            load.entryCount = 1
+            load.roundTrips = [MemberLoad.RoundTrip(zone: "west", duration: .milliseconds(milliseconds))]
+            return MemberAnswer.load(load)
+        }
+        let rows = zip(["a", "b", "c"], answers + [.counted(5)]).map {
+            LoadReport.Row(node: NodeID(name: $0, epoch: 1), zone: "east", answer: $1)
+        }
+
+        let text = LoadReport(rows: rows, askedAt: WallTime(milliseconds: 0)).document.jsonLine
+
+        #expect(text.contains(#""total": {"entries": 2,"#))
+        #expect(text.contains(#"{"name": "c", "epoch": "1", "zone": "east", "status": "too_old"}"#))
+        #expect(text.contains(#""round_trips": [{"from": "east", "to": "west", "seconds": 0.02}]"#))
+    }
+}
+
+extension TestCluster {
+    /// A member for each of `zones`, and two copies of each key.
+    convenience init(zones: [String]) throws {
+        try self.init(
+            members: zones.map { zone in
+                var options = GridCache.Options()
+                (options.zone, options.replicaCount, options.virtualNodeCount) = (zone, 2, 16)
+                return options
+            })
+    }
+}
