@@ -101,6 +101,8 @@ extension GridCache {
         public var namespaces: [NamespaceStatistics] = []
         /// The replication statistics for each peer, sorted by name.
         public var peers: [PeerReplication] = []
+        /// The traffic with each zone, sorted by name; empty when all members are in one zone.
+        public var zones: [ZoneStatistics] = []
     }
 
     /// The statistics of replication to one peer.
@@ -186,12 +188,7 @@ extension GridCache {
         statistics.watcherCount = changeFeed.usage.watcherCount
         statistics.changeByteCount = changeFeed.usage.byteCount + self.replica.changeLog.byteCount
         statistics.namespaces = namespaceStates.statistics
-        for outbox in self.replica.ownership.outboxes {
-            guard let outbox else { continue }
-            let peer = PeerReplication(outbox)
-            statistics.waitingReplicationCount += peer.waitingCount
-            statistics.peers.append(peer)
-        }
+        statistics.describePeers(in: self.replica.ownership)
         return statistics
     }
 
@@ -210,6 +207,14 @@ extension GridCache {
         replica.store.hotKeys(limit: max(0, limit)).map { hotKey in
             HotKey(key: hotKey.key, sharePerThousand: hotKey.sharePerThousand)
         }
+    }
+}
+
+extension GridCache.Statistics {
+    fileprivate mutating func describePeers(in ownership: Ownership) {
+        peers = ownership.outboxes.compactMap { $0.map(GridCache.PeerReplication.init) }
+        waitingReplicationCount = peers.reduce(0) { $0 + $1.waitingCount }
+        zones = ownership.proximity.zones.map(ZoneStatistics.init).sorted { $0.name < $1.name }
     }
 }
 

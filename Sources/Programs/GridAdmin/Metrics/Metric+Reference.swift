@@ -19,6 +19,9 @@ extension Metric {
         cache key, so a metric has at most a few series per member. This page is generated from the table
         of metrics in the code.
 
+        The `gridcache_zone_` metrics have series only in a cluster of several zones. `cross_zone` is `false` for
+        the node's own zone, and `true` for the others.
+
         | Name | Type | Labels | Meaning |
         | --- | --- | --- | --- |
 

@@ -8,7 +8,7 @@ private import GridSidecar
 extension Metric {
     /// Every metric, in the order of the answers and of the reference.
     package static let all = ofMember + clients + http + process
-    static let ofMember = members + entries + loading + replication + snapshots
+    static let ofMember = members + entries + loading + replication + zones + snapshots
 
     private static let members = [
         Metric(.gauge, "gridcache_ready", "Whether this node serves requests: 1 or 0.") {

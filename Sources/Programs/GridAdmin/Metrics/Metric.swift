@@ -50,7 +50,8 @@ package struct Metric: Sendable {
         }
     }
 
-    private init(
+    /// Series that have all of `labels`.
+    init(
         _ kind: Kind, _ name: String, _ help: String, labels: [String],
         _ samples: @escaping @Sendable (MetricSnapshot) -> [Sample]
     ) {
