@@ -68,6 +68,7 @@ struct Daemon {
                 group.addTask { await daemon.sendMetrics() }
                 group.addTask { await daemon.reportToSupervisor() }
                 group.addTask { await daemon.watchCertificates() }
+                group.addTask { await daemon.watchRoundTrips() }
                 group.addTask { await daemon.reserveDescriptorsForPeers() }
                 defer { group.cancelAll() }
                 return await daemon.followOrders()
@@ -230,6 +231,14 @@ struct Daemon {
             }
         } catch {
             log.write(LogEvent(.error, "otlp.failing").with("reason", error))
+        }
+    }
+
+    /// Logs settings that are too short for the round trips to other members, until the task is cancelled.
+    private func watchRoundTrips() async {
+        var watch = RoundTripWatch(configuration)
+        while await node.loops[0].sleep(for: RoundTripWatch.interval) {
+            for event in watch.observe(node.replica.ownership.proximity.longestRoundTrip) { log.write(event) }
         }
     }
 
