@@ -133,17 +133,19 @@ read_from_primary: false
 
 # Time limit for a read.
 # Allowed: a duration from 1ms to 1m.
-read_timeout: 500ms
+# Default: <500ms, or 1s with the wan profile>.
+read_timeout: null
 
 # Time limit for a write to reach the replicas that its write concern requires.
 # Allowed: a duration from 1ms to 1m.
-write_timeout: 1s
+# Default: <1s, or 2s with the wan profile>.
+write_timeout: null
 
 # ----- Failure detection
 
 membership:
-  # Preset for the membership settings: lan for one data centre, wan for several regions, local for
-  # one machine, fast for failure detection in about a second.
+  # Preset for the membership settings, read_timeout and write_timeout: lan for one data centre, wan
+  # for several regions, local for one machine, fast for failure detection in about a second.
   # Allowed: one of 'lan', 'wan', 'local' or 'fast'.
   profile: lan
 

@@ -64,7 +64,7 @@ struct ExampleFileTests {
         let standard = try ConfigurationSources().configuration()
 
         for setting in Setting.all { #expect(setting.text(of: written) == setting.text(of: standard)) }
-        #expect(written.explicitSettings.count == Setting.all.count - 4)
+        #expect(written.explicitSettings.count == Setting.all.count - 6)
     }
 
     @Test("The YAML and the JSON example of a single node agree but for the log's format")
