@@ -214,7 +214,7 @@ extension GridCache.Statistics {
     fileprivate mutating func describePeers(in ownership: Ownership) {
         peers = ownership.outboxes.compactMap { $0.map(GridCache.PeerReplication.init) }
         waitingReplicationCount = peers.reduce(0) { $0 + $1.waitingCount }
-        zones = ownership.proximity.zones.map(ZoneStatistics.init).sorted { $0.name < $1.name }
+        zones = ownership.proximity.zones.map(ZoneStatistics.init)
     }
 }
 

@@ -81,7 +81,7 @@ extension LoadReport {
         let (answers, answered) = AsyncStream.makeStream(of: (Int, MemberAnswer?).self)
         for (index, member) in live.enumerated() {
             // A node that does not serve asks nobody, but knows its own figures.
-            guard member.id.name != cache.memberName else {
+            guard !member.id.name.hasSameBytes(as: cache.memberName) else {
                 answered.yield((index, .load(host.replica.load)))
                 continue
             }
