@@ -25,9 +25,11 @@ struct NamespaceTests {
     func writeConcern() async throws {
         let cluster = try TestCluster.ofFour { $0.writeConcern = .all }
         let owners = cluster.owners(of: "n:k")
-        let cache = cluster[owners[1]].cache
+        let cache = cluster[owners[0]].cache
         let hasty = cache.namespace("n", of: Int.self, options: NamespaceOptions(writeConcern: .local))
-        cluster[owners[0]].pause(for: .seconds(10))
+        // A primary asks the other owners before its first write.
+        try await hasty.set("k", to: 0)
+        cluster[owners[1]].pause(for: .seconds(10))
         let start = cluster.elapsed
 
         try await hasty.set("k", to: 1)

@@ -202,7 +202,6 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         .list(
             KeyListQuestion(placement: 1, part: .all, isThorough: false, place: 0, limit: 1, pattern: nil)),
         .count, .draw(.max), .clientAddress, .custody, .keyEvents(StampedSetting(stamp: .max, value: 0x1040)),
-        .load,
     ]
 
     static let memberAnswers: [MemberAnswer] = {
@@ -291,6 +290,8 @@ struct DataMessageTests {
     func loadQuestion() {
         #expect(write { $0.write(MemberQuestion.count) } == [1])
         #expect(write { $0.write(MemberQuestion.load) } == [1, 7])
+        #expect(
+            read([1, 7]) { reader throws(WireError) in try reader.readMemberQuestion() } == .success(.load))
     }
 
     @Test("No message is read from fewer bytes than it has", arguments: Message.allCases)

@@ -43,16 +43,4 @@ struct ConcernCommandTests {
         #expect(harness.command("CONCERN.SET two").hasPrefix("-ERR write concern must be"))
         #expect(harness.command("CONCERN.GET") == "$6\r\nquorum\r\n")
     }
-
-    @Test("In a pipeline, a write with another concern does not overtake an earlier one")
-    func pipeline() {
-        harness.holdsAnswers = true
-
-        _ = harness.send(["SET k 1", "CONCERN.SET local", "SET k 2"].flatMap(SessionHarness.request))
-        #expect(concerns == [.quorum])
-
-        harness.answerDispatched(at: 0)
-        _ = harness.wait(.zero)
-        #expect(concerns == [.quorum, .local])
-    }
 }

@@ -45,6 +45,18 @@ struct PipelineTests {
         #expect(harness.drain() == "+OK\r\n+PONG\r\n$-1\r\n")
     }
 
+    @Test("A write with another concern does not overtake an earlier one")
+    func concern() {
+        harness.pipeline(["SET a 1", "CONCERN.SET local", "SET b 2"])
+
+        #expect(harness.keysUnderWay == ["a"])
+        #expect(harness.drain() == "+OK\r\n+OK\r\n+OK\r\n")
+        let concerns = harness.requests.map {
+            if case .update(_, let concern) = $0 { concern } else { WriteConcern.all }
+        }
+        #expect(concerns == [.one, .local])
+    }
+
     @Test(
         "In whatever order answers come, the replies are those of one command after the other",
         arguments: 1...20 as ClosedRange<UInt64>)
