@@ -77,6 +77,22 @@ struct MetricTests {
         #expect(counts.allSatisfy { !$0.hasSuffix(" 0") })
     }
 
+    @Test("Traffic is counted by zone, whatever its name")
+    func zones() async throws {
+        let cluster = try TestCluster(zones: ["east", #"we"st"#])
+        var snapshot = try await Self.snapshot()
+        #expect(!MetricsText.text(of: snapshot).contains("peer_zone="))
+
+        snapshot.cache = cluster[0].cache.statistics
+        try #require(snapshot.cache.zones.count == 2)
+        snapshot.cache.zones[1].sentByteCount = 7
+        let text = MetricsText.text(of: snapshot)
+
+        let labels = #"{peer_zone="we\"st",cross_zone="true"}"#
+        #expect(text.contains("gridcache_zone_sent_bytes_total\(labels) 7\n"))
+        #expect(text.contains(#"gridcache_zone_members{peer_zone="east",cross_zone="false"} 1"#))
+    }
+
     @Test("Labels and explanations are escaped")
     func escapes() async throws {
         let metric = Metric(.gauge, "gridcache_x", by: "peer", "A \\ \"b\".") { _ in [("a\"\\\n", .count(1))]
