@@ -59,7 +59,7 @@ struct ZoneReplicationTests {
                 )
             default:
                 (
-                    EntryUpdate(key: key, member.appending(Array(noise.reversed()))),
+                    EntryUpdate(key: key, (0..<1_000).reduce(member) { $0.appending(bytes("member \($1)")) }),
                     EntryUpdate(key: key, member.appending(noise))
                 )
             }

@@ -97,7 +97,8 @@ struct RequestBatch: Sendable {
 
     /// The next request is to be answered from the receiver's own copy, if that is not older than `floor`.
     mutating func append(nearFloor floor: Version) {
-        fields.write(Task.nearFloor.rawValue)
+        let task: Task = .nearFloor
+        fields.write(task.rawValue)
         fields.write(floor)
         floors.append((items.count, floor))
         capabilities.insert(.zones)

@@ -59,7 +59,9 @@ final class RecentWrites: Sendable {
     }
 
     /// Until when there is a requirement for the key.
-    func end(of key: KeyFingerprint) -> WallTime {
+    @inline(never)
+    func end(of key: Span<UInt8>, in store: ShardedStore) -> WallTime {
+        let key = store.fingerprint(of: key)
         guard isByKey else { return end(of: key.slot) }
         return max(end(of: key.slot), keys.version(for: key.hash).timestamp.wall + Self.lifetime)
     }

@@ -113,7 +113,9 @@ extension Replica {
         // Looked up before the store: what a hand-over brings in between must not be reported as missing.
         let isSettled = isSettled(slot)
         // The handoff may bring an older value before the one that this node has written meanwhile.
-        guard _fastPath(isSettled) || hasPassed(recentWriteEnd(ofKey: key)) else { return .elsewhere }
+        guard _fastPath(isSettled) || hasPassed(recentWrites.end(of: key, in: store)) else {
+            return .elsewhere
+        }
         switch lookUp() {
         case .found: return .visited
         // Whoever is asked next says that a collection has no value.
@@ -126,11 +128,6 @@ extension Replica {
         // A deletion or an expiry that is known here is an answer; a value that came just now is not a miss.
         guard let held = store.metadata(forKey: key, in: slot) else { return .elsewhere }
         return held.isTombstone || held.expiry.map(hasPassed) ?? false ? .missing : .elsewhere
-    }
-
-    @inline(never)
-    private func recentWriteEnd(ofKey key: Span<UInt8>) -> WallTime {
-        recentWrites.end(of: fingerprint(of: key))
     }
 
     /// What a user is told of an entry of `key` that an owner holds.

@@ -299,7 +299,8 @@ struct WriteConfirmer: ~Copyable {
 extension Replica {
     /// The members that have to drop their near copies before a write of this concern is acknowledged.
     func copyHolders(toRecallFor concern: WriteConcern, at now: Instant) -> [Outbox] {
-        guard concern == .all, copyHolders.mayHaveAny else { return [] }
+        // In another zone the copies come from another owner, and only their leases are known here.
+        guard concern == .all, copyHolders.mayHaveAny || ownership.proximity.spansZones else { return [] }
         return ownership.outboxes.compactMap { $0 }.filter { now < $0.copyLeaseEnd }
     }
 }

@@ -67,12 +67,12 @@ final class Zone: Sendable {
 /// Members are named by their index in the placement. Those without a zone share the zone "".
 package final class Proximity: Sendable {
     private final class Distance: Sendable {
-        let zone: Zone
+        let home: Zone
         let nanoseconds = Atomic<Int64>(0)
         /// Until then the round trip is that of another member of its zone.
         let isMeasured = Atomic(false)
 
-        init(_ zone: Zone) { self.zone = zone }
+        init(_ zone: Zone) { home = zone }
 
         var roundTrip: Duration { .nanoseconds(nanoseconds.load(ordering: .relaxed)) }
     }
@@ -115,7 +115,7 @@ package final class Proximity: Sendable {
     package var zones: [ZoneReport] {
         guard spansZones else { return [] }
         return allZones.map { zone in
-            let members = distances.filter { $0.zone === zone }
+            let members = distances.filter { $0.home === zone }
             let measured = members.filter { $0.isMeasured.load(ordering: .relaxed) }
             return zone.report(memberCount: members.count, roundTrip: measured.map(\.roundTrip).min())
         }
@@ -127,7 +127,7 @@ package final class Proximity: Sendable {
     /// Whether a round trip of a millisecond or more was measured; shorter ones change no timeout.
     var hasFarMembers: Bool { @inline(__always) get { isFar.load(ordering: .relaxed) } }
 
-    func zone(of member: UInt16) -> Zone { distances[Int(member)].zone }
+    func zone(of member: UInt16) -> Zone { distances[Int(member)].home }
 
     /// Zero until it is measured, for this member or for another in its zone.
     func roundTrip(to member: UInt16) -> Duration { distances[Int(member)].roundTrip }
@@ -152,8 +152,8 @@ package final class Proximity: Sendable {
     /// Whether `member` is to be asked before `other`: this node's zone comes first, and the others follow by round trip.
     func isNearer(_ member: UInt16, than other: UInt16) -> Bool {
         let (first, second) = (distances[Int(member)], distances[Int(other)])
-        guard first.zone !== second.zone, !second.zone.isLocal else { return false }
-        return first.zone.isLocal
+        guard first.home !== second.home, !second.home.isLocal else { return false }
+        return first.home.isLocal
             || first.nanoseconds.load(ordering: .relaxed) < second.nanoseconds.load(ordering: .relaxed)
     }
 
@@ -164,9 +164,9 @@ package final class Proximity: Sendable {
         let (distance, nanoseconds) = (distances[Int(member)], Int64(roundTrip.wholeNanoseconds))
         distance.nanoseconds.store(nanoseconds, ordering: .relaxed)
         if roundTrip >= .milliseconds(1) { isFar.store(true, ordering: .relaxed) }
-        guard !distance.isMeasured.exchange(true, ordering: .relaxed), !distance.zone.isLocal else { return }
+        guard !distance.isMeasured.exchange(true, ordering: .relaxed), !distance.home.isLocal else { return }
         for other in distances
-        where other.zone === distance.zone && !other.isMeasured.load(ordering: .relaxed) {
+        where other.home === distance.home && !other.isMeasured.load(ordering: .relaxed) {
             other.nanoseconds.store(nanoseconds, ordering: .relaxed)
         }
     }
