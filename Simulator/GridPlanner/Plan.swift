@@ -25,6 +25,8 @@ package struct Plan: Sendable {
     let warmUpMilliseconds: Int64
     let shape: ClusterShape
     let steady: Replay.Outcome
+    /// `nil` without two zones.
+    let zoneTraffic: ZoneTraffic?
     let curve: [Point]
     let origin: OriginLoad
     /// Which part of the requests each node is the primary of.
@@ -94,6 +96,12 @@ package struct Plan: Sendable {
         if shape.zoneCount == nil, shape.nodeCount > 1 {
             notes.append(
                 "A zone has a third of the nodes, and copies are placed without regard to zones (--zones).")
+        }
+        if zoneTraffic != nil {
+            notes.append(
+                "Between zones: clients are in all zones, and a change crosses to one owner per zone. Each crossing "
+                    + "counts key, value and \(ZoneTraffic.overheadByteCount) B, before batches are compressed; "
+                    + "gossip, repair and handoffs do not count.")
         }
         if steady.refusedCount > 0 {
             notes.append("Some values exceed storage.max_value_mb, and always miss.")

@@ -44,10 +44,13 @@ package struct Planner {
         let count =
             Self.maximumCurveCount + Incident.allCases.count + 1 + (options.targetHitRatio == nil ? 0 : 10)
         var doneCount = 0
-        func run(_ subject: String, _ shape: ClusterShape, _ course: IncidentCourse? = nil) -> Replay.Outcome
-        {
+        func announce(_ subject: String) {
             progress(subject, min(doneCount, count - 1), count)
             doneCount += 1
+        }
+        func run(_ subject: String, _ shape: ClusterShape, _ course: IncidentCourse? = nil) -> Replay.Outcome
+        {
+            announce(subject)
             return replay.run(shape, through: course)
         }
         let sizing = options.targetHitRatio.map { target in
@@ -55,7 +58,9 @@ package struct Planner {
                 .smallest(reaching: target) { run("smallest cluster", $0).hitRatio.steady }
         }
         let shape = sizing?.shape ?? given
-        let steady = run("steady state", shape)
+        announce("steady state")
+        var meter = ZoneTraffic.Meter(shape)
+        let steady = replay.run(shape) { meter?.add($0, missCount: $1, isSteady: $2) }
         let curve = curveLimits(for: shape).map { limit in
             let isPlanned = limit == shape.memoryLimitInBytes
             return Plan.Point(
@@ -72,6 +77,7 @@ package struct Planner {
         return Plan(
             traffic: traffic, options: options, warmUpMilliseconds: replay.warmUpMilliseconds, shape: shape,
             steady: steady,
+            zoneTraffic: meter.map { ZoneTraffic($0, of: traffic, replay, scale: steady.scale) },
             curve: curve, origin: origin, requestShares: shares, sizing: sizing)
     }
 

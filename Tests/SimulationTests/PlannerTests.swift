@@ -1,4 +1,5 @@
 import GridDeterminism
+import GridDocument
 import GridNode
 import GridTraces
 import Testing
@@ -123,6 +124,44 @@ struct PlannerTests {
 
         #expect(smallest(0.1) == [2, 10] && smallest(0.5) == [4, 25] && smallest(0.95) == nil)
         #expect(smallest(0.3, keepsNodeCount: true) == [2, 30])
+    }
+
+    /// Half of the requests are writes, and each crossing has 1,000 bytes.
+    private func zonePlan(copies: Int, _ change: (inout ClusterShape) -> Void = { _ in }) -> Plan {
+        var shape = shape(nodes: 4, copies: copies, mebibytes: 8)
+        change(&shape)
+        return planner(count: 801) { number in
+            var request = TraceRequest(
+                number % 2 == 0 ? .write : .read, of: Array("\(10 + number / 2 % 50)".utf8)[...])
+            if number % 2 == 0 { request.valueByteCount = 958 }
+            return request
+        }.plan(for: shape)
+    }
+
+    @Test("Reads cross only to a zone with a copy, and a change to its primary and once to each other zone")
+    func zoneTraffic() {
+        func kilobytes(_ plan: Plan) -> [Double]? {
+            plan.zoneTraffic.map {
+                [$0.readBytesPerSecond, $0.writeBytesPerSecond].map { ($0 / 1e4).rounded() * 10 }
+            }
+        }
+
+        #expect(kilobytes(zonePlan(copies: 1)) == [50, 50])
+        #expect(kilobytes(zonePlan(copies: 3)) == [0, 150])
+        #expect(kilobytes(zonePlan(copies: 2) { $0.writesLocally = true }) == [0, 100])
+        #expect(kilobytes(zonePlan(copies: 2) { $0.asksPrimaries = true }) == [50, 150])
+        #expect(kilobytes(zonePlan(copies: 2) { $0.readOwnerCount = 2 }) == [100, 150])
+        #expect(kilobytes(zonePlan(copies: 2) { $0.zoneCount = nil }) == nil)
+    }
+
+    @Test("The screen, the page and the document report the traffic between zones")
+    func zoneReport() {
+        let plan = zonePlan(copies: 2)
+        let words = "147 KiB/s between zones, 363 GiB in 30 days"
+
+        #expect(plan.screen(Self.source).contains(words) && PlanPage(plan, Self.source).html.contains(words))
+        #expect(
+            plan.document(Self.source).jsonLine.contains(#""between_zones": {"bytes_per_second": 150376,"#))
     }
 
     @Test("Keys stay text on the screen and in the page")

@@ -18,6 +18,8 @@ package struct ClusterShape: Sendable {
     package var asksPrimaries = false
     /// How many owners a read asks.
     package var readOwnerCount = 1
+    /// Whether writes have the concern `local`.
+    package var writesLocally = false
 
     package init(_ settings: MemberSettings, nodeCount: Int, zoneCount: Int?) {
         (self.settings, self.nodeCount, self.zoneCount) = (settings, nodeCount, zoneCount)

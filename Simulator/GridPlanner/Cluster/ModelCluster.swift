@@ -116,7 +116,7 @@ final class ModelCluster {
         Version(timestamp: HybridTimestamp(packed: latestStamp), origin: OriginTag(rawValue: 0))
     }
 
-    /// The entry node answers if it is an owner, and otherwise the first owner that runs.
+    /// The entry node answers if it is an owner, and otherwise the first owner that runs, in its own zone if it can.
     private func read(_ request: SampledRequest, at now: WallTime) -> Bool {
         guard !entryNodes.isEmpty else { return false }
         let (owners, entry) = (
@@ -130,7 +130,15 @@ final class ModelCluster {
         }
         let isLocal = !shape.asksPrimaries && owners.contains(entry)
         if isLocal { ask(entry) }
-        for owner in owners where askedCount < shape.readOwnerCount && !(isLocal && owner == entry) {
+        let prefersZone = shape.zoneCount != nil && !shape.asksPrimaries
+        func isNear(_ owner: UInt16) -> Bool {
+            prefersZone && shape.zone(of: Int(owner)) == shape.zone(of: Int(entry))
+        }
+        for owner in owners where askedCount < shape.readOwnerCount && isNear(owner) && owner != entry {
+            ask(owner)
+        }
+        for owner in owners
+        where askedCount < shape.readOwnerCount && !isNear(owner) && !(isLocal && owner == entry) {
             ask(owner)
         }
         guard !isFound, let former = pendingOwners(of: request) else { return isFound }

@@ -45,7 +45,11 @@ struct Replay {
 
     var steadyReadCount: Double { traffic.totalReadCount - traffic.totalReadCount(before: steadyStart) }
 
-    func run(_ shape: ClusterShape, through course: IncidentCourse? = nil) -> Outcome {
+    /// `served`: is told of each request, with how many of its repetitions went to the origin.
+    func run(
+        _ shape: ClusterShape, through course: IncidentCourse? = nil,
+        served: (SampledRequest, _ missCount: Int, _ isSteady: Bool) -> Void = { _, _, _ in }
+    ) -> Outcome {
         let miniature = miniature(of: shape)
         let cluster = ModelCluster(shape, serving: traffic, as: miniature)
         let sweepInterval = max(1_000, traffic.milliseconds * Int64(shape.nodeCount) / Self.maximumSweepCount)
@@ -74,6 +78,7 @@ struct Replay {
             }
             let count = cluster.serve(request, at: now)
             missCount += count
+            served(request, count, isSteady)
             guard isSteady, second < Self.longestSecondCount else { continue }
             while outcome.originReads.count <= second { outcome.originReads.append(0) }
             outcome.originReads[second] += Double(count) / cluster.scale

@@ -29,6 +29,7 @@ extension Plan {
                     "best_hit_ratio": Self.decimal($0.bestHitRatio),
                 ])
             } ?? .literal("null"),
+            "between_zones": zoneTraffic.map(document) ?? .literal("null"),
             "curve": .list(curve.map(document)), "origin": originDocument,
             "hot_keys": .list(traffic.hotKeys.map(document)),
             "skew": Self.decimal(skew), "request_shares": .list(requestShares.map { Self.decimal($0) }),
@@ -38,6 +39,16 @@ extension Plan {
 
     private func ratio(_ hitRatio: Double) -> DocumentValue {
         known(hitRatio).map { Self.decimal($0) } ?? .literal("null")
+    }
+
+    private func document(of zones: ZoneTraffic) -> DocumentValue {
+        Self.map([
+            "bytes_per_second": Self.decimal(zones.bytesPerSecond, 0),
+            "bytes_per_month": Self.decimal(zones.bytesPerMonth, 0),
+            "write_bytes_per_second": Self.decimal(zones.writeBytesPerSecond, 0),
+            "read_bytes_per_second": Self.decimal(zones.readBytesPerSecond, 0),
+            "read_share": Self.decimal(zones.readShare),
+        ])
     }
 
     private func document(of point: Point) -> DocumentValue {

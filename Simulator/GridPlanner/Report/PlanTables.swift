@@ -30,7 +30,16 @@ struct PlanTables {
                 "\(text(ofHitRatio: plan.steady.hitRatio.steady)) after a warm-up of \(Figure.time(milliseconds: plan.warmUpMilliseconds)); "
                     + "\(text(ofHitRatio: plan.steady.hitRatio.overall)) including it"
             ),
-        ] + (verdict.map { [("target", $0)] } ?? [])
+        ] + (zones.map { [("zones", $0)] } ?? []) + (verdict.map { [("target", $0)] } ?? [])
+    }
+
+    private var zones: String? {
+        guard let traffic = plan.zoneTraffic else { return nil }
+        func bytes(_ count: Double) -> String { Figure.bytes(Int(count.rounded())) }
+        return
+            "\(bytes(traffic.bytesPerSecond))/s between zones, \(bytes(traffic.bytesPerMonth)) in 30 days: "
+            + "writes \(bytes(traffic.writeBytesPerSecond))/s, reads \(bytes(traffic.readBytesPerSecond))/s; "
+            + "\(Figure.percentage(traffic.readShare)) of the reads cross"
     }
 
     private func text(ofHitRatio ratio: Double) -> String { plan.known(ratio).map(Figure.percentage) ?? "-" }

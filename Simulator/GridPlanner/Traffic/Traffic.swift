@@ -84,6 +84,9 @@ package struct Traffic: Sendable {
                 writtenByteCount += Int(key.byteCount)
                 largestValueByteCount = max(largestValueByteCount, Int(key.byteCount))
             }
+            if request.operation == .read, request.valueByteCount < 0 {
+                request.valueByteCount = key.byteCount
+            }
             if request.operation != .edit, request.operation != .delete {
                 key.timeToLive = request.timeToLive
             }

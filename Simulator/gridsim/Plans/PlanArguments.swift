@@ -54,6 +54,7 @@ struct PlanArguments {
         shape.asksPrimaries = settings.readsFromPrimary || configuration.resp.isCluster
         shape.readOwnerCount = configuration.replication.readLevel.requiredAnswers(
             ownerCount: settings.replicaCount)
+        shape.writesLocally = configuration.replication.writeConcern == .local
         let memory = ScalarKind<Int>.byteCount(in: ClusterShape.memoryLimits)
         // A node's limit is a number of mebibytes.
         self.shape = shape.resized(
