@@ -21,6 +21,9 @@ enum ClientCall {
         var failure: OperationFailure? {
             if case .answer(.failed(let failure)) = self { failure } else { nil }
         }
+
+        /// Whether the call can have no further effect.
+        var isDefinite: Bool { if case .lost = self { false } else { failure == nil } }
     }
 
     /// What became of one key.
@@ -39,6 +42,8 @@ enum ClientCall {
         case .flush: true
         }
     }
+
+    var isPlainRead: Bool { if case .request(.read, _) = self { true } else { false } }
 
     /// Whether the call is outside the ordering promise, whatever comes of it.
     var isUnordered: Bool {

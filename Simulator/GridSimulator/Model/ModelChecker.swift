@@ -27,6 +27,8 @@ final class ModelChecker {
     private var health: HealthWatch
     private let copies: [KeyCopies]
     private var models: [KeyModel]
+    private var localWrites: [LocalWrites]
+    private let writeTimeout: Duration
     private let freshness: KeyEvent.Freshness
     private var tick = 0
     /// What further clients judge once the cluster has come to rest.
@@ -38,6 +40,8 @@ final class ModelChecker {
         health = HealthWatch(scenario)
         copies = keys.map(KeyCopies.init)
         models = Array(repeating: KeyModel(lag: Self.replicationDelay), count: keys.count)
+        localWrites = Array(repeating: LocalWrites(), count: keys.count)
+        writeTimeout = scenario.dataPlane.writeTimeout
         freshness = settings.readsFromPrimary ? .primary : .lagging
     }
 
@@ -64,6 +68,7 @@ final class ModelChecker {
                 models[key].resume(from: state)
             }
             models[key].begin(isChange: call.isChange)
+            localWrites[key].begin(call)
             return (key, models[key].isKnown ? copies[key].served(in: world) : [])
         }
         let wall = health.walls(in: world).lowerBound
@@ -80,12 +85,17 @@ final class ModelChecker {
         for (position, (key, held)) in ticket.keys.enumerated() {
             suspendAfterFault(key, at: world.now)
             let isListed = !listed.isEmpty && listed.contains(copies[key].bytes)
+            localWrites[key].end(
+                ticket.call, with: reply, at: node, during: ticket.begin..<end,
+                ceiling: latestWall + (reply.isDefinite ? .milliseconds(1) : writeTimeout))
+            let followsLocalWrite =
+                ticket.call.isPlainRead && localWrites[key].binds(node, at: ticket.begin, windows)
             var event: KeyEvent?
             switch ticket.call.effect(of: reply, at: position, isListed: isListed, freshness: freshness) {
             case .unordered:
                 models[key].endUnordered(at: world.now)
                 continue
-            case .judged(let action) where models[key].isKnown:
+            case .judged(let action) where models[key].isKnown || followsLocalWrite:
                 event = KeyEvent(
                     action: action, node: node, begin: ticket.begin, end: end,
                     earliestWall: ticket.earliestWall, latestWall: latestWall,
@@ -93,8 +103,11 @@ final class ModelChecker {
                     heldVersion: copies[key].newestKept(of: held))
             case .judged, .nothing: break
             }
-            let verdicts = models[key].end(
+            var verdicts = models[key].end(
                 event, begunAt: ticket.begin, isChange: ticket.call.isChange, at: world.now)
+            if followsLocalWrite, let verdict = event.flatMap(localWrites[key].judge) {
+                verdicts.append(verdict)
+            }
             for verdict in verdicts { world.inspector.report(verdict, about: "key-\(key)", in: world) }
         }
     }
