@@ -58,6 +58,7 @@ runs:
   - { scenario: slow-node, seed: 42 }
   - { scenario: small-outbox, seed: 42 }
   - { scenario: split-brain, seed: 42 }
+  - { scenario: three-regions, seed: 42 }
   - scenario: unheard-predecessor
     seed: 42
     cause: a new owner that could not reach the former one took its keys for missing after ten seconds

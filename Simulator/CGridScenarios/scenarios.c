@@ -41,6 +41,7 @@ static const unsigned char scenarios[] = {
 #embed "../../configs/simulator/slow-node.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/small-outbox.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/split-brain.yaml" suffix(, '\f', )
+#embed "../../configs/simulator/three-regions.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/unheard-predecessor.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/zone-loss.yaml" suffix(, '\f', )
     0,

@@ -1,4 +1,5 @@
 import GridConfiguration
+import GridMembership
 import GridSimulator
 import Testing
 
@@ -24,6 +25,19 @@ struct RandomScenarioTests {
         #expect((100...180).contains(scenarios.count { $0.nodeCount <= 5 }))
         #expect(scenarios.allSatisfy { $0.replicaCount <= $0.nodeCount })
         #expect(scenarios.contains { !$0.zones.isEmpty } && scenarios.contains { $0.zones.isEmpty })
+    }
+
+    @Test("About a third of the scenarios with zones have delays between them, and long ones the profile wan")
+    func zoneDelays() {
+        let zoned = (0..<600).map { Scenario.random(seed: $0) }.filter { !$0.zones.isEmpty }
+        let delayed = zoned.filter { $0.longestZoneDelay > .zero }
+
+        #expect((25...42).contains(delayed.count * 100 / zoned.count))
+        #expect(Set(delayed.map(\.configuration.membership.profile)) == [.lan, .wan])
+        for scenario in delayed {
+            let isWide = scenario.configuration.membership.profile == .wan
+            #expect(scenario.longestZoneDelay <= .milliseconds(isWide ? 75 : 20))
+        }
     }
 
     @Test("Links that flap take the place of some faults, and leave all others as they were")

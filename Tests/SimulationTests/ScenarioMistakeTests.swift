@@ -58,6 +58,22 @@ struct ScenarioMistakeTests {
                 "name: x\nnetwork: {delay_min: 5ms}\n",
                 "x.yaml:2:10: network.delay_mean: the mean is below delay_min, 5ms"
             ),
+            (
+                "name: x\nbetween_zones: {delay: 5ms}\n",
+                "x.yaml:2:24: between_zones.delay: there are no two zones; list them in nodes.zones"
+            ),
+            (
+                "name: x\nnodes: {zones: [east, west]}\nbetween_zones: {pairs: [{zones: [east, wets], delay: 5ms}]}\n",
+                "x.yaml:3:40: between_zones.pairs[0].zones[1]: expected one of nodes.zones, found 'wets'; did you mean 'west'?"
+            ),
+            (
+                "name: x\nnodes: {zones: [east, west]}\nbetween_zones: {pairs: [{zones: [east, east], delay: 5ms}]}\n",
+                "x.yaml:3:33: between_zones.pairs[0].zones: name two different zones; network.delay_mean applies within a zone"
+            ),
+            (
+                "name: x\nnodes: {zones: [e, w]}\nbetween_zones:\n  pairs:\n  - {zones: [e, w], delay: 5ms}\n  - {zones: [w, e], delay: 6ms}\n",
+                "x.yaml:6:13: between_zones.pairs[1].zones: this pair is listed twice; one entry covers both directions"
+            ),
         ])
     func mistakes(text: String, message: String) {
         do throws(DocumentProblems) {

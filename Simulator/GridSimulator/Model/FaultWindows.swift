@@ -10,6 +10,7 @@ struct FaultWindows {
     /// How long a process may take from its start until it serves, and a leave until the slots are placed anew.
     static let joiningTime: Duration = .seconds(5)
 
+    private let healingTime: Duration
     /// Until when faults are felt that concern more than one member.
     private var sharedUntil: Instant
     /// The latest member to fall silent, and until when that is felt.
@@ -19,7 +20,8 @@ struct FaultWindows {
     private(set) var hasHadFault = false
 
     /// `lastStart`: when the last of the first processes starts.
-    init(lastStart: Instant) {
+    init(lastStart: Instant, healingTime: Duration = healingTime) {
+        self.healingTime = healingTime
         sharedUntil = lastStart + Self.joiningTime
     }
 
@@ -35,9 +37,9 @@ struct FaultWindows {
     }
 
     /// A fault is in effect until `end`.
-    mutating func noteFault(until end: Instant, healingFor healing: Duration = healingTime) {
+    mutating func noteFault(until end: Instant, healingFor healing: Duration? = nil) {
         hasHadFault = true
-        sharedUntil = max(sharedUntil, end + healing)
+        sharedUntil = max(sharedUntil, end + (healing ?? healingTime))
     }
 
     /// A member answers nobody from `now` until `end`.
@@ -45,7 +47,7 @@ struct FaultWindows {
         hasHadFault = true
         // A second silence, even of the same member, meets a cluster that has not healed.
         if let silence, silence.until > now { return noteFault(until: max(end, silence.until)) }
-        silence = (member, end + Self.healingTime)
+        silence = (member, end + healingTime)
     }
 
     /// A member joins or leaves.

@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDeterminism
+import GridMembership
 import GridNode
 import GridVersioning
 
@@ -10,13 +11,22 @@ struct HealthWatch {
     /// After how long the stamps from before a small change of a clock have passed.
     private static let clockHealingTime: Duration = .seconds(2)
 
+    /// Whether the zones are further apart than the timeouts allow for.
+    private let hasRemoteZones: Bool
     private(set) var windows: FaultWindows
     /// The furthest that any wall clock was seen to have come; clocks may be set back.
     private var furthestWall = WallTime(milliseconds: 0)
 
     init(_ scenario: Scenario) {
         let last = scenario.presentNodes.last { !scenario.lateNodes.contains($0) } ?? 0
-        windows = FaultWindows(lastStart: .zero + scenario.startInterval * last)
+        let (delay, plane) = (scenario.longestZoneDelay, scenario.dataPlane)
+        // A request may have to connect, shake hands and be forwarded once: four round trips.
+        hasRemoteZones = delay * 8 > min(plane.readTimeout, plane.writeTimeout, ModelChecker.replicationDelay)
+        // The profile for long links keeps a member that flapped out for longer.
+        let holdDown = delay > .zero ? scenario.configuration.membership.parameters.holdDown : .zero
+        windows = FaultWindows(
+            lastStart: .zero + scenario.startInterval * last,
+            healingTime: max(FaultWindows.healingTime, holdDown))
     }
 
     /// The slowest wall clock now, and the furthest that any has come.
@@ -63,7 +73,7 @@ struct HealthWatch {
             connection.fate == .isForgotten && !(connection[.client].isEnded && connection[.server].isEnded)
         }
         if world.network.hasBrokenWays || hasDeadConnection || !Self.isHealthy(world.network.conditions)
-            || spread >= world.scenario.configuration.member.maximumClockOffset
+            || hasRemoteZones || spread >= world.scenario.configuration.member.maximumClockOffset
         {
             windows.noteFault(until: world.now)
         }

@@ -99,7 +99,7 @@ struct ByteStream {
             guard losses.happens(partsPerMillion: conditions.lossPartsPerMillion) else { return penalty }
             if attempt == 0, losses.happens(partsPerMillion: 700_000) {
                 // The receiver noticed the gap and asked.
-                penalty += conditions.meanDelay * 2
+                penalty += (conditions.zoneDelay + conditions.meanDelay) * 2
             } else {
                 penalty += timeout
                 timeout *= 2

@@ -7,6 +7,8 @@ struct Network {
     var tap: (([UInt8]) -> Void)?
     /// Every connection that has not ended on both sides.
     private(set) var connections: [Connection] = []
+    /// The longest ``Way/zoneDelay``.
+    private(set) var longestZoneDelay = Duration.zero
     private let memberCount: Int
     private let random: KeyedRandom
     /// The way from a row's member to a column's member.
@@ -25,6 +27,30 @@ struct Network {
     subscript(source: Int, target: Int) -> Way {
         get { ways[source * memberCount + target] }
         _modify { yield &ways[source * memberCount + target] }
+    }
+
+    /// How the network behaves between the ends of a connection.
+    func conditions(of connection: Connection) -> NetworkConditions {
+        var conditions = conditions
+        conditions.zoneDelay = self[connection[.client].member, connection[.server].member].zoneDelay
+        return conditions
+    }
+
+    /// Gives the ways their delays, of at most `limit`; `zones` has that of each member.
+    mutating func delay(_ zones: [String], by delays: ZoneDelays, atMost limit: Duration? = nil) {
+        guard delays != ZoneDelays() else { return }
+        for index in ways.indices {
+            let delay = delays.delay(between: zones[index / memberCount], zones[index % memberCount])
+            ways[index].zoneDelay = min(delay, limit ?? delay)
+        }
+        longestZoneDelay = ways.map(\.zoneDelay).max() ?? .zero
+    }
+
+    /// How many bytes were sent from one zone to another; `zones` has that of each member.
+    func byteCount(between zones: [String]) -> Int {
+        ways.indices.reduce(0) { sum, index in
+            zones[index / memberCount] == zones[index % memberCount] ? sum : sum + ways[index].sentByteCount
+        }
     }
 
     func isOpen(from source: Int, to target: Int) -> Bool { !self[source, target].isBlocked }

@@ -34,6 +34,8 @@ package struct NetworkConditions: Hashable, Sendable {
     package static let datagramByteCountOfQUIC = 1_100
     /// How often a datagram arrives twice, in parts per million.
     package var duplicationPartsPerMillion = 0
+    /// The ``Way/zoneDelay`` of the way that these conditions are for.
+    var zoneDelay = Duration.zero
 
     package init() {}
 
@@ -52,11 +54,11 @@ package struct NetworkConditions: Hashable, Sendable {
 extension NetworkConditions {
     /// How long a packet takes from one node to another.
     func delay(_ chance: inout RandomStream) -> Duration {
-        let mean = meanDelay - minimumDelay
+        let (least, mean) = (zoneDelay + minimumDelay, meanDelay - minimumDelay)
         return switch delayDistribution {
-        case .constant: meanDelay
-        case .uniform: minimumDelay + chance.duration(in: .zero...mean * 2)
-        case .exponential: minimumDelay + chance.exponential(mean: mean)
+        case .constant: least + mean
+        case .uniform: least + chance.duration(in: .zero...mean * 2)
+        case .exponential: least + chance.exponential(mean: mean)
         }
     }
 

@@ -14,6 +14,10 @@ struct Way {
     private(set) var freeAt = Instant.zero
     /// How many connections were made.
     var connectionCount: UInt64 = 0
+    /// What each packet takes in addition, because the members are in different zones.
+    var zoneDelay = Duration.zero
+    /// All bytes of streams and datagrams, without retransmissions.
+    private(set) var sentByteCount = 0
 
     /// Whether what is sent does not arrive.
     var isBlocked: Bool { isCut || isDown }
@@ -23,6 +27,7 @@ struct Way {
 
     /// Puts the bytes of one segment on the line; returns when the last of them has left.
     mutating func transmit(byteCount: Int, at now: Instant, _ conditions: NetworkConditions) -> Instant {
+        sentByteCount += byteCount
         guard let rate = conditions.bytesPerSecond else { return now }
         freeAt = max(freeAt, now) + .nanoseconds(byteCount * 1_000_000_000 / rate)
         return freeAt

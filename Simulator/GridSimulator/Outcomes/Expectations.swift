@@ -31,6 +31,7 @@ extension Measure {
         case .share: ScalarSpelling.fraction(partsPerMillion: value * 100) + "%"
         case .duration: ScalarSpelling.duration(.nanoseconds(value))
         case .count: "\(value)"
+        case .bytes: ScalarSpelling.byteCount(value)
         }
     }
 
@@ -39,6 +40,7 @@ extension Measure {
         switch unit {
         case .share: .bound(.fraction(), example: "such as 'at least 95%'")
         case .count: .bound(.integer(in: 0...1_000_000_000), example: "such as 'at most 2'")
+        case .bytes: .bound(.byteCount(), example: "such as 'at most 20MiB'")
         case .duration:
             .bound(
                 ScalarKind(expected: "a duration") { text in

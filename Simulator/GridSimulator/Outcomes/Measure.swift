@@ -20,6 +20,9 @@ package enum Measure: String, Hashable, Sendable, CaseIterable {
     case movedSlots = "moved_slots"
     case warmUp = "warm_up"
     case warmUpAvailability = "warm_up_availability"
+    case crossZoneBytes = "cross_zone_bytes"
+    case crossZoneReads = "cross_zone_reads"
+    case crossZoneWrites = "cross_zone_writes"
 
     /// What a measured number means.
     package enum Unit: Hashable, Sendable {
@@ -28,17 +31,21 @@ package enum Measure: String, Hashable, Sendable, CaseIterable {
         /// Nanoseconds.
         case duration
         case count
+        case bytes
     }
 
     package var unit: Unit {
         switch self {
         case .hitRatio, .databaseLoad, .faultHitRatio, .faultDatabaseLoad, .readAvailability,
-            .writeAvailability, .warmUpAvailability:
+            .writeAvailability, .warmUpAvailability, .crossZoneReads, .crossZoneWrites:
             .share
         case .medianLag, .highLag, .greatestLag, .convergence, .warmUp: .duration
         case .lostKeys, .deaths, .falseDeaths, .verdicts, .repairs, .movedSlots: .count
+        case .crossZoneBytes: .bytes
         }
     }
+
+    var needsZones: Bool { [.crossZoneBytes, .crossZoneReads, .crossZoneWrites].contains(self) }
 
     /// A sentence for people.
     package var documentation: String {
@@ -71,6 +78,12 @@ package enum Measure: String, Hashable, Sendable, CaseIterable {
         case .warmUp:
             "Time until all starting nodes have joined and synced their slots; the first fault ends it, too."
         case .warmUpAvailability: "Share of the requests begun during the warm-up that succeeded."
+        case .crossZoneBytes:
+            "Bytes sent from one zone to another in the whole run, without packet headers and retransmissions."
+        case .crossZoneReads:
+            "Share of the reads on a healthy cluster that took at least a round trip to the nearest other "
+                + "zone; needs `between_zones`."
+        case .crossZoneWrites: "The same share of writes."
         }
     }
 
@@ -82,6 +95,9 @@ package enum Measure: String, Hashable, Sendable, CaseIterable {
             ScalarSpelling.fraction(partsPerMillion: value / 1_000_000 * 1_000) + "s"
         case .duration: ScalarSpelling.fraction(partsPerMillion: value / 1_000 * 1_000) + "ms"
         case .count: "\(value)"
+        case .bytes where value >= 1 << 20:
+            ScalarSpelling.fraction(partsPerMillion: ((value * 100) >> 20) * 10_000) + "MiB"
+        case .bytes: value >= 1 << 10 ? "\(value >> 10)KiB" : "\(value)B"
         }
     }
 }

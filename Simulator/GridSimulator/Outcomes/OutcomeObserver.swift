@@ -16,6 +16,7 @@ final class OutcomeObserver {
     private var losses: LossMeter
     private var movedSlotCount = 0
     private var warmUp: WarmUp
+    private var crossings: CrossingMeter
     private(set) var outcomes = Outcomes()
 
     /// `timeline`: all that goes wrong, the faults included that the seed chose.
@@ -25,15 +26,19 @@ final class OutcomeObserver {
         deaths = DeathMeter(memberCount: scenario.nodeCount)
         losses = LossMeter(keyCount: scenario.workload.keyCount)
         warmUp = WarmUp(scenario, firstFaultAt: timeline.first?.at)
+        crossings = CrossingMeter(scenario)
     }
 
     func observe(_ world: World) { warmUp.observe(world) }
 
     /// A client was told the answer.
-    func answered(_ operation: OperationRecord) {
+    func answered(_ operation: OperationRecord, in world: World) {
         guard let answer = operation.answer else { return }
         let hasFailed = if case .failed = answer { true } else { false }
         guard !warmUp.count(hasSucceeded: !hasFailed, begunAt: operation.begunAt) else { return }
+        if world.model.windows.isHealthy(since: operation.begunAt) {
+            crossings.answered(operation, at: world.now)
+        }
         guard operation.kind == .read else { return changeAnswers.add(!hasFailed) }
         readAnswers.add(!hasFailed)
         let finding: ReadMeter.Finding =
@@ -110,6 +115,10 @@ final class OutcomeObserver {
         outcomes[.movedSlots] = movedSlotCount
         outcomes[.warmUp] = Int((warmUp.endedAt ?? world.now).nanoseconds)
         outcomes[.warmUpAvailability] = warmUp.answers.partsPerMillion
+        let zones = world.scenario.memberZones
+        if Set(zones).count > 1 { outcomes[.crossZoneBytes] = world.network.byteCount(between: zones) }
+        outcomes[.crossZoneReads] = crossings.reads.partsPerMillion
+        outcomes[.crossZoneWrites] = crossings.writes.partsPerMillion
         let horizon = world.latestWall + .seconds(1)
         outcomes[.lostKeys] = losses.lostKeyCount(
             operations: world.history.operations, isGone: { $0 <= horizon },

@@ -40,7 +40,7 @@ package struct Outcomes: Hashable, Sendable {
 
     /// All numbers, each with its name, and with an exclamation mark if it is not as expected; equally wide.
     package func cells(expecting expectations: Expectations) -> [String] {
-        Measure.allCases.map { measure in
+        shownMeasures(expecting: expectations).map { measure in
             let isMissed = expectations[measure].map { bound in
                 self[measure].map { !bound.contains($0) } ?? true
             }
@@ -51,12 +51,16 @@ package struct Outcomes: Hashable, Sendable {
 
     /// All numbers in a table for people, with what was expected of them and what they mean.
     package func lines(expecting expectations: Expectations) -> [String] {
-        Measure.allCases.map { measure in
+        shownMeasures(expecting: expectations).map { measure in
             let value = self[measure].map(measure.text) ?? "-"
             let line = "  " + measure.rawValue.padded(to: 21) + value
             let expected = expectations[measure].map { "expected: \($0.spelling(measure.exactText)). " } ?? ""
             return line.padded(to: 36) + expected + measure.documentation
         }
+    }
+
+    private func shownMeasures(expecting expectations: Expectations) -> [Measure] {
+        Measure.allCases.filter { !$0.needsZones || self[.crossZoneBytes] != nil || expectations[$0] != nil }
     }
 }
 

@@ -12,7 +12,8 @@ extension Scenario {
 
     private var paragraphs: [(title: String, lines: [String])] {
         [
-            ("Cluster", clusterLines), ("Network", ["Links have \(network.account)."]),
+            ("Cluster", clusterLines),
+            ("Network", ["Links have \(network.account)."] + zoneDelays.accountLines),
             ("Clients", workload.accountLines(until: workload.end ?? duration)),
             ("Sequences", workload.sequences?.accountLines ?? []),
             ("Loaders", workload.loaders?.accountLines ?? []),

@@ -31,6 +31,7 @@ package struct Scenario: Hashable, Sendable {
     /// How far apart wall clocks may be.
     package var clockSpread: Duration = .milliseconds(50)
     package var network = NetworkConditions()
+    package var zoneDelays = ZoneDelays()
     /// How many keys an outbox remembers before it marks whole slots; `nil` for the default.
     package var outboxKeyCount: Int?
     /// How many bytes of entries that a member does not own it keeps for one owner; `nil` for the default.

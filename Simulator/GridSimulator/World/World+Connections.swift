@@ -52,8 +52,9 @@ extension World {
         let (writer, reader) = (connection[side].member, connection[side.other].member)
         let departure = connection[side].spend(
             byteCount: bytes.count, perSecond: scenario.threadBytesPerSecond, at: now)
+        let conditions = network.conditions(of: connection)
         let isSent = connection.streams[stream].send(
-            bytes, on: &network[writer, reader], at: departure, network.conditions)
+            bytes, on: &network[writer, reader], at: departure, conditions)
         noteBacklog(from: writer, to: reader)
         guard isSent else {
             marks.reach(.connectionGivenUp)
@@ -69,7 +70,7 @@ extension World {
     func close(_ connection: Connection, _ side: Connection.Side) {
         end(connection, side)
         let stream = connection.outgoing(side)
-        connection.streams[stream].close(at: now, network.conditions)
+        connection.streams[stream].close(at: now, network.conditions(of: connection))
         scheduleArrival(connection, stream: stream)
     }
 
@@ -85,7 +86,7 @@ extension World {
 
     private func sendConnectRequest(_ connection: Connection, after pause: Duration) {
         connection.requestCount += 1
-        let delay = connection.streams[0].delay(network.conditions)
+        let delay = connection.streams[0].delay(network.conditions(of: connection))
         queue.schedule(.connectRequest(connection), at: now + pause + delay)
     }
 
@@ -104,7 +105,7 @@ extension World {
         guard isReachable, !isLost, target.life != nil || !target.isHostDown else {
             return sendConnectRequest(connection, after: NetworkConditions.connectRetryInterval)
         }
-        let delay = connection.streams[1].delay(network.conditions)
+        let delay = connection.streams[1].delay(network.conditions(of: connection))
         guard let life = target.life, target.address.host == connection.host else {
             guard isRefusing else {
                 return sendConnectRequest(connection, after: NetworkConditions.connectRetryInterval)
@@ -262,7 +263,7 @@ extension World {
             return retryArrival(connection, stream: index)
         }
         connection.streams[index].removeAll()
-        let delay = connection.streams[1 - index].delay(network.conditions)
+        let delay = connection.streams[1 - index].delay(network.conditions(of: connection))
         queue.schedule(.reset(connection, writer), at: now + delay)
     }
 
@@ -294,7 +295,7 @@ extension World {
                 connection.streams[index].isStalled = false
                 marks.reach(.connectionOvertaken)
                 guard connection.streams[index].nextArrival != nil else { continue }
-                let delay = connection.streams[index].resumptionDelay(network.conditions)
+                let delay = connection.streams[index].resumptionDelay(network.conditions(of: connection))
                 connection.streams[index].isScheduled = true
                 queue.schedule(.arrival(connection, stream: index), at: now + delay)
             }

@@ -10,7 +10,8 @@ extension World {
             byteCount: bytes.count, at: now, network.conditions)
         noteBacklog(from: writer, to: reader)
         var chance = network.datagramStream(connection, from: side)
-        for passage in DatagramPassage.all(byteCount: bytes.count, network.conditions, &chance) {
+        let conditions = network.conditions(of: connection)
+        for passage in DatagramPassage.all(byteCount: bytes.count, conditions, &chance) {
             guard let delay = passage.delay else {
                 lose(datagram)
                 continue

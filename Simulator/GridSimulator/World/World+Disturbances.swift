@@ -41,7 +41,7 @@ extension World {
     private var isNetworkBearable: Bool {
         network.conditions.lossPartsPerMillion <= 200_000
             && network.conditions.corruptionPartsPerMillion <= 10_000
-            && network.conditions.meanDelay <= longestBearableDelay
+            && network.conditions.meanDelay + network.longestZoneDelay <= longestBearableDelay
     }
 
     /// A member is probed at most as often as three round trips last.

@@ -23,6 +23,7 @@ extension World {
         let delay = min(network.conditions.meanDelay, longestBearableDelay)
         network.conditions.meanDelay = delay
         network.conditions.minimumDelay = min(network.conditions.minimumDelay, delay)
+        network.delay(scenario.memberZones, by: scenario.zoneDelays, atMost: longestBearableDelay - delay)
     }
 
     /// Chooses who is repaired; everybody else stays as broken as it is.

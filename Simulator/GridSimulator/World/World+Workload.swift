@@ -128,7 +128,7 @@ extension World {
             model.end(ticket, with: .answer(answer), in: self)
         }
         inspector.answered(history[operation], in: self)
-        observer.answered(history[operation])
+        observer.answered(history[operation], in: self)
         if answer == .missing, history[operation].intention != nil {
             queue.schedule(.refill(operation: operation), at: now)
         }

@@ -102,6 +102,7 @@ package final class World {
         sequences = SequenceDriver(scenario.workload, keys: keys, random: random)
         observer = OutcomeObserver(scenario, timeline: timeline)
         trace = Trace(sink: traceSink)
+        network.delay(scenario.memberZones, by: scenario.zoneDelays)
     }
 
     deinit {

@@ -47,6 +47,9 @@ extension Scenario {
         Field(map: "network", \.network, NetworkConditions.fields) { map, scenario in
             scenario.network.check(map)
         },
+        Field(map: "between_zones", \.self, ZoneDelays.fields) { map, scenario in
+            scenario.zoneDelays.check(map, zones: scenario.zones)
+        },
         Field(map: "workload", \.workload, Workload.fields) { map, scenario in
             scenario.workload.check(map, duration: scenario.duration)
         },
