@@ -30,13 +30,13 @@ struct RandomScenarioTests {
     @Test("About a third of the scenarios with zones have delays between them, and long ones the profile wan")
     func zoneDelays() {
         let zoned = (0..<600).map { Scenario.random(seed: $0) }.filter { !$0.zones.isEmpty }
-        let delayed = zoned.filter { $0.longestZoneDelay > .zero }
+        let delayed = zoned.filter { $0.zoneDelays.longest(among: $0.zones) > .zero }
 
         #expect((25...42).contains(delayed.count * 100 / zoned.count))
         #expect(Set(delayed.map(\.configuration.membership.profile)) == [.lan, .wan])
         for scenario in delayed {
             let isWide = scenario.configuration.membership.profile == .wan
-            #expect(scenario.longestZoneDelay <= .milliseconds(isWide ? 75 : 20))
+            #expect(scenario.zoneDelays.longest(among: scenario.zones) <= .milliseconds(isWide ? 75 : 20))
         }
     }
 

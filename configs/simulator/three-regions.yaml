@@ -18,7 +18,7 @@ duration: 65s
 settle: 30s
 workload:
   clients: 7
-  from: 6s
+  from: 10s
   fill: 4s
   keys: {count: 1000}
   write_percent: 10

@@ -19,14 +19,16 @@ struct HealthWatch {
 
     init(_ scenario: Scenario) {
         let last = scenario.presentNodes.last { !scenario.lateNodes.contains($0) } ?? 0
-        let (delay, plane) = (scenario.longestZoneDelay, scenario.dataPlane)
+        let (delay, plane) = (scenario.zoneDelays.longest(among: scenario.memberZones), scenario.dataPlane)
         // A request may have to connect, shake hands and be forwarded once: four round trips.
         hasRemoteZones = delay * 8 > min(plane.readTimeout, plane.writeTimeout, ModelChecker.replicationDelay)
-        // The profile for long links keeps a member that flapped out for longer.
-        let holdDown = delay > .zero ? scenario.configuration.membership.parameters.holdDown : .zero
+        // The profile for long links lets the first node wait longer for its seeds, and holds a member down for longer.
+        let usual = MembershipConfiguration()
+        let given = delay > .zero ? scenario.configuration.membership.parameters : usual
+        let wait = max(.zero, given.founderGracePeriod - usual.founderGracePeriod)
         windows = FaultWindows(
-            lastStart: .zero + scenario.startInterval * last,
-            healingTime: max(FaultWindows.healingTime, holdDown))
+            lastStart: .zero + scenario.startInterval * last + wait,
+            healingTime: max(FaultWindows.healingTime, given.holdDown))
     }
 
     /// The slowest wall clock now, and the furthest that any has come.

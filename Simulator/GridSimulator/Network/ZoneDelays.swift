@@ -24,6 +24,15 @@ package struct ZoneDelays: Hashable, Sendable {
         one == other ? .zero : pairs.first { $0.joins(one, other) }?.delay ?? standard
     }
 
+    /// The delays from `zone` to each of the other `zones`.
+    func delays(from zone: String, among zones: [String]) -> [Duration] {
+        zones.filter { $0 != zone }.map { delay(between: zone, $0) }
+    }
+
+    package func longest(among zones: [String]) -> Duration {
+        zones.flatMap { delays(from: $0, among: zones) }.max() ?? .zero
+    }
+
     /// The delays in sentences; none if there are none.
     var accountLines: [String] {
         let others =
@@ -79,13 +88,4 @@ extension ZoneDelays {
         }
         pairs.append(Pair(zones: zones, delay: delay))
     }
-}
-
-extension Scenario {
-    /// The delays from a zone to each of the others that have nodes.
-    func delays(from zone: String) -> [Duration] {
-        zones.prefix(nodeCount).filter { $0 != zone }.map { zoneDelays.delay(between: zone, $0) }
-    }
-
-    package var longestZoneDelay: Duration { zones.prefix(nodeCount).flatMap(delays).max() ?? .zero }
 }

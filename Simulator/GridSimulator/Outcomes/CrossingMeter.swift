@@ -11,7 +11,8 @@ struct CrossingMeter {
     private let roundTrips: [Duration]
 
     init(_ scenario: Scenario) {
-        roundTrips = scenario.memberZones.map { (scenario.delays(from: $0).min() ?? .zero) * 2 }
+        let zones = scenario.memberZones
+        roundTrips = zones.map { (scenario.zoneDelays.delays(from: $0, among: zones).min() ?? .zero) * 2 }
     }
 
     mutating func answered(_ operation: OperationRecord, at now: Instant) {

@@ -67,6 +67,7 @@ enum FrameAccount {
         case DataKind.flushAnswer: "flush reply"
         case DataKind.barrier: "barrier"
         case DataKind.barrierAnswer: "barrier reply"
+        case DataKind.compressed: "compressed message"
         default: "frame of kind \(kind)"
         }
     }

@@ -1,6 +1,5 @@
 import GridConfiguration
 import GridDeterminism
-import GridDocument
 import GridNode
 import GridReplication
 
@@ -65,29 +64,8 @@ extension Scenario {
             scenario.crowdTombstones(random.stream(.scenario, 10))
             return scenario
         }
-        scenario.separateZones(random.stream(.scenario, 12))
+        DistantZones.add(to: &scenario, random.stream(.scenario, 12))
         return scenario
-    }
-
-    /// Gives one in three clusters with zones delays between them: those of one region, or those of several.
-    private mutating func separateZones(_ stream: RandomStream) {
-        var chance = stream
-        guard !zones.isEmpty, chance.next(below: 3) == 0 else { return }
-        let delays = Duration.microseconds(500) ... .milliseconds(chance.next(below: 2) == 0 ? 20 : 75)
-        zoneDelays.standard = chance.duration(in: delays)
-        zoneDelays.pairs = zones.dropFirst().map {
-            ZoneDelays.Pair(zones: [zones[0], $0], delay: chance.duration(in: delays))
-        }
-        guard longestZoneDelay > .milliseconds(20) else { return }
-        // As in a file, where the profile also chooses the timeouts.
-        let place = DocumentPosition(line: 1, column: 1)
-        let file = ["profile", "membership"].reduce(DocumentNode(.scalar("wan", isQuoted: false), at: place))
-        {
-            DocumentNode(.map([DocumentField(key: $1, keyPosition: place, value: $0)]), at: place)
-        }
-        configuration = configuration.overlaid(with: file, fileName: name).configuration
-        // Its members are held down twice as long.
-        settleTime *= 2
     }
 
     /// Ends the faults early on a good network, so that the model judges a cluster that has healed.

@@ -52,9 +52,8 @@ extension World {
         let (writer, reader) = (connection[side].member, connection[side.other].member)
         let departure = connection[side].spend(
             byteCount: bytes.count, perSecond: scenario.threadBytesPerSecond, at: now)
-        let conditions = network.conditions(of: connection)
         let isSent = connection.streams[stream].send(
-            bytes, on: &network[writer, reader], at: departure, conditions)
+            bytes, on: &network[writer, reader], at: departure, network.conditions(of: connection))
         noteBacklog(from: writer, to: reader)
         guard isSent else {
             marks.reach(.connectionGivenUp)

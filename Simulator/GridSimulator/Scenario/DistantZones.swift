@@ -1,0 +1,32 @@
+import GridConfiguration
+import GridDeterminism
+import GridDocument
+
+/// Delays between the zones of a random scenario: those of one region, or those of several.
+enum DistantZones {
+    /// Above this the cluster gets the profile `wan`.
+    private static let longestRegionalDelay = Duration.milliseconds(20)
+
+    /// Changes one in three of the scenarios that have zones.
+    static func add(to scenario: inout Scenario, _ stream: RandomStream) {
+        var chance = stream
+        let zones = scenario.zones
+        guard !zones.isEmpty, chance.next(below: 3) == 0 else { return }
+        let longest = chance.next(below: 2) == 0 ? longestRegionalDelay : .milliseconds(75)
+        let delays = Duration.microseconds(500)...longest
+        scenario.zoneDelays.standard = chance.duration(in: delays)
+        scenario.zoneDelays.pairs = zones.dropFirst().map {
+            ZoneDelays.Pair(zones: [zones[0], $0], delay: chance.duration(in: delays))
+        }
+        guard scenario.zoneDelays.longest(among: zones) > longestRegionalDelay else { return }
+        // As in a file, where the profile also chooses the timeouts.
+        let place = DocumentPosition(line: 1, column: 1)
+        let file = ["profile", "membership"].reduce(DocumentNode(.scalar("wan", isQuoted: false), at: place))
+        {
+            DocumentNode(.map([DocumentField(key: $1, keyPosition: place, value: $0)]), at: place)
+        }
+        scenario.configuration = scenario.configuration.overlaid(with: file, fileName: "").configuration
+        // Its members are held down twice as long.
+        scenario.settleTime *= 2
+    }
+}
