@@ -209,7 +209,12 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
         page.keys = [bytes("one"), [UInt8](repeating: 0, count: 65_535)]
         page.examinedCount = 300
         page.nextPlace = 1 << 30
+        var load = MemberLoad()
+        (load.entryCount, load.memoryByteCount, load.memoryLimitInBytes, load.hitCount) = (1, 2, 3, .max)
+        (load.missCount, load.acceptedWriteCount, load.evictionCount) = (5, 6, 7)
+        load.roundTrips = [MemberLoad.RoundTrip(zone: "east", duration: .microseconds(150_001))]
         return [
+            .load(load), .load(MemberLoad()),
             .listed(page), .listed(KeyPage(isComplete: false)), .counted(1 << 40), .drawn(nil), .drawn([7]),
             .serves(nil), .adopted,
             .serves(NodeAddress("10.0.0.1:6379")),
@@ -279,6 +284,14 @@ struct DataMessageTests {
                 read(encoded) { reader throws(WireError) in try reader.readMemberAnswer() }
                     == .success(answer))
         }
+    }
+
+    @Test("The question for the load begins with that for the count, which older members answer")
+    func loadQuestion() {
+        #expect(write { $0.write(MemberQuestion.count) } == [1])
+        #expect(write { $0.write(MemberQuestion.load) } == [1, 7])
+        #expect(
+            read([1, 7]) { reader throws(WireError) in try reader.readMemberQuestion() } == .success(.load))
     }
 
     @Test("No message is read from fewer bytes than it has", arguments: Message.allCases)
