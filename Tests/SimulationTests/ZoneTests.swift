@@ -94,7 +94,9 @@ struct ZoneTests {
                 let found: [UInt8]? = if case .found(let entry) = read { entry.value } else { nil }
                 #expect(
                     answer.account == "applied" && time < .milliseconds(40), "key \(number), step \(step)")
-                #expect(found == value && (found != nil || read == .missing), "key \(number), step \(step)")
+                #expect(
+                    found == value && (found != nil || read == .missing),
+                    "key \(number), step \(step): \(answer), then \(read)")
             }
         }
     }
