@@ -61,8 +61,9 @@ struct ZoneTests {
     @Test("Under load, writes of concern local stay in their zone and are read back")
     func localLoad() throws {
         let scenario = try twoZones(
-            workload: "write_concern: local, read_level: one, delete_percent: 15, keys: {count: 10}",
-            "expect: {cross_zone_writes: 0%, cross_zone_reads: at most 1%}")
+            workload: "write_concern: local, read_level: one, delete_percent: 15, keys: {count: 10}, "
+                + "sequences: {local_percent: 50, pause: 20ms}",
+            "expect: {cross_zone_writes: 0%}")
 
         let report = World(scenario, seed: 1).run()
 

@@ -18,6 +18,7 @@ enum DistantZones {
         scenario.zoneDelays.pairs = zones.dropFirst().map {
             ZoneDelays.Pair(zones: [zones[0], $0], delay: chance.duration(in: delays))
         }
+        scenario.workload.sequences?.localPercentage = 10
         guard scenario.zoneDelays.longest(among: zones) > longestRegionalDelay else { return }
         // As in a file, where the profile also chooses the timeouts.
         let place = DocumentPosition(line: 1, column: 1)

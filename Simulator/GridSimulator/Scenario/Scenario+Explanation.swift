@@ -161,6 +161,8 @@ extension Sequences {
         [
             "\(clientCount) clients change one of \(keyCount) keys through several nodes in a row, "
                 + "each about every \(pause.spelling).",
+            localPercentage > 0
+                ? "\(localPercentage)% of their requests are local writes that they read back." : nil,
             flushInterval.map { "They flush about every \($0.spelling)." },
             listingInterval.map { "They list all keys about every \($0.spelling)." },
         ].compactMap(\.self)

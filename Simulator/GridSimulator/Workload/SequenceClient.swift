@@ -1,6 +1,7 @@
 import GridDeterminism
 import GridIdentity
 import GridReplication
+import GridStore
 import GridVersioning
 
 /// One client of ``Sequences``: decides what it asks next, and through which node.
@@ -17,6 +18,8 @@ struct SequenceClient {
     private var member = 0
     /// The latest version of the key that a reply named.
     private var knownVersion: Version?
+    /// Whether the last request was a write of concern `local`.
+    private var readsBack = false
 
     /// `keys`: those of all clients, by number.
     init(_ workload: Workload, _ sequences: Sequences, keys: [[UInt8]], chance: RandomStream) {
@@ -33,7 +36,7 @@ struct SequenceClient {
 
     /// One of `members`; one time in three the same as before, so that a node is asked for its own write.
     mutating func nextMember(of members: [Int]) -> Int {
-        if chance.next(below: 3) > 0 || !members.contains(member) {
+        if !readsBack && chance.next(below: 3) > 0 || !members.contains(member) {
             member = members[chance.next(below: members.count)]
         }
         return member
@@ -54,16 +57,22 @@ struct SequenceClient {
             (key, knownVersion) = (chance.next(below: sequences.keyCount), nil)
         }
         remainingCount -= 1
+        let number = workload.keyCount + key
+        let read = ClientCall.request(
+            .read(key: keys[number], level: workload.readLevel ?? .one), keys: [number])
+        if exchange(&readsBack, with: false) { return read }
+        if sequences.localPercentage > 0, chance.next(below: 100) < sequences.localPercentage {
+            (readsBack, remainingCount) = (true, remainingCount + 1)
+            return .request(.update(localUpdate(of: keys[number]), concern: .local), keys: [number])
+        }
         if isDue(sequences.listingInterval) { return .listing }
         if isDue(sequences.flushInterval) {
             let spaces: [KeySpace?] = workload.sequenceSpaces + (workload.clientCount == 0 ? [nil] : [])
             return .flush(spaces[chance.next(below: spaces.count)])
         }
         let concern = workload.writeConcern.flatMap { $0 == .local ? nil : $0 } ?? .one
-        let number = workload.keyCount + key
         switch chance.next(below: 20) {
-        case 0..<6:
-            return .request(.read(key: keys[number], level: workload.readLevel ?? .one), keys: [number])
+        case 0..<6: return read
         case 6: return .request(.orderedRead(key: keys[number]), keys: [number])
         case 7..<9: return transaction(concern, at: wall)
         default: return .request(.update(update(of: key, at: wall), concern: concern), keys: [number])
@@ -120,6 +129,18 @@ struct SequenceClient {
             let condition = conditions[chance.next(below: conditions.count)]
             return EntryUpdate(
                 key: name, condition: .ifExpiry(condition), value: .keep, expiry: .at(deadline))
+        }
+    }
+
+    private mutating func localUpdate(of name: [UInt8]) -> EntryUpdate {
+        let text = Array("\(chance.next(below: 1 << 40))".utf8)
+        return switch chance.next(below: 4) {
+        case 0: EntryUpdate(key: name, value: .store(text))
+        case 1:
+            EntryUpdate(
+                key: name, value: text, behind: EntryLabel(tags: [TagID(tag: name.span)]), expiry: .never)
+        case 2: EntryUpdate(key: name, value: .delete)
+        default: EntryUpdate(key: name, condition: .ifPresent, value: .delete)
         }
     }
 

@@ -13,6 +13,8 @@ package struct Sequences: Hashable, Sendable {
     /// How much time passes between two flushes, and two listings, on average; `nil` for none.
     package var flushInterval: Duration?
     package var listingInterval: Duration?
+    /// How many of a hundred requests are writes of concern `local`, each of which is read back at once.
+    package var localPercentage = 0
 
     package init() {}
 
@@ -32,6 +34,10 @@ package struct Sequences: Hashable, Sendable {
         Field(
             "list_every", \.listingInterval, .optional(.duration(in: .milliseconds(10) ... .seconds(3_600))),
             "Average interval between listings of all keys."),
+        Field(
+            "local_percent", \.localPercentage, .percentage,
+            "Share of their requests that set, set with tags or delete with the concern `local`; the same node "
+                + "is then asked for the key at once."),
     ]
 }
 
