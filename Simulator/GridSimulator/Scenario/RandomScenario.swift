@@ -62,7 +62,9 @@ extension Scenario {
             scenario.healEarly()
         } else if kind.next(below: 40) == 0, hasLimits {
             scenario.crowdTombstones(random.stream(.scenario, 10))
+            return scenario
         }
+        DistantZones.add(to: &scenario, random.stream(.scenario, 12))
         return scenario
     }
 
