@@ -182,6 +182,7 @@ package struct LinkTable: ~Copyable, Sendable {
         link.decoder = FrameDecoder(maximumPayloadByteCount: configuration.maximumPayloadByteCount)
         let id = LinkID(links.insert(link))
         routes.add(id, to: address, at: now)
+        routes[silenceAt: address] = nil
         write(greeting(kind: HandshakeKind.welcome), on: id, into: &effects)
         return id
     }
@@ -216,6 +217,8 @@ package struct LinkTable: ~Copyable, Sendable {
         guard let lost = links.remove(link.key) else { return nil }
         if !lost.phase.isEstablished || reason == .silent {
             routes.removeFailed(link, to: lost.address, at: now, configuration)
+            routes[silenceAt: lost.address] =
+                reason == .silent || reason == .handshakeTimedOut ? lost.probedAt : nil
         } else {
             routes.remove(link, to: lost.address)
         }
@@ -358,6 +361,8 @@ package struct LinkTable: ~Copyable, Sendable {
     ) -> LinkID? {
         guard routes.mayAttempt(address, at: now) else { return nil }
         var link = Link(address: address, phase: .connecting, openedAt: now)
+        // Otherwise requests would wait for a member that is cut off again with every attempt.
+        link.probedAt = routes[silenceAt: address]
         link.decoder = FrameDecoder(maximumPayloadByteCount: configuration.maximumPayloadByteCount)
         let id = LinkID(links.insert(link))
         routes.add(id, to: address, at: now)

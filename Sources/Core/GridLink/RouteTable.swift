@@ -74,6 +74,12 @@ struct RouteTable: Sendable {
         routes[index].backOff(at: now, configuration)
     }
 
+    /// Since when `address` has left probes unanswered on connections that have timed out; it is forgotten when a connection stands.
+    subscript(silenceAt address: NodeAddress) -> Instant? {
+        get { existingIndex(of: address).flatMap { routes[$0].silentSince } }
+        set { if let index = existingIndex(of: address) { routes[index].silentSince = newValue } }
+    }
+
     /// Forgets a way, and returns the connections that it had.
     mutating func removeAll(to address: NodeAddress) -> [LinkID] {
         existingIndex(of: address).map { remove(at: $0).links } ?? []
@@ -81,7 +87,9 @@ struct RouteTable: Sendable {
 
     /// A connection to `address` stands: the next failure counts as the first.
     mutating func succeeded(_ address: NodeAddress) {
-        if let index = existingIndex(of: address) { routes[index].retryDelay = nil }
+        if let index = existingIndex(of: address) {
+            (routes[index].retryDelay, routes[index].silentSince) = (nil, nil)
+        }
     }
 
     // MARK: Private
@@ -126,6 +134,7 @@ struct RouteTable: Sendable {
 private struct Route: Sendable {
     let address: NodeAddress
     var links: [LinkID] = []
+    var silentSince: Instant?
     /// How long the last failure made the next attempt wait.
     var retryDelay: Duration?
     var nextAttempt = Instant.zero

@@ -125,7 +125,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         while min(rpc.nextAlarm, sender.nextDeadline) <= now.instant {
             switch rpc.nextAlarm <= sender.nextDeadline ? rpc.takeAlarm(at: now.instant) : nil {
             case .request(let key):
-                guard let request = rpc.take(key) else { continue }
+                guard !sender.waitsLonger(for: key, over: &rpc, at: now), let request = rpc.take(key) else {
+                    continue
+                }
                 sender.noteTimeout(of: request, at: now)
                 fail(request, key, wasSent: true, at: now)
             case .disconnect(let address):
@@ -324,7 +326,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 }
             } else if _slowPath(rpc.spansZones), case .update(let rule, let concern) = request.action {
                 near = NearRoute.of(
-                    rule, concern, request.fingerprint, under: ownership, at: replica, now.wall)
+                    rule, concern, key: key, request.fingerprint, under: ownership, at: replica, now.wall)
             }
             if let overload { throw overload }
         } catch {

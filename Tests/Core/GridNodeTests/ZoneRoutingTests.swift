@@ -126,6 +126,44 @@ struct ZoneRoutingTests {
         #expect(cluster.held(key, at: 3) == "value")
     }
 
+    @Test("A node that loses a slot reads its own writes of it, and other keys within the zone")
+    func lostSlot() throws {
+        let zones = ["east", "east", "east", "west", "west", "west"]
+        let (before, after) = (
+            makeOwnership(local: 3, count: 5, replicaCount: 3, zones: zones), cluster.replicas[3].ownership
+        )
+        let keys = (0..<1_000).map { bytes("key-\($0)") }.filter {
+            before.owns(KeySlot(of: $0.span)) && !after.owns(KeySlot(of: $0.span))
+        }
+        let (written, other, replica) = (keys[0], keys[1], makeReplica(3))
+        let wall = cluster.wire.moment(of: 3).wall
+        replica.publish(before)
+        let version = try #require(try replica.write(bytes("value"), forKey: written, .local, at: wall))
+
+        replica.publish(after)
+
+        let requirements = [written, other].map {
+            replica.recentWrites.requirement(
+                ofKey: $0.span, replica.fingerprint(of: $0.span), at: replica, wall)
+        }
+        #expect(requirements == [.atLeast(version), .nothing])
+    }
+
+    @Test("A member that is cut off delays requests once, and not again with each new connection")
+    func lastingSilence() {
+        for number in 1..<6 { cluster.wire.stations[number].unheard = [0] }
+        cluster.wire.stations[0].isDeaf = true
+        cluster.wait(for: setting(key, to: "first"), at: 5)
+        cluster.wire.advance(by: .seconds(1))
+
+        let delays = (0..<60).map { number in
+            cluster.wire.advance(by: .milliseconds(200))
+            return cluster.wait(for: setting(key, to: "\(number)"), at: 5)?.milliseconds ?? .max
+        }
+
+        #expect(delays.max() ?? .max < 200)
+    }
+
     @Test("A silent owner in the zone is passed over")
     func silentOwner() {
         #expect(cluster.write("value", key, .all, at: 0) == applied)

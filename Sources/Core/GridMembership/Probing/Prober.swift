@@ -5,16 +5,20 @@ import GridIdentity
 struct Prober {
     /// How many probes a node carries out at the same time; hints beyond that are ignored.
     private static let maximumProbeCount = 16
+    private static let measuringInterval = Duration.milliseconds(10)
 
     private var rotation = ProbeRotation()
     private var probes: [Probe] = []
     /// How fast members answer in general.
     private var roundTrip = RoundTripEstimate()
     private var nextTurnAt = Instant.distantFuture
+    /// The places of members in other zones whose round trip is unknown, and when the next of them is probed.
+    private var unmeasured: [Int] = []
+    private var nextMeasuringAt = Instant.distantFuture
     /// The latest round trip to a member, until somebody takes it.
     var measurement: (member: NodeID, roundTrip: Duration)?
 
-    var deadline: Instant { probes.reduce(nextTurnAt) { min($0, $1.deadline) } }
+    var deadline: Instant { probes.reduce(min(nextTurnAt, nextMeasuringAt)) { min($0, $1.deadline) } }
 
     var isIdle: Bool { probes.isEmpty }
 
@@ -23,15 +27,18 @@ struct Prober {
     }
 
     mutating func stop() {
-        probes.removeAll()
-        nextTurnAt = .distantFuture
+        (probes, unmeasured) = ([], [])
+        (nextTurnAt, nextMeasuringAt) = (.distantFuture, .distantFuture)
     }
 
     /// Keeps the rotation and the probes in step with what is now believed about the member at `place`.
     mutating func memberChanged(at place: Int, from previous: Member?, _ context: inout MembershipContext) {
         let member = context.table[place].member
         let wasLive = previous?.state.isLive ?? false
-        if wasLive, !member.state.isLive { rotation.remove(place) }
+        if wasLive, !member.state.isLive {
+            rotation.remove(place)
+            unmeasured.removeAll { $0 == place }
+        }
         if !wasLive, member.state.isLive { rotation.insert(place, using: &context.random) }
         // Who has contradicted has heard and was heard: what was asked before is answered by that.
         let hasContradicted = previous?.state == .suspect && member.state == .alive
@@ -41,13 +48,14 @@ struct Prober {
         if !wasLive, member.state == .alive { measure(place, &context) }
     }
 
-    /// Probes a member of another zone ahead of its turn while its round trip is unknown: requests are routed by that.
+    /// Has a member of another zone probed ahead of its turn while its round trip is unknown: requests are routed by that.
     private mutating func measure(_ place: Int, _ context: inout MembershipContext) {
-        guard probes.count < Self.maximumProbeCount / 2, nextTurnAt != .distantFuture,
+        guard !unmeasured.contains(place), nextTurnAt != .distantFuture,
             context.table[place].roundTrip.path == nil,
             !context.table[place].member.zone.hasSameBytes(as: context.local.zone)
         else { return }
-        probe(place, &context)
+        unmeasured.append(place)
+        nextMeasuringAt = min(nextMeasuringAt, context.now + Self.measuringInterval)
     }
 
     /// Gives the answers more time, because this node was held up.
@@ -59,6 +67,12 @@ struct Prober {
 
     /// Probes the next member in turn, if it is time.
     mutating func takeTurn(isHeldDown: Bool, _ context: inout MembershipContext) {
+        if context.now >= nextMeasuringAt {
+            if probes.count < Self.maximumProbeCount / 2, let place = unmeasured.popLast() {
+                probe(place, &context)
+            }
+            nextMeasuringAt = unmeasured.isEmpty ? .distantFuture : context.now + Self.measuringInterval
+        }
         guard context.now >= nextTurnAt else { return }
         // Who is held down has to show that all is well, and that takes probes.
         let interval = context.configuration.probeInterval * (isHeldDown ? 1 : context.health.multiplier)

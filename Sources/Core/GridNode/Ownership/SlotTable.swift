@@ -70,6 +70,8 @@ package struct SlotTable: ~Copyable, Sendable {
 
     var drainingSlots: SlotSet { draining.intersection(.all) }
 
+    func isDraining(_ slot: KeySlot) -> Bool { draining.contains(slot) }
+
     var isDrainingAny: Bool { draining.count > 0 }
 
     /// How many slots this node owns and answers for.

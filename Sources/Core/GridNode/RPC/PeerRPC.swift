@@ -34,13 +34,14 @@ struct PeerRPC: ~Copyable {
 
     private let clock: HybridLogicalClock
     private let silenceLimit: Duration
+    private let longestRoundTrip: Duration
     private var requests = GenerationalTable<PeerRequest>()
     private var alarms = Timetable<Alarm>()
 
     init(local: LinkIdentity, clock: HybridLogicalClock, configuration: DataPlaneConfiguration) {
         links = LinkTable(local: local, lane: .data, configuration: configuration.link)
         self.clock = clock
-        silenceLimit = configuration.silenceLimit
+        (silenceLimit, longestRoundTrip) = (configuration.silenceLimit, configuration.longestRoundTrip)
     }
 
     // MARK: Sending
@@ -236,9 +237,13 @@ struct PeerRPC: ~Copyable {
         guard let start = links.probeStart(at: address), start + silenceLimit <= now.instant else {
             return false
         }
-        // A new connection takes up to three round trips.
-        let roundTripCount = links.isConnected(to: address) ? 2 : 4
-        return start + proximity.roundTrip(to: address) * roundTripCount <= now.instant
+        let roundTrip = proximity.roundTrip(to: address)
+        guard !links.isConnected(to: address) else { return start + roundTrip * 2 <= now.instant }
+        // A new connection takes up to four round trips, which are not known yet at the first contact with another zone.
+        let isUnknown =
+            zone(at: address)?.isLocal == false
+            && proximity.member(at: address).map(proximity.roundTrip(to:)) == .zero
+        return start + (isUnknown ? longestRoundTrip : roundTrip) * 5 <= now.instant
     }
 
     /// Whether connecting to a member has just failed; a connection that is merely full does not count.

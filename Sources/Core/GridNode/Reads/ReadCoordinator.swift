@@ -93,7 +93,9 @@ struct ReadCoordinator: ~Copyable {
         read.operation = operation
         let key = reads.insert(read)
         timetable.add((key, .expire), at: end)
-        timetable.add((key, .hedge), at: now.instant + hedging.delay(after: first, ownership))
+        let isHurried = rpc.spansZones && ownership.owns(slot) && !replica.isSettled(slot)
+        timetable.add(
+            (key, .hedge), at: now.instant + (isHurried ? .zero : hedging.delay(after: first, ownership)))
         perform(first, of: key, over: &rpc, at: now)
     }
 
@@ -141,6 +143,10 @@ struct ReadCoordinator: ~Copyable {
             return fail(node, for: key, over: &rpc, at: now)
         }
         hedging.noteAnswer(of: node, in: ownership, after: now.instant.elapsed(since: sentAt))
+        // Between zones there is no time to ask the members in turn for a slot that is not synced.
+        if rpc.spansZones, answer == .nothing(isSettled: false) {
+            timetable.add((key, .hedge), at: now.instant)
+        }
         // Former owners are asked on purpose.
         if !isOwner, ownership.table.owns(node, slot) {
             let isCurrent = ownership === replica.ownership

@@ -55,7 +55,7 @@ struct ReadRouter {
         }
         guard isPlain else { return .remote(.owners(level), nil, ticket, copies: copies) }
         switch replica.readsFromPrimary
-            ? .primary : replica.recentWrites.requirement(for: fingerprint, at: now.wall)
+            ? .primary : replica.recentWrites.requirement(ofKey: key, fingerprint, at: replica, now.wall)
         {
         case .nothing:
             return .remote(

@@ -38,7 +38,9 @@ final class RecentWrites: Sendable {
     /// Whether writes are to be noted by key.
     var isByKey: Bool { @inline(__always) get { byKey.load(ordering: .acquiring) } }
 
-    func ownershipChanged(to ownership: Ownership, at wall: WallTime) {
+    /// What this node has written in the slots that it has `lost`, the new owners may not have yet; with zones its store tells what that is.
+    func ownershipChanged(to ownership: Ownership, losing lost: [KeySlot], at wall: WallTime) {
+        for slot in lost where !ownership.proximity.spansZones { note(slot, at: wall) }
         if isByKey, !ownership.proximity.spansZones {
             for place in places.indices { note(KeySlot(index: UInt16(place)), at: wall) }
         }
@@ -51,11 +53,23 @@ final class RecentWrites: Sendable {
     }
 
     @inline(__always)
-    func requirement(for key: KeyFingerprint, at wall: WallTime) -> Requirement {
-        guard end(of: key.slot) <= wall else { return .primary }
+    func requirement(
+        ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at replica: Replica, _ wall: WallTime
+    ) -> Requirement {
+        guard end(of: fingerprint.slot) <= wall else { return .primary }
         guard _slowPath(isByKey) else { return .nothing }
-        let version = keys.version(for: key.hash)
+        let version = max(
+            keys.version(for: fingerprint.hash), leftover(ofKey: key, in: fingerprint.slot, at: replica))
         return version > bound(at: wall) ? .atLeast(version) : .nothing
+    }
+
+    /// What this node holds of a slot that it has lost, or may have evicted from it; it keeps that until the owners have it.
+    @inline(never)
+    private func leftover(ofKey key: Span<UInt8>, in slot: KeySlot, at replica: Replica) -> Version {
+        guard replica.slots.isDraining(slot) else { return .least }
+        let evicted = HybridTimestamp(packed: replica.store.evictedStamp(in: slot))
+        return replica.store.metadata(forKey: key, in: slot)?.version
+            ?? Version(timestamp: evicted, origin: replica.origin).lost
     }
 
     /// Until when there is a requirement for the key.

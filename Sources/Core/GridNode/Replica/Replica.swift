@@ -184,10 +184,8 @@ package final class Replica: Sendable {
     /// Publishes a new ownership; called by the control plane alone.
     func publish(_ ownership: Ownership) {
         let old = self.ownership
-        // What this node has written there, the new owners may not have yet.
         let lost = old.localSlots.subtracting(ownership.localSlots).sorted
-        for slot in lost { recentWrites.note(slot, at: clock.latest.wall) }
-        recentWrites.ownershipChanged(to: ownership, at: clock.latest.wall)
+        recentWrites.ownershipChanged(to: ownership, losing: lost, at: clock.latest.wall)
         for source in old.copySources { source.close() }
         primacy.replace(old, by: ownership)
         watchedAbsences.keep(where: ownership.isPrimary)

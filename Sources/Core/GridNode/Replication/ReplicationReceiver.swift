@@ -146,7 +146,8 @@ struct ReplicationReceiver: ~Copyable {
         let answer = BatchAnswer(receipt: receipt, isOwner: isOwner, pause: pause ?? .zero, missing: missing)
         guard references.isEmpty || receipt.isForNow else {
             let batch = AwaitedReferences.Batch(
-                request: message.header.request, link: message.link, answer: answer, references: references,
+                request: message.header.request, link: message.link, answer: answer,
+                references: references[...],
                 receivedAt: now.instant)
             return awaited.add(batch, at: now.instant)
         }

@@ -16,8 +16,9 @@ struct ReplicationSender: ~Copyable {
     private struct Flush: Sendable {
         let outbox: Outbox
         var repair: RepairScheduler
-        /// How many batches are not confirmed.
-        var inFlightCount = 0
+        /// The batches that are not confirmed, the oldest first, and when the oldest was last confirmed.
+        var inFlight: [PeerRequest.Key] = []
+        var advancedAt = Instant.zero
         /// How many of the next keys are hints: they waited while the owner could not be reached.
         var hintCount = 0
         /// When the last batch was sent.
@@ -37,8 +38,10 @@ struct ReplicationSender: ~Copyable {
         /// Until when it is sent everything directly, because it has lacked something.
         var directUntil = Instant.zero
 
+        var inFlightCount: Int { inFlight.count }
+
         mutating func ended(_ batch: PeerRequest.Key) {
-            inFlightCount -= 1
+            if let position = inFlight.firstIndex(of: batch) { inFlight.remove(at: position) }
             window.ended(batch)
             delayed.remove(batch)
         }
@@ -128,6 +131,7 @@ struct ReplicationSender: ~Copyable {
                 flushes[index].patience.confirmed(after: roundTrip)
                 flushes[index].window.confirmed(after: roundTrip, at: now.instant)
             }
+            if flushes[index].inFlight.first == batch { flushes[index].advancedAt = now.instant }
             flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
             flushes[index].ended(batch)
             // Otherwise every confirmation would send the one or two changes that came during its round trip.
@@ -157,6 +161,7 @@ struct ReplicationSender: ~Copyable {
         _ batch: PeerRequest.Key, of outbox: Outbox, isIndirect: Bool, over rpc: inout PeerRPC, at now: Moment
     ) {
         if let index = index(of: outbox) {
+            flushes[index].directUntil = now.instant + Self.directTime
             if isIndirect {
                 flushes[index].detour.failed(at: now.instant)
             } else {
@@ -177,6 +182,19 @@ struct ReplicationSender: ~Copyable {
             return schedule(index, after: configuration.retryDelay, at: now)
         }
         flush(index, over: &rpc, at: now)
+    }
+
+    /// The time for a request is over; returns whether it gets more, being a batch in a long queue whose head is being confirmed.
+    func waitsLonger(for request: PeerRequest.Key, over rpc: inout PeerRPC, at now: Moment) -> Bool {
+        guard rpc.proximity.hasFarMembers, let pending = rpc[request],
+            case .batch(let outbox, false) = pending.purpose,
+            let index = index(of: outbox)
+        else { return false }
+        let end = min(
+            flushes[index].advancedAt + flushes[index].patience.timeout(atMost: configuration.batchTimeout),
+            pending.sentAt + configuration.batchTimeout)
+        if now.instant < end { rpc.set(.request(request), at: end) }
+        return now.instant < end
     }
 
     /// A request was not answered in time; the next one of its kind gets longer.
@@ -243,7 +261,6 @@ struct ReplicationSender: ~Copyable {
                 flushes[index].hintCount = outbox.statistics.waitingKeyCount
                 return schedule(index, after: configuration.retryDelay, at: now)
             }
-            flushes[index].inFlightCount += 1
             flushes[index].sentAt = now.instant
         }
     }
@@ -361,6 +378,7 @@ struct ReplicationSender: ~Copyable {
             outbox.retry(request.rawValue)
             return false
         }
+        flushes[index].inFlight.append(request)
         if content.remarks.allowsDelay { flushes[index].delayed.insert(request) }
         if content.remarks.slotByteCount > 0 {
             flushes[index].window.sentSlots(

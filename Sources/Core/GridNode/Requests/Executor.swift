@@ -181,7 +181,8 @@ package struct Executor: Sendable {
         if !isOrdered { replica.recentWrites.noteUnordered(at: wall) }
         // The slot may have gone to somebody else just now, who then has to be read.
         replica.recentWrites.noteWrite(
-            in: slot, isCovered: replica.owns(slot), mayRemove: mayRemove, at: wall)
+            in: slot, isCovered: replica.owns(slot) || replica.recentWrites.isByKey, mayRemove: mayRemove,
+            at: wall)
     }
 
     // MARK: For users and peers

@@ -15,8 +15,7 @@ struct AnswerAdoption {
 
     /// Notes the version that this node's users must read from now on, if writes are noted by key; `nil` if only the primary knows it.
     func note(_ version: Version?, for key: KeyFingerprint, at wall: WallTime) {
-        // A synced owner merges the write, and notes the slot when it loses it.
-        guard replica.recentWrites.isByKey, !replica.isSettled(key.slot) else { return }
+        guard replica.recentWrites.isByKey else { return }
         replica.recentWrites.note(
             version ?? Version(timestamp: replica.clock.stamp(at: wall), origin: replica.origin).lost,
             for: key, at: wall)

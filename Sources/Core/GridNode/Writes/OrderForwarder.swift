@@ -293,16 +293,21 @@ struct OrderForwarder: ~Copyable {
         return order.terms.nearFloor?.standsForLoss == false && now.instant < order.beganAt + time
     }
 
-    /// The near owner, if it has lately stamped a write of this node to a key of the order.
+    /// The near owner, if it may lately have stamped a write of this node to a key of the order.
     private func relay(for order: borrowing Order, in ownership: Ownership, at now: Moment) -> UInt16? {
         guard order.isForUser, replica.recentWrites.hasUnordered(at: now.wall), !order.terms.insists,
             let owner = ownership.nearerOwner(of: order.slot), owner != ownership.localIndex
         else { return nil }
         let origin = OriginTag(of: ownership.table.members[Int(owner)].id)
         let hasStamped = order.decision.keys.contains { key in
-            let requirement = replica.recentWrites.requirement(
-                for: replica.fingerprint(of: key.span), at: now.wall)
-            return if case .atLeast(let version) = requirement { version.origin == origin } else { false }
+            let fingerprint = replica.fingerprint(of: key.span)
+            return
+                switch replica.recentWrites.requirement(ofKey: key.span, fingerprint, at: replica, now.wall)
+            {
+            case .nothing: false
+            case .atLeast(let version): version.origin == origin || version.standsForLoss
+            case .primary: true
+            }
         }
         return hasStamped ? owner : nil
     }

@@ -20,15 +20,19 @@ struct AwaitedReferences: Sendable {
         let request: UInt64
         let link: LinkID
         let answer: BatchAnswer
-        var references: [Reference]
+        var references: ArraySlice<Reference>
         let receivedAt: Instant
     }
 
-    /// Half of the shortest time after which a sender takes a batch for lost.
-    private static let maximumWait = Duration.milliseconds(500)
-    private static let shortestPause = Duration.milliseconds(2)
+    /// How long a batch waits while nothing comes for its sender: half of the shortest time after which that takes it for lost.
+    private static let patience = Duration.milliseconds(500)
+    /// How long it waits behind a backlog of the gateway.
+    private static let maximumWait = Duration.seconds(4)
+    private static let pauses = Duration.milliseconds(2)...Duration.milliseconds(16)
 
     private var timetable = Timetable<Batch>()
+    /// When an awaited change has last come, for the connections on which that was lately.
+    private var progress: [(link: LinkID, at: Instant)] = []
 
     var nextDeadline: Instant { timetable.next }
 
@@ -43,19 +47,28 @@ struct AwaitedReferences: Sendable {
     }
 
     mutating func add(_ batch: Batch, at now: Instant) {
-        let pause = max(Self.shortestPause, now.elapsed(since: batch.receivedAt) / 2)
-        timetable.add(batch, at: min(now + pause, batch.receivedAt + Self.maximumWait))
+        let pause = min(
+            max(Self.pauses.lowerBound, now.elapsed(since: batch.receivedAt) / 2), Self.pauses.upperBound)
+        timetable.add(batch, at: now + pause)
     }
 
     /// Returns a batch that has waited enough, with the references that are still missing.
     mutating func takeDue(from store: ShardedStore, at now: Instant) -> Batch? {
+        func hasCome(_ reference: Reference) -> Bool {
+            let key = reference.key
+            return Self.needsNothing(reference.version, ofKey: key.span, in: KeySlot(of: key.span), store)
+        }
         while var batch = timetable.takeDue(at: now) {
-            batch.references.removeAll { reference in
-                let key = reference.key
-                return Self.needsNothing(
-                    reference.version, ofKey: key.span, in: KeySlot(of: key.span), store)
+            let (link, count) = (batch.link, batch.references.count)
+            batch.references = batch.references.drop(while: hasCome)
+            let hasProgressed = batch.references.count < count
+            progress.removeAll { $0.at + Self.patience <= now || hasProgressed && $0.link == link }
+            if hasProgressed { progress.append((link, now)) }
+            let time = progress.contains { $0.link == link } ? Self.maximumWait : Self.patience
+            guard !batch.references.isEmpty, now < batch.receivedAt + time else {
+                batch.references.removeAll(where: hasCome)
+                return batch
             }
-            guard !batch.references.isEmpty, now < batch.receivedAt + Self.maximumWait else { return batch }
             add(batch, at: now)
         }
         return nil

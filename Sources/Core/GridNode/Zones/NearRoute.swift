@@ -24,14 +24,15 @@ struct NearRoute: Hashable, Sendable {
     /// The route of an update; `nil` if the primary is to decide it.
     @inline(never)
     static func of(
-        _ rule: UpdateRule, _ concern: WriteConcern, _ key: KeyFingerprint, under ownership: Ownership,
+        _ rule: UpdateRule, _ concern: WriteConcern, key: Span<UInt8>, _ fingerprint: KeyFingerprint,
+        under ownership: Ownership,
         at replica: Replica, _ wall: WallTime
     ) -> NearRoute? {
         guard concern == .local, rule.isRead ? !replica.readsFromPrimary : rule.isUnconditional,
-            let owner = ownership.nearerOwner(of: key.slot)
+            let owner = ownership.nearerOwner(of: fingerprint.slot)
         else { return nil }
         let isLocal = owner == ownership.localIndex
-        switch replica.recentWrites.requirement(for: key, at: wall) {
+        switch replica.recentWrites.requirement(ofKey: key, fingerprint, at: replica, wall) {
         // This node has tried its own copy.
         case _ where rule.isRead && isLocal, .primary where rule.isRead: return nil
         case .atLeast(let version) where rule.isRead || !(isLocal || rule.isBlind || version.standsForLoss):

@@ -33,6 +33,7 @@ struct BatchComposer {
     /// The stamp of the oldest change; what is sent again, or of whole slots, does not count.
     private(set) var oldestChange: HybridTimestamp?
 
+    /// Bytes that are only referred to count, too: their batch is confirmed only when they have come another way.
     private var byteLimit: Int
     private let slotByteLimit: Int
     private let allowsDeltas: Bool
@@ -113,6 +114,7 @@ struct BatchComposer {
                 metadata.version.origin == version.origin,
                 isReferenced(change.slot, byteCount: delta?.range.count ?? stored.count)
             {
+                byteLimit -= delta?.range.count ?? stored.count
                 delta = .offering(metadata.version)
             }
             if let delta {
@@ -138,6 +140,7 @@ struct BatchComposer {
         switch item {
         case .carried(let key, let slot, let form, let isRepetition):
             if !isRepetition, isReferenced(slot, byteCount: form.bytes.count) {
+                byteLimit -= form.bytes.count
                 write(key.span, .offering(form.metadata.version), form.metadata, Span())
             } else {
                 write(key.span, form.metadata, form.bytes.span)
