@@ -43,6 +43,32 @@ struct NamespaceTests {
         }
     }
 
+    @Test(
+        "With the concern local, a namespace is written and read back while the other zone is silent",
+        arguments: [2, 3, 4])
+    func localWritesInZone(member: Int) async throws {
+        let options = ["east", "east", "west", "west", "west"].enumerated().map { index, zone in
+            var options = GridCache.Options()
+            (options.zone, options.replicaCount, options.virtualNodeCount) = (zone, 2, 16)
+            if index == 4 { options.weight = 0 }
+            return options
+        }
+        let cluster = try TestCluster(members: options)
+        let hasty = cluster[member].cache.namespace(
+            "n", of: Int.self, options: NamespaceOptions(writeConcern: .local))
+        for far in 0..<2 { cluster[far].pause(for: .seconds(10)) }
+        let start = cluster.elapsed
+
+        for key in 0..<8 {
+            try await hasty.set(key, to: key)
+            #expect(try await hasty.get(key) == key)
+            try await hasty.delete(key)
+            #expect(try await hasty.get(key) == nil)
+        }
+
+        #expect(cluster.elapsed - start < .milliseconds(200))
+    }
+
     @Test("Updates through all members lose nothing, and keep tags and expiry")
     func update() async throws {
         let cluster = try TestCluster.ofFour()

@@ -164,6 +164,20 @@ struct ZoneRoutingTests {
         #expect(delays.max() ?? .max < 200)
     }
 
+    @Test("A primary in the zone polls no other zone for a read of a node's own write, or for a local delete")
+    func unconfirmedPrimary() {
+        let key = cluster.key(ownedBy: [3, 0, 1])
+        #expect(cluster.write("value", key, at: 5) == applied)
+        cluster.replicas[3].primacy.doubt(nil, at: HybridTimestamp(packed: .max))
+        for far in 0..<3 { cluster.wire.stations[far].isDeaf = true }
+
+        let delete = EntryUpdate(key: key, condition: .ifPresent, value: .delete)
+
+        #expect(cluster.read(key, at: 5) == "value")
+        #expect(cluster.ask(.update(delete, concern: .local), at: 5) == applied)
+        #expect(cluster.read(key, at: 5) == "missing")
+    }
+
     @Test("A silent owner in the zone is passed over")
     func silentOwner() {
         #expect(cluster.write("value", key, .all, at: 0) == applied)

@@ -59,6 +59,8 @@ def local_writes(site: Site) -> Iterator[Figure]:
     def prepare(key_count: int) -> list[list[Request]]:
         """Deletes of keys that were written at their primaries, and then the whole life of a key."""
         keys = [random_key(site.dice, 16) for _ in range(key_count)]
+        # `store` counts entries, so earlier deletes must have arrived everywhere.
+        time.sleep(0.1 + 2 * site.variant.round_trip_seconds)
         site.store(dict.fromkeys(keys, b"old"))
         return [[r for key in keys[n :: len(nodes)] for r in _life(key)] for n in range(len(nodes))]
 

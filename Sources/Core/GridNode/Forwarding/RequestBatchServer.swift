@@ -68,10 +68,11 @@ struct RequestBatchServer: ~Copyable {
         if _slowPath(task == .nearFloor) {
             let floor = try reader.readVersion()
             (task, isNear) = (try reader.readTag("batched request"), true)
-            isWelcome =
-                isWelcome
-                && NearRoute.readiness(of: replica, forKey: key, in: fingerprint.slot, atLeast: floor)
-                    == .ready
+            var ahead = reader
+            let rule = task == .update ? try ahead.readUpdateRule() : nil
+            let readiness = NearRoute.readiness(
+                of: replica, for: rule, ofKey: key, in: fingerprint.slot, atLeast: floor)
+            isWelcome = isWelcome && readiness == .ready
         }
         switch task {
         case .nearFloor:

@@ -61,8 +61,13 @@ struct ReadRouter {
             return .remote(
                 .owners(level), nearer.map { NearRoute(owner: $0, floor: nil) }, ticket, copies: copies)
         case .atLeast(let version):
-            return .remote(
-                .primary, nearer.map { NearRoute(owner: $0, floor: version) }, ticket, copies: copies)
+            let owner = ownership.nearestOwner(of: slot).flatMap {
+                ticket == 0 ? $0 : nearer ?? ownership.table.primary(of: slot)
+            }
+            let route = owner.flatMap {
+                $0 == ownership.localIndex ? nil : NearRoute(owner: $0, floor: version)
+            }
+            return .remote(.primary, route, route == nil && nearer != nil ? 0 : ticket, copies: copies)
         case .primary:
             return .remote(.primary, nil, nearer == nil ? ticket : 0, copies: copies)
         }

@@ -266,7 +266,7 @@ struct OrderForwarder: ~Copyable {
     private func nearOwner(
         for order: borrowing Order, in ownership: Ownership, over rpc: borrowing PeerRPC, at now: Moment
     ) -> UInt16? {
-        guard let owner = ownership.nearerOwner(of: order.slot) else { return nil }
+        guard let owner = ownership.nearestOwner(of: order.slot) else { return nil }
         guard owner != ownership.localIndex else { return owner }
         let address = ownership.addresses[Int(owner)]
         let isReached = !rpc.isSilent(address, at: now) && !rpc.isUnreachable(address, at: now)
@@ -279,7 +279,11 @@ struct OrderForwarder: ~Copyable {
             return .answer(order, .unsettled)
         }
         let key = order.decision.key
-        return switch NearRoute.readiness(of: replica, forKey: key.span, in: order.slot, atLeast: floor) {
+        return
+            switch NearRoute.readiness(
+                of: replica, for: order.decision.update(atStep: 0)?.rule, ofKey: key.span, in: order.slot,
+                atLeast: floor)
+        {
         case .ready: .decide(order)
         case .behind: .answer(order, .again)
         case .unable: .answer(order, .unsettled)

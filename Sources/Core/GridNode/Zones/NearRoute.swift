@@ -4,7 +4,7 @@ import GridReplication
 import GridStore
 import GridVersioning
 
-/// A request that an owner answers from its own copy, because the primary is in another zone and farther away.
+/// A request that the nearest owner answers from its own copy, in a cluster with zones.
 ///
 /// That is so for reads of level `one`, and for the writes of concern `local` that depend on no value.
 struct NearRoute: Hashable, Sendable {
@@ -29,7 +29,7 @@ struct NearRoute: Hashable, Sendable {
         at replica: Replica, _ wall: WallTime
     ) -> NearRoute? {
         guard concern == .local, rule.isRead ? !replica.readsFromPrimary : rule.isUnconditional,
-            let owner = ownership.nearerOwner(of: fingerprint.slot)
+            let owner = ownership.nearestOwner(of: fingerprint.slot)
         else { return nil }
         let isLocal = owner == ownership.localIndex
         switch replica.recentWrites.requirement(ofKey: key, fingerprint, at: replica, wall) {
@@ -41,11 +41,18 @@ struct NearRoute: Hashable, Sendable {
         }
     }
 
-    /// The one rule for the owner; an entry that is evicted afterwards causes a miss, as it does for any read.
+    /// The one rule for the owner; `update` is `nil` for a plain read.
+    ///
+    /// An entry that is evicted afterwards causes a miss, as it does for any read.
     static func readiness(
-        of replica: Replica, forKey key: Span<UInt8>, in slot: KeySlot, atLeast floor: Version
+        of replica: Replica, for update: UpdateRule?, ofKey key: Span<UInt8>, in slot: KeySlot,
+        atLeast floor: Version
     ) -> Readiness {
-        guard replica.owns(slot), replica.isSettled(slot) else { return .unable }
-        return replica.store.metadata(forKey: key, in: slot)?.version ?? .least >= floor ? .ready : .behind
+        // Looked up before the store, as for any read.
+        let isSynced = replica.isSettled(slot)
+        let held = replica.store.metadata(forKey: key, in: slot)?.version
+        let isInformed = isSynced || update?.isBlind == true || held != nil && update?.isRead != true
+        guard replica.owns(slot), isInformed else { return .unable }
+        return held ?? .least >= floor ? .ready : .behind
     }
 }

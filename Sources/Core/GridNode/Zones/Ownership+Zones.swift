@@ -14,7 +14,16 @@ extension Ownership {
         return nearest == primary ? nil : nearest
     }
 
-    /// The same if it is in this node's zone; near copies come from there, and otherwise from the primary.
+    /// The owner that takes a request with a ``NearRoute/floor``: this node, a nearer owner, or the primary.
+    ///
+    /// A primary that decides so polls no other zone, as it would have to after a join or an eviction.
+    func nearestOwner(of slot: KeySlot) -> UInt16? {
+        guard proximity.spansZones, ordering === table else { return nil }
+        let owner = owns(slot) ? localIndex : nearerOwner(of: slot) ?? table.primary(of: slot)
+        return owner.flatMap { capabilities[Int($0)].contains(.zones) ? $0 : nil }
+    }
+
+    /// The ``nearerOwner(of:)`` if it is in this node's zone; near copies come from there, and otherwise from the primary.
     package func neighbor(in slot: KeySlot) -> UInt16? {
         nearerOwner(of: slot).flatMap { proximity.zone(of: $0).isLocal ? $0 : nil }
     }
