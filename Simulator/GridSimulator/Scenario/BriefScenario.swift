@@ -38,6 +38,7 @@ extension Scenario {
         case briefName: { brief(seed: $0, hasLimits: $1) }
         case loadingName: { loading(seed: $0, hasLimits: $1) }
         case CollectionsScenario.name: { CollectionsScenario.make(seed: $0, hasLimits: $1) }
+        case ZonesScenario.name: { ZonesScenario.make(seed: $0, hasLimits: $1) }
         default: nil
         }
     }

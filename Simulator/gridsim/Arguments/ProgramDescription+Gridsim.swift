@@ -12,8 +12,8 @@ extension ProgramDescription {
                 + "scenario and seed always produce the same run.",
             "SCENARIO is a YAML or JSON file, the name of a shipped scenario, 'random' (the seed chooses the "
                 + "cluster, network, workload and faults), 'brief' (a short random scenario for comparing digests), "
-                + "'loading' (a random scenario with loaders, tags and watchers) or 'collections' (one with "
-                + "collections and transfers).",
+                + "'loading' (a random scenario with loaders, tags and watchers), 'collections' (one with "
+                + "collections and transfers) or 'zones' (one of these in several zones).",
         ]
         program.commands = CommandName.allCases.map(\.description)
         program.options = [
@@ -36,7 +36,8 @@ extension CommandName {
             described(
                 .scenario(), [.seed, .configuration, .key] + CommandOption.ofOutput,
                 "Run one seed of a scenario and print a summary. SCENARIO is a YAML or JSON file, the name of a "
-                    + "shipped scenario (see 'gridsim list'), 'random', 'brief', 'loading' or 'collections'.")
+                    + "shipped scenario (see 'gridsim list'), 'random', 'brief', 'loading', 'collections' or 'zones'."
+            )
         case .plan:
             described(
                 CommandOperand(placeholder: "TRACE", completion: .file), PlanCommand.options,
@@ -122,6 +123,7 @@ extension CommandOperand {
         let names =
             ShippedScenario.all.map(\.name) + [
                 Scenario.randomName, Scenario.briefName, Scenario.loadingName, CollectionsScenario.name,
+                ZonesScenario.name,
             ]
         return CommandOperand(
             placeholder: "SCENARIO", isRequired: isRequired, completion: Completion.file.adding(names))

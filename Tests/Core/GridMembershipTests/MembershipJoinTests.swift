@@ -113,6 +113,18 @@ struct MembershipJoinTests {
         #expect(asked.reduce(into: Set()) { $0.formUnion($1) }.count == 58)
     }
 
+    @Test("A seed by host name that has found this node first is still asked to let it in")
+    func knownHostName() throws {
+        let seed = try #require(NodeAddress("cache.internal:7000"))
+        let node = TestNode(member("a", 1))
+        _ = node.start(seeds: [seed], at: .zero)
+        _ = node.receive(MembershipMessage(sender: member("b", 2), content: .gossip), at: .zero)
+
+        let asked = node.found(seed, at: [address(2)], now: seconds(1)).messages
+
+        #expect(asked.filter(\.message.content.isPushPullRequest).map(\.destination) == [address(2)])
+    }
+
     @Test("A full exchange is answered with everything that is believed")
     func answersList() throws {
         let node = TestNode(member("a", 1))

@@ -42,30 +42,28 @@ struct ZoneReplicationTests {
         cluster.replicas.flatMap(\.ownership.outboxes).allSatisfy { $0?.statistics.isEmpty ?? true }
     }
 
-    @Test("A value, an appended part and a member of a set each cross once for two copies", arguments: 0..<3)
+    @Test(
+        "A value, an appended part and a member of a set cost as little for two copies as for one",
+        arguments: 0..<3)
     func once(kind: Int) {
         let member = CollectionOperation(.put, of: .set)
-        let (first, second): (EntryUpdate, EntryUpdate) =
-            switch kind {
-            case 0:
-                (
-                    EntryUpdate(key: key, value: .store(noise.reversed())),
-                    EntryUpdate(key: key, value: .store(noise))
-                )
-            case 1:
-                (
-                    EntryUpdate(key: key, value: .store(noise + noise)),
-                    EntryUpdate(key: key, value: .edit(.append(noise)), expiry: .keep)
-                )
-            default:
-                (
-                    EntryUpdate(key: key, (0..<1_000).reduce(member) { $0.appending(bytes("member \($1)")) }),
-                    EntryUpdate(key: key, member.appending(noise))
-                )
-            }
-        _ = cost(of: first)
+        let costs = [cluster.key(ownedBy: [0, 3, 1]), key].map { key in
+            let values: [EntryUpdate.ValueChange] =
+                switch kind {
+                case 0: [.store(noise.reversed()), .store(noise)]
+                case 1: [.store(noise + noise), .edit(.append(noise))]
+                default:
+                    [
+                        (0..<1_000).reduce(member) { $0.appending(bytes("member \($1)")) },
+                        member.appending(noise),
+                    ]
+                    .map { .edit(.operate($0.bytes, isRead: false)) }
+                }
+            return values.map { cost(of: EntryUpdate(key: key, value: $0, expiry: .keep)) }[1]
+        }
 
-        #expect((4_000..<4_400).contains(cost(of: second)))
+        #expect(costs[0] >= 4_000)
+        #expect(costs[1] < costs[0] + 400)
         #expect(heldVersions[0] != nil)
         #expect(heldVersions == [heldVersions[0], heldVersions[0], heldVersions[0]])
         #expect(isConfirmed)

@@ -113,7 +113,8 @@ struct SeedContact {
         for index in seeds.indices where seeds[index].address == seed { seeds[index].targets = others }
         // Where a member has the very name for its address, the name stands for nobody else.
         guard nextAttempt != nil || context.table.livePlace(at: seed) == nil else { return }
-        var strangers = others.filter { context.table.livePlace(at: $0) == nil }
+        // A node that waits for an answer also asks the members that have found it first.
+        var strangers = others.filter { nextAttempt != nil || context.table.livePlace(at: $0) == nil }
         context.random.shuffle(&strangers)
         for target in strangers.prefix(Self.maximumTargetCount) {
             if nextAttempt == nil { ping(target, &context) } else { pushPull.request(from: target, &context) }
