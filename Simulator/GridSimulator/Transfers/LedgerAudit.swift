@@ -80,8 +80,9 @@ struct LedgerAudit {
             switch write.entry.kind {
             case .transfer: write.base == before || readsFirstAttempt(write, after: before, of: index)
             case .increment(let amount):
-                write.balance
-                    == Balance(amount: before.balance.amount + amount, writer: before.balance.writer)
+                ([before.balance] + firstAttempts(before: write, after: before, of: index)).contains {
+                    write.balance == Balance(amount: $0.amount + amount, writer: $0.writer)
+                }
             case .store, .audit: true
             }
         guard !isLinked else { return report(nil, index) }
@@ -108,6 +109,15 @@ struct LedgerAudit {
             $0.balance == base.balance && $0.base == before && $0.version > version
                 && $0.version.origin != version.origin && !$0.entry.span.isBeforeFaults
         }
+    }
+
+    /// The balances of such transfers that an increment may have built on; it tells no version of what it has read.
+    private func firstAttempts(before write: Write, after before: Ledger.Sighting, of index: Int) -> [Balance]
+    {
+        chains[index].filter {
+            $0.base == before && $0.version > write.version && $0.version.origin != write.version.origin
+                && !$0.entry.span.isBeforeFaults
+        }.map(\.balance)
     }
 
     /// All owners hold the last write.

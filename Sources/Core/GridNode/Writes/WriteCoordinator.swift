@@ -410,6 +410,8 @@ struct WriteCoordinator: ~Copyable {
             return PlantedDefect.unorderedWrite.isPlanted && order.concern == .one
                 && ownership.owns(order.slot)
         }
+        // A leaving node replicates to the next owners, and the present primary, which answers its reads, may be none of them.
+        guard ownership.ordering === ownership.table else { return false }
         guard !ownership.owns(order.slot) else { return true }
         // Nobody waits for what a guest may have accepted.
         guard !ownership.isGuest else { return false }
