@@ -93,7 +93,8 @@ struct RequestBatch: Sendable {
 
     var byteCount: Int { keys.count + fields.count }
 
-    var isFull: Bool { items.count == Self.maximumCount || byteCount >= Self.maximumByteCount }
+    /// It is stored for `gridbench sessions`: a getter would copy the batch out of its list.
+    private(set) var isFull = false
 
     /// The next request is to be answered from the receiver's own copy, if that is not older than `floor`.
     mutating func append(nearFloor floor: Version) {
@@ -144,6 +145,7 @@ struct RequestBatch: Sendable {
             Item(
                 id: id, request: request, task: task, ticket: ticket, key: keyEnd - key.count..<keyEnd,
                 operand: end - operandByteCount..<end))
+        isFull = items.count == Self.maximumCount || keyEnd + end >= Self.maximumByteCount
     }
 
     /// Forgets the requests, and keeps the memory.
@@ -152,7 +154,7 @@ struct RequestBatch: Sendable {
         if !floors.isEmpty { floors.removeAll(keepingCapacity: true) }
         keys.removeAll()
         fields.removeAll()
-        (hasOwnerReads, capabilities) = (false, .requestBatches)
+        (isFull, hasOwnerReads, capabilities) = (false, false, .requestBatches)
     }
 
     /// A request with bytes of its own.

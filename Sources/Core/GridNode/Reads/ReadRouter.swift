@@ -30,22 +30,8 @@ struct ReadRouter {
         // Whoever wants more than one answer, or a certain version, wants no near copy either.
         let (slot, isPlain) = (fingerprint.slot, level == .one && floor == nil)
         let copies = isPlain && replica.hotCache.isEnabled && !ownership.owns(slot)
-        var ticket: HotCache.Ticket = 0
-        var nearer =
-            _slowPath(replica.recentWrites.isByKey) && isPlain && !replica.readsFromPrimary
-                && !ownership.owns(slot)
-            ? ownership.nearerOwner(of: slot) : nil
-        if copies {
-            if let entry = replica.nearCopy(ofKey: key, at: now) { return .answered(.found(entry)) }
-            // Reserved before the recent writes are looked at: a write is noted there before it removes the reservation.
-            if part == .whole, let primary = ownership.table.primary(of: slot) {
-                let neighbor = nearer == nil ? nil : ownership.neighbor(in: slot)
-                ticket = replica.hotCache.reserve(
-                    key, from: ownership.copySources[Int(neighbor ?? primary)],
-                    behind: neighbor == nil ? nil : ownership.copySources[Int(primary)], at: now.instant)
-                if ticket != 0 { nearer = neighbor }
-            }
-        } else if ownership.owns(slot), level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 {
+        if copies, let entry = replica.nearCopy(ofKey: key, at: now) { return .answered(.found(entry)) }
+        if ownership.owns(slot), level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 {
             switch replica.localAnswer(forKey: key, fingerprint, part: part, at: now.wall) {
             case .found(let entry) where floor.map { $0 <= entry.version } ?? true:
                 return .answered(.found(entry))
@@ -53,24 +39,26 @@ struct ReadRouter {
             case .found, .missing, .updated, .decided, .failed, nil: break
             }
         }
-        guard isPlain else { return .remote(.owners(level), nil, ticket, copies: copies) }
-        switch replica.readsFromPrimary
-            ? .primary : replica.recentWrites.requirement(ofKey: key, fingerprint, at: replica, now.wall)
-        {
-        case .nothing:
-            return .remote(
-                .owners(level), nearer.map { NearRoute(owner: $0, floor: nil) }, ticket, copies: copies)
-        case .atLeast(let version):
-            let owner = ownership.nearestOwner(of: slot).flatMap {
-                ticket == 0 ? $0 : nearer ?? ownership.table.primary(of: slot)
-            }
-            let route = owner.flatMap {
-                $0 == ownership.localIndex ? nil : NearRoute(owner: $0, floor: version)
-            }
-            return .remote(.primary, route, route == nil && nearer != nil ? 0 : ticket, copies: copies)
-        case .primary:
-            return .remote(.primary, nil, nearer == nil ? ticket : 0, copies: copies)
+        guard isPlain else { return .remote(.owners(level), nil, 0, copies: false) }
+        guard !replica.readsFromPrimary else { return .remote(.primary, nil, 0, copies: copies) }
+        var (ticket, source) = (HotCache.Ticket(0), UInt16?.none)
+        // Reserved before the recent writes are looked at: a write is noted there before it removes the reservation.
+        if copies, part == .whole, let primary = ownership.table.primary(of: slot) {
+            let neighbor = ownership.neighbor(in: slot)
+            ticket = replica.hotCache.reserve(
+                key, from: ownership.copySources[Int(neighbor ?? primary)],
+                behind: neighbor == nil ? nil : ownership.copySources[Int(primary)], at: now.instant)
+            if ticket != 0 { source = neighbor ?? primary }
         }
+        let requirement = replica.recentWrites.requirement(ofKey: key, fingerprint, at: replica, now.wall)
+        let readSource: ReadSource = if case .nothing = requirement { .owners(.one) } else { .primary }
+        guard _slowPath(replica.recentWrites.isByKey) else {
+            return .remote(readSource, nil, ticket, copies: copies)
+        }
+        let route = NearRoute.of(readIn: slot, requirement, preferring: source, under: ownership)
+        // Only the owner that will tell of a change may fill the reservation.
+        if source != route?.owner ?? ownership.table.primary(of: slot) { ticket = 0 }
+        return .remote(readSource, route, ticket, copies: copies)
     }
 
     /// Tells a peer what this node holds of a key.

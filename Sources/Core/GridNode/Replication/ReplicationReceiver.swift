@@ -80,7 +80,9 @@ struct ReplicationReceiver: ~Copyable {
             let held =
                 isRelayed || crossesZones && metadata.isCollection
                 ? replica.store.metadata(forKey: key, in: slot)?.version : nil
-            if _slowPath(replica.changedKeys.isRecording) {
+            if _slowPath(replica.changedKeys.isRecording),
+                !replica.changedKeys.isRecent(metadata.version.timestamp)
+            {
                 // What precedes the slots of a handoff or a repair is a write, however old its stamp is.
                 if slotStart == nil { slotStart = WireReader.firstSlotEntry(inBatch: entries) }
                 if let slotStart, position < slotStart { replica.changedKeys.note(key) }

@@ -42,6 +42,9 @@ package struct ChangedKeys: ~Copyable, Sendable {
     /// Begins or continues to record; an entry of a handoff or a repair counts as a change if it is stamped after `stamp`.
     package func record(since stamp: HybridTimestamp) { since.store(stamp.packed, ordering: .releasing) }
 
+    /// Whether an entry of a peer counts as a change by its stamp alone.
+    func isRecent(_ stamp: HybridTimestamp) -> Bool { stamp.packed > since.load(ordering: .acquiring) }
+
     /// Stops, and forgets what was recorded.
     package func reset() {
         since.store(.max, ordering: .releasing)
@@ -85,7 +88,7 @@ package struct ChangedKeys: ~Copyable, Sendable {
     /// Notes an entry of a peer, unless it is so old that a handoff or a repair may have brought it.
     @inline(never)
     func note(_ key: Span<UInt8>, stamped stamp: HybridTimestamp) {
-        if stamp.packed > since.load(ordering: .acquiring) { note(key) }
+        if isRecent(stamp) { note(key) }
     }
 
     /// The slots have been placed on these members.

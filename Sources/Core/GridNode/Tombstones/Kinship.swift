@@ -14,12 +14,14 @@ final class Kinship: Sendable {
     ///
     /// It is half of the time for which deletions are remembered: the other half is for comparing copies after a separation.
     let oldAge: Duration
+    private let oldAgeInMilliseconds: UInt64
     private let recentMarks = Locked<[Lineage.Mark]>([])
     private let revisions = Atomic<UInt32>(0)
 
     init(gracePeriod: Duration) {
         period = Lineage.period(gracePeriod: gracePeriod)
         oldAge = period * (Lineage.recentCount - 1)
+        oldAgeInMilliseconds = oldAge.wholeMilliseconds
     }
 
     /// The recent marks of this node; ask for them before the entries that they go with.
@@ -28,7 +30,9 @@ final class Kinship: Sendable {
         set { recentMarks.withLock { $0 = newValue } }
     }
 
-    func isOld(_ version: Version, at wall: WallTime) -> Bool { version.timestamp.wall + oldAge < wall }
+    func isOld(_ version: Version, at wall: WallTime) -> Bool {
+        version.timestamp.wall.milliseconds + oldAgeInMilliseconds < wall.milliseconds
+    }
 
     /// Whether old entries are taken that come with these marks.
     ///

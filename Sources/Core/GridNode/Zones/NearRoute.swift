@@ -21,6 +21,22 @@ struct NearRoute: Hashable, Sendable {
     /// The version that the owner must hold, at least; `nil` for a plain read that any owner may answer.
     let floor: Version?
 
+    /// The route of a plain read, to the `source` of its near copy if it makes one; `nil` if the primary is to answer as it does without zones.
+    @inline(never)
+    static func of(
+        readIn slot: KeySlot, _ requirement: RecentWrites.Requirement, preferring source: UInt16?,
+        under ownership: Ownership
+    ) -> NearRoute? {
+        guard !ownership.owns(slot) else { return nil }
+        switch requirement {
+        case .nothing:
+            return (source ?? ownership.nearerOwner(of: slot)).map { NearRoute(owner: $0, floor: nil) }
+        case .atLeast(let version):
+            return ownership.nearestOwner(of: slot).map { NearRoute(owner: source ?? $0, floor: version) }
+        case .primary: return nil
+        }
+    }
+
     /// The route of an update; `nil` if the primary is to decide it.
     @inline(never)
     static func of(
