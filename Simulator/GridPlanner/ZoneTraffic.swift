@@ -45,7 +45,8 @@ struct ZoneTraffic: Sendable {
                     let farCount = max(0, askedCount - zones.count { $0 == zones[0] })
                     read = (elsewhere + Double(farCount), farCount > 0 ? 1 : elsewhere)
                 }
-                let spreading = Double(distinct.count - 1)
+                let spreading = Double(
+                    shape.writesToEachCopy ? zones.count { $0 != zones[0] } : distinct.count - 1)
                 return Crossings(
                     read: read.count, readShare: read.share, orderedWrite: elsewhere + spreading,
                     localWrite: withoutCopy + spreading)

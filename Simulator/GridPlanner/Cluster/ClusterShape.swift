@@ -20,6 +20,8 @@ package struct ClusterShape: Sendable {
     package var readOwnerCount = 1
     /// Whether writes have the concern `local`.
     package var writesLocally = false
+    /// Whether they have `quorum` or `all`, and so go to each copy directly.
+    package var writesToEachCopy = false
 
     package init(_ settings: MemberSettings, nodeCount: Int, zoneCount: Int?) {
         (self.settings, self.nodeCount, self.zoneCount) = (settings, nodeCount, zoneCount)

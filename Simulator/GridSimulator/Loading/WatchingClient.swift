@@ -113,7 +113,8 @@ final class WatchingClient {
         expected.removeAll { change in
             if told.remove(change.version) != nil {
                 world.inspector.report(.changes, nil, in: world)
-            } else if isCoveredByGap(change) {
+            } else if isCoveredByGap(change) || watch?.life.replica.acceptsRequests == false {
+                // The feed of a node that is about to leave has ended.
                 world.inspector.excuse(.changes, in: world)
             } else {
                 guard change.acknowledgedAt + Self.longestDelay <= world.now,

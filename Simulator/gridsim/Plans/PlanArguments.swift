@@ -55,6 +55,7 @@ struct PlanArguments {
         shape.readOwnerCount = configuration.replication.readLevel.requiredAnswers(
             ownerCount: settings.replicaCount)
         shape.writesLocally = configuration.replication.writeConcern == .local
+        shape.writesToEachCopy = configuration.replication.writeConcern.demandsOwners
         let memory = ScalarKind<Int>.byteCount(in: ClusterShape.memoryLimits)
         // A node's limit is a number of mebibytes.
         self.shape = shape.resized(

@@ -178,6 +178,26 @@ struct ZoneRoutingTests {
         #expect(cluster.read(key, at: 5) == "missing")
     }
 
+    @Test(
+        "A node reads its write that a stand-in has taken, although the primary answers again",
+        arguments: [true, false])
+    func writeAtStandIn(hasZones: Bool) {
+        let cluster = hasZones ? cluster : PlaneCluster()
+        // With zones the stand-in is not the near owner.
+        let (key, entry) =
+            hasZones ? (cluster.key(ownedBy: [0, 3, 4]), 1) : (cluster.key(ownedBy: [0, 1]), 2)
+        cluster.warmUp()
+        #expect(cluster.write("old", key, .all, at: 0) == applied)
+        cluster.wire.stations[0].isDeaf = true
+        #expect(cluster.wait(for: setting(key, to: "new"), at: entry)?.answer == applied)
+
+        cluster.wire.stations[0].unheard = Set(cluster.replicas.indices).subtracting([entry])
+        cluster.wire.undeafen(0)
+
+        #expect(cluster.held(key, at: 0) == "old")
+        #expect(cluster.text(cluster.wait(for: .read(key: key, level: .one), at: entry)?.answer) == "new")
+    }
+
     @Test("A silent owner in the zone is passed over")
     func silentOwner() {
         #expect(cluster.write("value", key, .all, at: 0) == applied)

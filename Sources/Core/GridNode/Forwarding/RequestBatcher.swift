@@ -135,11 +135,12 @@ struct RequestBatcher: ~Copyable {
         return !replica.changeWatch.isWatching && (isNear || !replica.recentWrites.hasUnordered(at: wall))
     }
 
-    /// Whether a write of concern `local` to the key may still be on its way to the primary, from here or from a near owner.
+    /// Whether a write of concern `local` to the key may still be on its way to the primary, from here or from another owner, or so may a stand-in's.
     @inline(never)
     private func mayOvertake(readOf key: Span<UInt8>) -> Bool {
         let ownership = replica.ownership
-        guard !ownership.proximity.spansZones, let primary = ownership.table.primary(of: KeySlot(of: key))
+        guard !ownership.proximity.spansZones, replica.recentWrites.byteCount == 0,
+            let primary = ownership.table.primary(of: KeySlot(of: key))
         else {
             return true
         }

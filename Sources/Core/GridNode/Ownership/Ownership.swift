@@ -105,6 +105,11 @@ package final class Ownership: Sendable {
         localIndex != nil && ordering.primary(of: slot) == localIndex
     }
 
+    /// The origin of the versions that the primary of a slot stamps.
+    func primaryOrigin(of slot: KeySlot) -> OriginTag? {
+        ordering.primary(of: slot).map { OriginTag(of: table.members[Int($0)].id) }
+    }
+
     /// The slots of which this node is the primary.
     var primarySlots: [KeySlot] {
         guard let localIndex else { return [] }

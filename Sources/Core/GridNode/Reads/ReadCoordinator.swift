@@ -21,6 +21,8 @@ struct ReadCoordinator: ~Copyable {
         var level = ReadLevel.one
         /// Nothing older will do.
         var floor: Version?
+        /// Whether the floor is only a write of this node, which may be evicted, or out of reach with its stand-in.
+        var isFloorOwnWrite = false
         /// Whether people want to know what one owner holds, deletions included.
         var isInspection = false
         /// Whether the owner is to tell when the key changes.
@@ -29,7 +31,7 @@ struct ReadCoordinator: ~Copyable {
     }
 
     struct Read: Sendable {
-        let query: Query
+        var query: Query
         let slot: KeySlot
         /// Node indexes refer to it.
         var ownership: Ownership
@@ -102,8 +104,10 @@ struct ReadCoordinator: ~Copyable {
     /// Begins a read that the primary has not answered: any owner may now.
     mutating func begin(degraded order: Order, over rpc: inout PeerRPC, at now: Moment) {
         guard case .user(let id) = order.client else { return }
+        let written = AnswerAdoption(replica: replica).ownWrite(for: order, at: now.wall)
         let query = Query(
-            id: id, key: order.decision.key, wantsNews: order.terms.wantsNews, trace: order.trace)
+            id: id, key: order.decision.key, floor: written, isFloorOwnWrite: written != nil,
+            wantsNews: order.terms.wantsNews, trace: order.trace)
         let ownership = replica.ownership
         let primary = ownership.table.primary(of: order.slot).map { ownership.addresses[Int($0)] }
         let avoided = primary.flatMap { rpc.isSilent($0, at: now) ? $0 : nil }
@@ -289,6 +293,11 @@ struct ReadCoordinator: ~Copyable {
                 : replica.answer(from: form, ofKey: query.key.span, at: now.wall)
         case .nothing:
             answer = .missing
+        case .outdated where query.isFloorOwnWrite:
+            answer = .missing
+        case .unreachable where query.isFloorOwnWrite:
+            _ = reads.update(key) { ($0.query.floor, $0.query.isFloorOwnWrite) = (nil, false) }
+            return beginAgain(key, over: &rpc, at: now)
         case .outdated:
             answer = .failed(.outdated)
         case .unreachable(let answered, let required, let nodes):

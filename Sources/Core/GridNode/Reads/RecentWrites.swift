@@ -63,6 +63,16 @@ final class RecentWrites: Sendable {
         return version > bound(at: wall) ? .atLeast(version) : .nothing
     }
 
+    /// The version of a recent write that another member than the `primary` has stamped, so that the primary may lack it.
+    func detouredVersion(
+        for key: @autoclosure () -> KeyFingerprint, primary: @autoclosure () -> OriginTag?, at wall: WallTime
+    ) -> Version? {
+        guard keys.byteCount > 0 else { return nil }
+        let version = keys.version(for: key().hash)
+        return version > bound(at: wall) && !version.standsForLoss && version.origin != primary()
+            ? version : nil
+    }
+
     /// What this node holds of a slot that it has lost, or may have evicted from it; it keeps that until the owners have it.
     @inline(never)
     private func leftover(ofKey key: Span<UInt8>, in slot: KeySlot, at replica: Replica) -> Version {

@@ -72,7 +72,11 @@ struct AnswerAdoption {
     {
         let decision = order.decision
         let isByKey = replica.recentWrites.isByKey
-        if isByKey { note(answer, of: order, at: wall) }
+        if isByKey {
+            note(answer, of: order, at: wall)
+        } else if order.history.hasDetoured {
+            noteStandIn(answer, of: order, at: wall)
+        }
         replica.recentWrites.noteWrite(
             in: order.slot,
             isCovered: isByKey || decision.isPlainRead || isDecidedHere && replica.owns(order.slot),
@@ -103,6 +107,27 @@ struct AnswerAdoption {
             return form.map { replica.answer(from: $0, ofKey: key.span, at: wall) } ?? .missing
         case .unsettled, .again, .notPrimary, .inDoubt:
             return nil
+        }
+    }
+
+    /// The version that the primary has to hold before it answers a plain read, if another member has stamped this node's write.
+    func ownWrite(for order: borrowing Order, at wall: WallTime) -> Version? {
+        let (key, slot) = (order.decision.key, order.slot)
+        return replica.recentWrites.detouredVersion(
+            for: replica.fingerprint(of: key.span), primary: replica.ownership.primaryOrigin(of: slot),
+            at: wall)
+    }
+
+    /// Without zones a write is noted by key only if a stand-in may have decided it.
+    private func noteStandIn(_ answer: OrderAnswer, of order: borrowing Order, at wall: WallTime) {
+        guard case .decided(let decided, _) = answer else { return }
+        for step in 0..<order.decision.stepCount {
+            guard let key = order.decision.update(atStep: step)?.key,
+                let version = decided.version(atStep: step)
+            else { continue }
+            replica.recentWrites.note(version, for: replica.fingerprint(of: key.span), at: wall)
+            // It keeps reads out of request batches, whose replies are not compared with the version.
+            replica.recentWrites.noteUnordered(at: wall)
         }
     }
 

@@ -30,6 +30,9 @@ struct OrderForwarder: ~Copyable {
         /// The member whose connection broke during the last attempt; there is no time to wait for it twice.
         fileprivate var cutOff: NodeID?
 
+        /// Whether the primary was passed over.
+        fileprivate(set) var hasDetoured = false
+
         /// The doubt that a decision has to heed: the earlier one, of the sender or of this node.
         func doubt(inheriting terms: OrderTerms) -> OrderTerms.Doubt? { terms.doubt ?? doubt }
     }
@@ -62,8 +65,6 @@ struct OrderForwarder: ~Copyable {
     private static let longestPause = Duration.milliseconds(16)
     /// How much longer a member is waited for with each byte that it has to receive first: 16 MB in a second.
     private static let nanosecondsPerByte = 60
-    /// How long a near owner has at least to catch up with a write of this node; on a long link it has half a round trip.
-    private static let catchUpTime = Duration.milliseconds(20)
 
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
@@ -122,6 +123,7 @@ struct OrderForwarder: ~Copyable {
                 answered: 0, required: 1, unreachable: ownership.nodes(route.candidates))
             return .answer(order, .decided(.failed(failure)))
         }
+        if !choice.skipped.isEmpty { order.history.hasDetoured = true }
         guard choice.node != ownership.localIndex else { return .decide(order) }
         // A node that is about to end passes nothing on: nobody would learn what has become of it.
         guard order.isForUser || order.terms.hopCount < Self.maximumHopCount && !replica.primacy.hasResigned
@@ -215,7 +217,7 @@ struct OrderForwarder: ~Copyable {
             order.terms.nearFloor = nil
             rpc.effects.dissenter = sent.ownership.addresses[Int(sent.node)]
             return .retry(order, after: answer)
-        case .again where order.terms.nearFloor != nil && !mayCatchUp(order, sent.ownership, at: now):
+        case .again where order.terms.nearFloor != nil && !mayCatchUp(order, at: now):
             order.terms.nearFloor = nil
             return .route(order)
         case .again, .inDoubt:
@@ -291,10 +293,11 @@ struct OrderForwarder: ~Copyable {
     }
 
     /// Whether it is worth waiting for a near owner that is behind.
-    private func mayCatchUp(_ order: borrowing Order, _ ownership: Ownership, at now: Moment) -> Bool {
-        let roundTrip = ownership.table.primary(of: order.slot).map { ownership.proximity.roundTrip(to: $0) }
-        let time = min(max(Self.catchUpTime, (roundTrip ?? .zero) / 2), configuration.silenceLimit / 3)
-        return order.terms.nearFloor?.standsForLoss == false && now.instant < order.beganAt + time
+    private func mayCatchUp(_ order: borrowing Order, at now: Moment) -> Bool {
+        guard let floor = order.terms.nearFloor, !floor.standsForLoss else { return false }
+        // What this node has stamped reaches the primary no sooner; otherwise time has to remain for a silent primary.
+        let time = floor.origin == replica.origin ? configuration.patience : configuration.longestRoundTrip
+        return now.instant < order.beganAt + time
     }
 
     /// The near owner, if it may lately have stamped a write of this node to a key of the order.

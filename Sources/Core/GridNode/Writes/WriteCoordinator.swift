@@ -363,6 +363,12 @@ struct WriteCoordinator: ~Copyable {
             var told = AnswerAdoption(replica: replica).adopt(
                 answer, of: order, isDecidedHere: isDecidedHere, at: now.wall)
             if case .failed = told, order.decision.isPlainRead, now.instant < order.endsAt { told = nil }
+            if order.decision.isPlainRead, case .read(let form, _, _) = answer, now.instant < order.endsAt,
+                let written = AnswerAdoption(replica: replica).ownWrite(for: order, at: now.wall),
+                form?.metadata.version ?? .least < written
+            {
+                told = nil
+            }
             guard let told else {
                 if case .read = order.decision { return degradedReads.append(order) }
                 preconditionFailure("the change of a user ended with \(answer)")

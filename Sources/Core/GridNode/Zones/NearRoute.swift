@@ -13,7 +13,7 @@ struct NearRoute: Hashable, Sendable {
         case ready
         /// It has yet to get the write of the entry node.
         case behind
-        /// It is no owner, or has yet to receive the slot.
+        /// It is no owner, has yet to receive the slot, or may have evicted that write.
         case unable
     }
 
@@ -69,6 +69,8 @@ struct NearRoute: Hashable, Sendable {
         let held = replica.store.metadata(forKey: key, in: slot)?.version
         let isInformed = isSynced || update?.isBlind == true || held != nil && update?.isRead != true
         guard replica.owns(slot), isInformed else { return .unable }
-        return held ?? .least >= floor ? .ready : .behind
+        guard held ?? .least < floor else { return .ready }
+        return held == nil && floor.timestamp.packed <= replica.store.evictedStamp(in: slot)
+            ? .unable : .behind
     }
 }
