@@ -148,6 +148,7 @@ struct PlannerTests {
 
         #expect(kilobytes(zonePlan(copies: 1)) == [50, 50])
         #expect(kilobytes(zonePlan(copies: 3)) == [0, 150])
+        #expect(kilobytes(zonePlan(copies: 4) { $0.writesToEachCopy = true }) == [0, 250])
         #expect(kilobytes(zonePlan(copies: 2) { $0.writesLocally = true }) == [0, 100])
         #expect(kilobytes(zonePlan(copies: 2) { $0.asksPrimaries = true }) == [50, 150])
         #expect(kilobytes(zonePlan(copies: 2) { $0.readOwnerCount = 2 }) == [100, 150])

@@ -127,7 +127,7 @@ extension Inspector {
         }
         guard let newest = versions.max(), let oldest = versions.min(), !mayBeGivenUp(newest, in: world),
             // An owner that has left may have handed the slot over without the key.
-            !hasAnybodyEvicted(oldest, of: operation.key, in: world)
+            !hasAnybodyEvicted(oldest.timestamp, of: operation.key, in: world)
         else { return nil }
         // On a healthy cluster every owner has an entry after the replication delay, or asks for it. Under faults that holds
         // for what all owners once had, while one of them is left and nobody has given it up: a new owner must wait for it.

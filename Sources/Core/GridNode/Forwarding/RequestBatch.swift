@@ -124,7 +124,7 @@ struct RequestBatch: Sendable {
             }
             if ticket != 0 { capabilities.insert(.copyLeases) }
             fields.write(task.rawValue)
-            let isWhole = part == .whole
+            let isWhole = part.isWhole
             fields.write(UInt8(isWhole ? 0 : 1))
             if !isWhole { fields.write(UInt64(bitPattern: part.start), UInt64(bitPattern: part.end)) }
         case .update(let rule, _):
@@ -196,4 +196,9 @@ extension WireReader {
         guard try readUInt8() != 0 else { return .whole }
         return ValuePart(start: Int64(bitPattern: try readUInt64()), end: Int64(bitPattern: try readUInt64()))
     }
+}
+
+extension ValuePart {
+    /// For `gridbench sessions`: `==` of another module is a dynamic call.
+    var isWhole: Bool { @inline(__always) get { start == 0 && end == -1 } }
 }

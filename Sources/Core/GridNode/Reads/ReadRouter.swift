@@ -28,7 +28,8 @@ struct ReadRouter {
         if !Replica.isValid(keyByteCount: key.count) { try replica.check(key: [UInt8](copying: key)) }
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
         // Whoever wants more than one answer, or a certain version, wants no near copy either.
-        let (slot, isPlain) = (fingerprint.slot, level == .one && floor == nil)
+        let slot = fingerprint.slot
+        let isPlain = if case .one = level { floor == nil } else { false }
         let copies = isPlain && replica.hotCache.isEnabled && !ownership.owns(slot)
         if copies, let entry = replica.nearCopy(ofKey: key, at: now) { return .answered(.found(entry)) }
         if ownership.owns(slot), level.requiredAnswers(ownerCount: ownership.table.ownerCount) == 1 {
@@ -43,7 +44,7 @@ struct ReadRouter {
         guard !replica.readsFromPrimary else { return .remote(.primary, nil, 0, copies: copies) }
         var (ticket, source) = (HotCache.Ticket(0), UInt16?.none)
         // Reserved before the recent writes are looked at: a write is noted there before it removes the reservation.
-        if copies, part == .whole, let primary = ownership.table.primary(of: slot) {
+        if copies, part.isWhole, let primary = ownership.table.primary(of: slot) {
             let neighbor = ownership.neighbor(in: slot)
             ticket = replica.hotCache.reserve(
                 key, from: ownership.copySources[Int(neighbor ?? primary)],

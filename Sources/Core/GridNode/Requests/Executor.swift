@@ -212,7 +212,7 @@ package struct Executor: Sendable {
             return .obstructed(obstacle)
         }
         // Looked up before the store: what a handoff brings in between must not be reported as missing.
-        let (isSettled, isWhole) = (replica.isSettled(slot), part == .whole)
+        let (isSettled, isWhole) = (replica.isSettled(slot), part.isWhole)
         var held: Version?
         var isHeld =
             !isWhole
