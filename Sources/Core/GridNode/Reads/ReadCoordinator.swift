@@ -104,13 +104,15 @@ struct ReadCoordinator: ~Copyable {
     /// Begins a read that the primary has not answered: any owner may now.
     mutating func begin(degraded order: Order, over rpc: inout PeerRPC, at now: Moment) {
         guard case .user(let id) = order.client else { return }
-        let written = AnswerAdoption(replica: replica).ownWrite(for: order, at: now.wall)
-        let query = Query(
-            id: id, key: order.decision.key, floor: written, isFloorOwnWrite: written != nil,
-            wantsNews: order.terms.wantsNews, trace: order.trace)
         let ownership = replica.ownership
         let primary = ownership.table.primary(of: order.slot).map { ownership.addresses[Int($0)] }
         let avoided = primary.flatMap { rpc.isSilent($0, at: now) ? $0 : nil }
+        // What only a silent primary has is not waited for.
+        let written = AnswerAdoption(replica: replica).ownWrite(
+            for: order, ofPrimary: avoided == nil, at: now.wall)
+        let query = Query(
+            id: id, key: order.decision.key, floor: written, isFloorOwnWrite: written != nil,
+            wantsNews: order.terms.wantsNews, trace: order.trace)
         begin(query, under: ownership, until: order.endsAt, avoiding: avoided, over: &rpc, at: now)
     }
 

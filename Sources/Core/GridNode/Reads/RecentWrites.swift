@@ -63,13 +63,14 @@ final class RecentWrites: Sendable {
         return version > bound(at: wall) ? .atLeast(version) : .nothing
     }
 
-    /// The version of a recent write that another member than the `primary` has stamped, so that the primary may lack it.
-    func detouredVersion(
-        for key: @autoclosure () -> KeyFingerprint, primary: @autoclosure () -> OriginTag?, at wall: WallTime
+    /// The version of a recent write, if it was noted by key and is not of that `origin`.
+    func exactVersion(
+        for key: @autoclosure () -> KeyFingerprint, except origin: @autoclosure () -> OriginTag?,
+        at wall: WallTime
     ) -> Version? {
         guard keys.byteCount > 0 else { return nil }
         let version = keys.version(for: key().hash)
-        return version > bound(at: wall) && !version.standsForLoss && version.origin != primary()
+        return version > bound(at: wall) && !version.standsForLoss && version.origin != origin()
             ? version : nil
     }
 

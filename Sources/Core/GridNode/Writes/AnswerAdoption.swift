@@ -110,11 +110,12 @@ struct AnswerAdoption {
         }
     }
 
-    /// The version that the primary has to hold before it answers a plain read, if another member has stamped this node's write.
-    func ownWrite(for order: borrowing Order, at wall: WallTime) -> Version? {
+    /// The version of this node's recent write of a key that is read, if it is known; unless `ofPrimary`, only one that another member has stamped.
+    func ownWrite(for order: borrowing Order, ofPrimary: Bool = false, at wall: WallTime) -> Version? {
         let (key, slot) = (order.decision.key, order.slot)
-        return replica.recentWrites.detouredVersion(
-            for: replica.fingerprint(of: key.span), primary: replica.ownership.primaryOrigin(of: slot),
+        return replica.recentWrites.exactVersion(
+            for: replica.fingerprint(of: key.span),
+            except: ofPrimary ? nil : replica.ownership.primaryOrigin(of: slot),
             at: wall)
     }
 

@@ -162,7 +162,10 @@ struct OrderForwarder: ~Copyable {
         case .inDoubt:
             mayGoOn = order.history.abandoned != nil
         case .notPrimary where order.decision.isPlainRead:
-            mayGoOn = !isPassedUp && age < configuration.patience
+            // With the version of the write, any owner that has it can answer.
+            let version = AnswerAdoption(replica: replica).ownWrite(for: order, ofPrimary: true, at: now.wall)
+            mayGoOn =
+                !isPassedUp && age < configuration.patience && (version == nil || replica.readsFromPrimary)
         case .notPrimary:
             mayGoOn = !isPassedUp && (order.isForUser || !order.terms.insists)
             if order.terms.insists {
