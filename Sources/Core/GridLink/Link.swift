@@ -81,6 +81,15 @@ struct Link: Sendable {
         return now >= since + configuration.silenceLimit ? .silent : nil
     }
 
+    /// Since when the peer has been silent, if a connection that ends now has waited for it for a second or more and got no refusal.
+    func silence(endingFor reason: LostLink.Reason, at now: Instant) -> Instant? {
+        let since = probedAt ?? (phase.isEstablished ? unansweredSince : openedAt)
+        return switch reason {
+        case .silent, .handshakeTimedOut, .disconnected: since.flatMap { $0 + .seconds(1) <= now ? $0 : nil }
+        case .reset, .refused, .damaged: nil
+        }
+    }
+
     /// A message was sent: from now on the peer has to show that it lives.
     mutating func noteMessage(at now: Instant) {
         // What waits for the handshake counts from its end on.

@@ -217,8 +217,7 @@ package struct LinkTable: ~Copyable, Sendable {
         guard let lost = links.remove(link.key) else { return nil }
         if !lost.phase.isEstablished || reason == .silent {
             routes.removeFailed(link, to: lost.address, at: now, configuration)
-            routes[silenceAt: lost.address] =
-                reason == .silent || reason == .handshakeTimedOut ? lost.probedAt : nil
+            routes[silenceAt: lost.address] = lost.silence(endingFor: reason, at: now)
         } else {
             routes.remove(link, to: lost.address)
         }

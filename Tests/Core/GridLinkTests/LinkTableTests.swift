@@ -334,6 +334,19 @@ struct LinkTableTests {
         #expect(endpoint.send("x", to: 2, at: 6_250) == nil)
     }
 
+    @Test("A peer whose connection has timed out counts as silent while the next one is being made")
+    func lastingSilence() throws {
+        let endpoint = Endpoint { $0.silenceLimit = .seconds(5) }
+        let link = try #require(endpoint.establish(to: 2, at: 0))
+        endpoint.receive(Frame(kind: 40, payload: []).bytes, on: link, at: 500)
+        _ = endpoint.send("anyone?", to: 2, at: 1_000)
+        for time in stride(from: UInt64(1_250), through: 6_250, by: 250) { endpoint.supervise(at: time) }
+
+        _ = endpoint.send("again", to: 2, at: 7_000)
+
+        #expect(endpoint.table.probeStart(at: address(2)) == instant(1_000))
+    }
+
     @Test("What was queued before the handshake counts as sent when it is over")
     func silenceAfterHandshake() throws {
         let endpoint = Endpoint { $0.silenceLimit = .seconds(5) }

@@ -243,15 +243,17 @@ struct ZoneRoutingTests {
         #expect(cluster.held(key, at: 0) == "1")
     }
 
-    @Test("Without zones, too, a node that is no owner reads its write of concern local at once")
-    func localWriteWithoutZones() {
+    @Test(
+        "Without zones, too, a node that is no owner reads its write of concern local at once",
+        arguments: ReadLevel.allCases)
+    func localWriteWithoutZones(level: ReadLevel) {
         let plain = PlaneCluster()
         plain.warmUp()
         let key = plain.key(ownedBy: [0, 1])
 
         for value in ["one", "two", "three"] {
             #expect(plain.write(value, key, .local, at: 2) == applied)
-            #expect(plain.text(plain.wait(for: .read(key: key, level: .one), at: 2)?.answer) == value)
+            #expect(plain.text(plain.wait(for: .read(key: key, level: level), at: 2)?.answer) == value)
         }
     }
 

@@ -239,11 +239,11 @@ struct PeerRPC: ~Copyable {
         }
         let roundTrip = proximity.roundTrip(to: address)
         guard !links.isConnected(to: address) else { return start + roundTrip * 2 <= now.instant }
-        // A new connection takes up to four round trips, which are not known yet at the first contact with another zone.
+        // A new connection takes three round trips. The first contact with another zone takes four, of unknown length.
         let isUnknown =
             zone(at: address)?.isLocal == false
             && proximity.member(at: address).map(proximity.roundTrip(to:)) == .zero
-        return start + (isUnknown ? longestRoundTrip : roundTrip) * 5 <= now.instant
+        return start + (isUnknown ? longestRoundTrip * 5 : roundTrip * 4) <= now.instant
     }
 
     /// Whether connecting to a member has just failed; a connection that is merely full does not count.

@@ -39,6 +39,8 @@ struct ReadCoordinator: ~Copyable {
         /// `nil` only while it takes an event.
         var operation: ReadOperation?
         var requests: [PeerRequest.Key] = []
+        /// A write of concern `local` of this node that had not reached every owner when the read began.
+        var carried: StoredForm?
     }
 
     private enum Task: Sendable {
@@ -93,6 +95,12 @@ struct ReadCoordinator: ~Copyable {
         var operation = operation(for: read, avoiding: avoided, over: rpc, at: now)
         let first = operation.start()
         read.operation = operation
+        if replica.recentWrites.hasUnordered(at: now.wall) {
+            read.carried = ownership.otherOwners(of: slot)
+                .compactMap { ownership.outboxes[Int($0)]?.carriedForm(of: query.key) }
+                .filter { $0.metadata.version.origin == replica.origin }
+                .max { $0.metadata.version < $1.metadata.version }
+        }
         let key = reads.insert(read)
         timetable.add((key, .expire), at: end)
         let isHurried = rpc.spansZones && ownership.owns(slot) && !replica.isSettled(slot)
@@ -281,7 +289,15 @@ struct ReadCoordinator: ~Copyable {
     private mutating func finish(
         _ key: Key, with outcome: ReadOperation.Outcome, over rpc: inout PeerRPC, at now: Moment
     ) {
-        guard let query = reads.read(key, { $0.query }) else { return }
+        guard let (query, carried) = reads.read(key, { ($0.query, $0.carried) }) else { return }
+        var outcome = outcome
+        if let carried, carried.metadata.version >= query.floor ?? .least {
+            switch outcome {
+            case .newest(let form, _) where form.metadata.version >= carried.metadata.version: break
+            case .newest, .nothing, .outdated: outcome = .newest(carried, stale: [])
+            case .unreachable: break
+            }
+        }
         let answer: CacheAnswer
         switch outcome {
         case .newest(let form, let stale):

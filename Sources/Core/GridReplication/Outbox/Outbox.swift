@@ -348,6 +348,9 @@ package final class Outbox: Sendable {
         }
     }
 
+    /// The entry of a key that this node carries for the owner, and that has not been confirmed.
+    package func carriedForm(of key: [UInt8]) -> StoredForm? { state.withLock { $0.carriedForm(of: key) } }
+
     /// The changed keys that wait or are in flight.
     package var unconfirmedChanges: [(key: [UInt8], slot: KeySlot, version: Version?)] {
         state.withLock { $0.unconfirmedChanges }

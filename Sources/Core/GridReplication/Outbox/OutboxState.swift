@@ -154,6 +154,14 @@ struct OutboxState: Sendable {
             }
     }
 
+    func carriedForm(of key: [UInt8]) -> StoredForm? {
+        if let waiting = carriedEntries[key] { return waiting.form }
+        for flight in flights.reversed() {
+            for case .carried(key, _, let form, _) in flight.items { return form }
+        }
+        return nil
+    }
+
     var unconfirmedChanges: [(key: [UInt8], slot: KeySlot, version: Version?)] {
         (flights.map(\.keys) + [log.cursor..<log.cursor + log.count]).joined().map {
             (log.key(at: $0), log[$0].slot, log[$0].version)
