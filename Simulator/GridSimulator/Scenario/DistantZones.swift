@@ -1,6 +1,5 @@
 import GridConfiguration
 import GridDeterminism
-import GridDocument
 
 /// Delays between the zones of a random scenario: those of one region, or those of several.
 enum DistantZones {
@@ -20,13 +19,7 @@ enum DistantZones {
         }
         scenario.workload.sequences?.localPercentage = 10
         guard scenario.zoneDelays.longest(among: zones) > longestRegionalDelay else { return }
-        // As in a file, where the profile also chooses the timeouts.
-        let place = DocumentPosition(line: 1, column: 1)
-        let file = ["profile", "membership"].reduce(DocumentNode(.scalar("wan", isQuoted: false), at: place))
-        {
-            DocumentNode(.map([DocumentField(key: $1, keyPosition: place, value: $0)]), at: place)
-        }
-        scenario.configuration = scenario.configuration.overlaid(with: file, fileName: "").configuration
+        scenario.configuration.adopt(.wan)
         // Its members are held down twice as long.
         scenario.settleTime *= 2
     }

@@ -78,9 +78,14 @@ struct LedgerAudit {
         let before = Ledger.Sighting(version: previous?.version, balance: previous?.balance ?? Balance())
         let isLinked =
             switch write.entry.kind {
-            case .transfer: write.base == before || readsFirstAttempt(write, after: before, of: index)
+            case .transfer:
+                write.base == before
+                    || firstAttempts(seenAs: write.base?.version, after: before, of: index).contains {
+                        $0 == write.base?.balance
+                    }
             case .increment(let amount):
-                ([before.balance] + firstAttempts(before: write, after: before, of: index)).contains {
+                // An increment tells no version of what it has read.
+                ([before.balance] + firstAttempts(seenAs: write.version, after: before, of: index)).contains {
                     write.balance == Balance(amount: $0.amount + amount, writer: $0.writer)
                 }
             case .store, .audit: true
@@ -100,22 +105,15 @@ struct LedgerAudit {
                 + "\(write.base.map { " after reading \($0)" } ?? ""), but the account held \(before)", index)
     }
 
-    /// Whether a transfer has built on another one that follows `before`, as its silent primary had applied it.
+    /// What the transfers that follow `before` left at a silent primary, where another write saw it as `version`.
     ///
-    /// The ledger has that one only under the version of the stand-in that applied it again and answered.
-    private func readsFirstAttempt(_ write: Write, after before: Ledger.Sighting, of index: Int) -> Bool {
-        guard let base = write.base, let version = base.version else { return false }
-        return chains[index].contains {
-            $0.balance == base.balance && $0.base == before && $0.version > version
-                && $0.version.origin != version.origin && !$0.entry.span.isBeforeFaults
-        }
-    }
-
-    /// The balances of such transfers that an increment may have built on; it tells no version of what it has read.
-    private func firstAttempts(before write: Write, after before: Ledger.Sighting, of index: Int) -> [Balance]
+    /// The ledger has such a transfer only under the version of the stand-in that applied it again and answered.
+    private func firstAttempts(seenAs version: Version?, after before: Ledger.Sighting, of index: Int)
+        -> [Balance]
     {
-        chains[index].filter {
-            $0.base == before && $0.version > write.version && $0.version.origin != write.version.origin
+        guard let version else { return [] }
+        return chains[index].filter {
+            $0.base == before && $0.version > version && $0.version.origin != version.origin
                 && !$0.entry.span.isBeforeFaults
         }.map(\.balance)
     }

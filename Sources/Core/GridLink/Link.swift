@@ -30,6 +30,9 @@ struct Link: Sendable {
         case signOfLife
     }
 
+    /// How often a peer is told that its bytes are arriving, while they keep ending in the middle of a frame.
+    private static let progressInterval = Duration.milliseconds(10)
+
     let address: NodeAddress
     var phase: Phase
     let openedAt: Instant
@@ -53,6 +56,8 @@ struct Link: Sendable {
     var isPinged = false
     /// Since when a probe has been without a sign of life.
     var probedAt: Instant?
+    /// When the peer is next told that its bytes are arriving; `nil` while no frame is incomplete.
+    var progressDueAt: Instant?
     /// Whether the table looks after the connection.
     var isWatched = false
     /// The largest datagram that the connection carries beside its stream; 0 when it carries none.
@@ -101,6 +106,17 @@ struct Link: Sendable {
         unansweredSince = nil
         isPinged = false
         probedAt = nil
+    }
+
+    /// All complete frames were read; returns whether to send a sign of life, because the peer's ping may be far behind the next one.
+    mutating func noteProgress(isInFrame: Bool, at now: Instant) -> Bool {
+        guard isInFrame, phase.isEstablished else {
+            progressDueAt = nil
+            return false
+        }
+        let isDue = progressDueAt.map { $0 <= now } ?? false
+        if isDue || progressDueAt == nil { progressDueAt = now + Self.progressInterval }
+        return isDue
     }
 
     /// At how many waiting bytes further messages are refused.

@@ -282,7 +282,7 @@ package struct LinkTable: ~Copyable, Sendable {
 
     /// Begins reading received bytes: lends out the link's decoder with the bytes added.
     ///
-    /// The caller takes frames from the decoder and returns it with ``finishReceiving(_:on:)``. Between the two
+    /// The caller takes frames from the decoder and returns it with ``finishReceiving(_:on:at:)``. Between the two
     /// calls the table may be used freely, so handling a frame may send.
     package mutating func beginReceiving(_ bytes: Span<UInt8>, on link: LinkID, at now: Instant)
         -> FrameDecoder?
@@ -297,9 +297,15 @@ package struct LinkTable: ~Copyable, Sendable {
     }
 
     /// Ends what ``beginReceiving(_:on:at:)`` began; a link that was closed in between stays closed.
-    package mutating func finishReceiving(_ decoder: consuming FrameDecoder, on link: LinkID) {
+    package mutating func finishReceiving(_ decoder: consuming FrameDecoder, on link: LinkID, at now: Instant)
+    {
+        let isInFrame = decoder.bufferedByteCount > 0
         var returned = Optional(decoder)
-        _ = links.update(link.key) { $0.decoder = returned.take() }
+        let isDue = links.update(link.key) {
+            $0.decoder = returned.take()
+            return $0.noteProgress(isInFrame: isInFrame, at: now)
+        }
+        if isDue == true { pong(on: link) }
     }
 
     /// Handles a frame whose kind is below ``HandshakeKind/firstUpperKind``.
@@ -328,8 +334,7 @@ package struct LinkTable: ~Copyable, Sendable {
             report(.refusedByPeer(notice), of: link, notice.settings, into: &effects)
             return lose(link, reason: .refused(notice.refusal), at: now, into: &effects)
         case HandshakeKind.ping where isEstablished(link):
-            // Not sent as a message: otherwise idle peers would ping each other for ever.
-            _ = append(kind: HandshakeKind.pong, on: link, .message, unansweredSince: nil) { _ in }
+            pong(on: link)
             return nil
         case HandshakeKind.pong where isEstablished(link):
             return nil
@@ -350,6 +355,11 @@ package struct LinkTable: ~Copyable, Sendable {
     }
 
     // MARK: Private
+
+    /// It expects no answer: otherwise idle peers would ping each other for ever.
+    private mutating func pong(on link: LinkID) {
+        _ = append(kind: HandshakeKind.pong, on: link, .message, unansweredSince: nil) { _ in }
+    }
 
     private func provenNames(on link: LinkID) -> [MemberURI]? {
         links.read(link.key) { $0.provenNames } ?? nil

@@ -147,7 +147,7 @@ final class Endpoint {
                     lost.append(loss)
                 }
             }
-            table.finishReceiving(decoder, on: link)
+            table.finishReceiving(decoder, on: link, at: now)
         } catch {
             if let loss = table.lose(link, reason: .damaged, at: now, into: &effects) { lost.append(loss) }
         }

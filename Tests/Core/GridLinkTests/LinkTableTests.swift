@@ -309,13 +309,29 @@ struct LinkTableTests {
         #expect(isSent)
         #expect(frames(writtenTo: link, in: endpoint.takeEffects()).map(\.kind) == [41])
         #expect(endpoint.closed(link, at: 1) != nil)
-        endpoint.table.finishReceiving(decoder, on: link)
+        endpoint.table.finishReceiving(decoder, on: link, at: instant(1))
 
         #expect(endpoint.table.count == 0)
         #expect(endpoint.beginReceiving([1], on: link, at: 2) == nil)
     }
 
     // MARK: Silence
+
+    @Test("A peer whose large message takes long to arrive gets a sign of life every 10 ms meanwhile")
+    func slowMessage() {
+        let endpoint = Endpoint()
+        let link = endpoint.accept(from: 2, at: 0)
+        _ = endpoint.takeEffects()
+        let message = Frame(kind: 40, payload: Array(repeating: 7, count: 1_000)).bytes
+
+        let answered = message.indices.filter { millisecond in
+            endpoint.receive([message[millisecond]], on: link, at: UInt64(millisecond))
+            return frames(writtenTo: link, in: endpoint.takeEffects()).map(\.kind) == [HandshakeKind.pong]
+        }
+
+        #expect(answered == Array(stride(from: 10, to: message.count - 1, by: 10)))
+        #expect(endpoint.received.count == 1)
+    }
 
     @Test("A peer from which nothing comes back for too long is given up, and not tried again at once")
     func silence() throws {

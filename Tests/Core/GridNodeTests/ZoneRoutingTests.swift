@@ -102,6 +102,22 @@ struct ZoneRoutingTests {
         #expect(cluster.crossings(from: 5)?.readCount == 1)
     }
 
+    @Test(
+        "A read of a write that only a silent primary has fails, until the silence has lasted as long as a write"
+    )
+    func writeAtSilentPrimary() {
+        #expect(cluster.write("old", key, .all, at: 0) == applied)
+        for near in [3, 4] { cluster.wire.stations[near].unheard = [0] }
+        #expect(cluster.write("new", key, at: 5) == applied)
+        cluster.wire.stations[0].isDeaf = true
+
+        let early = cluster.wait(for: .read(key: key, level: .one), at: 5)?.answer
+        cluster.wire.advance(by: .milliseconds(500))
+
+        #expect({ if case .failed(.timedOut)? = early { true } else { false } }())
+        #expect(read(key) == "old")
+    }
+
     @Test("A node that was refused a key by SET NX does not miss it at a lagging owner")
     func refusedCondition() {
         cluster.wire.stations[3].unheard = [0]

@@ -31,6 +31,7 @@ CASES = (
     Case("join", volume.join, TWO_ZONES),
     Case("throughput", volume.throughput, TWO_ZONES, needs_wan=True),
     Case("local", writes.local_writes, LOCAL_CONCERN),
+    Case("congestion", service.congestion, THREE_ZONES),
     Case("cut", service.cut, THREE_ZONES),
     Case("kill", service.kill, THREE_ZONES),
     Case("healthy", service.healthy, THREE_ZONES, needs_wan=True, starts_cold=True),

@@ -1,5 +1,6 @@
-"""What clients notice when a zone is lost, and when only the distance is long."""
+"""What clients notice when a zone is lost, when its links are full, and when only the distance is long."""
 
+import itertools
 import re
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -8,12 +9,13 @@ from contextlib import ExitStack
 from Tests.System.rig.node import wait_for
 from Tests.System.rig.resp import CheckError
 from Tests.System.zones.figures import Figure, none_of
-from Tests.System.zones.load import BackgroundLoad, Outcome, milliseconds
+from Tests.System.zones.load import BackgroundLoad, Outcome, Request, converse_together, milliseconds, random_key
 from Tests.System.zones.site import NEWCOMER, Site
 
 LOST_ZONE = "c"
 # With fewer writes that a node has acknowledged, a run proves nothing.
 MINIMUM_EVIDENCE = 10
+LARGE_VALUE_BYTES, CONGESTION_WRITES, CONGESTION_SECONDS = 8 << 20, 1000, 10
 
 
 def cut(site: Site) -> Iterator[Figure]:
@@ -68,6 +70,34 @@ def healthy(site: Site) -> Iterator[Figure]:
     alarm = re.compile(r"member\.(?:suspected|died) .*")
     alarms = [f"at {node.name}: {line}" for node in cluster.started for line in alarm.findall(node.log)]
     yield none_of("suspicions and deaths", alarms)
+
+
+def congestion(site: Site) -> Iterator[Figure]:
+    """While large values fill the links, a request may fail, but a node never misses its own write."""
+    large = site.dice.randbytes(LARGE_VALUE_BYTES)
+
+    def script(keys: Sequence[bytes], value: bytes) -> Iterator[Request]:
+        for number in range(CONGESTION_WRITES):
+            key, numbered = keys[number % len(keys)], b"%08d%b" % (number, value)
+            yield Request(("SET", key, numbered), "OK")
+            yield Request(("GET", key), numbered, reads_back=True)
+
+    def new_keys(count: int) -> list[bytes]:
+        return [random_key(site.dice, 16) for _ in range(count)]
+
+    scripts = [script(new_keys(10), large) for _ in range(2)]
+    scripts += [script(new_keys(CONGESTION_WRITES), b"small") for _ in range(14)]
+    outcomes = converse_together(site.cluster.nodes[:1], scripts, CONGESTION_SECONDS)
+    answered = [
+        read
+        for write, read in itertools.pairwise(outcomes)
+        if read.request.reads_back and not write.has_failed and not read.has_failed
+    ]
+    if len(answered) < MINIMUM_EVIDENCE:
+        raise CheckError(f"too little to judge: {len(answered)} writes were read back")
+    yield Figure("writes read back", len(answered))
+    yield Figure("errors", sum(each.has_failed for each in outcomes))
+    yield none_of("wrong replies", [str(each) for each in answered if not each.is_right])
 
 
 def _lose_zone(site: Site, harm: Callable[[], None]) -> Iterator[Figure]:

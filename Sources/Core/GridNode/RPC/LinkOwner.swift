@@ -76,7 +76,7 @@ extension LinkOwner where Self: ~Copyable {
                 }
                 hasMore = isHandled != nil && links.contains(link)
             }
-            links.finishReceiving(decoder, on: link)
+            links.finishReceiving(decoder, on: link, at: now.instant)
         } catch {
             if let lost = links.lose(link, reason: .damaged, at: now.instant, into: &effects.links) {
                 linkWasLost(lost, at: now, into: &effects)

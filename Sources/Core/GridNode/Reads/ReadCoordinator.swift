@@ -115,9 +115,14 @@ struct ReadCoordinator: ~Copyable {
         let ownership = replica.ownership
         let primary = ownership.table.primary(of: order.slot).map { ownership.addresses[Int($0)] }
         let avoided = primary.flatMap { rpc.isSilent($0, at: now) ? $0 : nil }
-        // What only a silent primary has is not waited for.
-        let written = AnswerAdoption(replica: replica).ownWrite(
-            for: order, ofPrimary: avoided == nil, at: now.wall)
+        var written = replica.recentWrites.exactVersion(ofKey: order.decision.key, at: replica, now.wall)
+        // A congested link can be silent for a while, too. Reads of what only the primary has must not fail for longer than writes do.
+        if let avoided, let start = rpc.links.probeStart(at: avoided),
+            start + configuration.silenceLimit * 3 <= now.instant,
+            written?.origin == ownership.primaryOrigin(of: order.slot)
+        {
+            written = nil
+        }
         let query = Query(
             id: id, key: order.decision.key, floor: written, isFloorOwnWrite: written != nil,
             wantsNews: order.terms.wantsNews, trace: order.trace)
@@ -313,7 +318,7 @@ struct ReadCoordinator: ~Copyable {
             answer = .missing
         case .outdated where query.isFloorOwnWrite:
             answer = .missing
-        case .unreachable where query.isFloorOwnWrite:
+        case .unreachable(_, _, let nodes) where query.isFloorOwnWrite && areGone(nodes, of: key, over: rpc):
             _ = reads.update(key) { ($0.query.floor, $0.query.isFloorOwnWrite) = (nil, false) }
             return beginAgain(key, over: &rpc, at: now)
         case .outdated:
@@ -327,6 +332,12 @@ struct ReadCoordinator: ~Copyable {
                 .ownersUnreachable(answered: answered, required: required, unreachable: unreachable))
         }
         complete(key, with: answer, over: &rpc)
+    }
+
+    /// Whether no connection stands to members that could not be asked; one that is merely full will bring their writes.
+    private func areGone(_ nodes: [UInt16], of key: Key, over rpc: borrowing PeerRPC) -> Bool {
+        let addresses = reads.read(key) { read in nodes.map { read.ownership.addresses[Int($0)] } } ?? []
+        return !addresses.contains { rpc.links.isConnected(to: $0) }
     }
 
     private mutating func complete(_ key: Key, with answer: CacheAnswer, over rpc: inout PeerRPC) {

@@ -63,15 +63,11 @@ final class RecentWrites: Sendable {
         return version > bound(at: wall) ? .atLeast(version) : .nothing
     }
 
-    /// The version of a recent write, if it was noted by key and is not of that `origin`.
-    func exactVersion(
-        for key: @autoclosure () -> KeyFingerprint, except origin: @autoclosure () -> OriginTag?,
-        at wall: WallTime
-    ) -> Version? {
+    /// The version of a recent write, if it was noted by key.
+    func exactVersion(ofKey key: [UInt8], at replica: Replica, _ wall: WallTime) -> Version? {
         guard keys.byteCount > 0 else { return nil }
-        let version = keys.version(for: key().hash)
-        return version > bound(at: wall) && !version.standsForLoss && version.origin != origin()
-            ? version : nil
+        let version = keys.version(for: replica.fingerprint(of: key.span).hash)
+        return version > bound(at: wall) && !version.standsForLoss ? version : nil
     }
 
     /// What this node holds of a slot that it has lost, or may have evicted from it; it keeps that until the owners have it.

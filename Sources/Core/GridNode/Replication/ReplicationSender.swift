@@ -59,9 +59,8 @@ struct ReplicationSender: ~Copyable {
     private var timetable = Timetable<UInt32>()
     /// The pace at which this plane sends slots and hints.
     private var handOverBytes: RateLimit
-    /// The one that this plane was told of, and its fingerprint.
+    /// The one that this plane was told of.
     private var ownership = Ownership.none
-    private var placement = Ownership.none.table.fingerprint
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
         self.replica = replica
@@ -76,7 +75,7 @@ struct ReplicationSender: ~Copyable {
     // MARK: Events
 
     mutating func ownershipChanged(to ownership: Ownership) {
-        (self.ownership, placement) = (ownership, ownership.table.fingerprint)
+        self.ownership = ownership
         for index in flushes.indices { flushes[index].referencedSlots = nil }
         flushes.removeAll { flush in !ownership.outboxes.contains { $0 === flush.outbox } }
     }
@@ -359,7 +358,7 @@ struct ReplicationSender: ~Copyable {
         content.remarks.vetoes = Vetoes(replica: replica).vetoes(against: outbox, in: content.finishedSlots)
         handOverBytes.spend(flushes[index].hintCount > 0 ? batch.count : content.remarks.slotByteCount)
         flushes[index].hintCount = max(0, flushes[index].hintCount - content.keyCount)
-        let (source, placement) = (rpc.links.local.node, placement)
+        let (source, placement) = (rpc.links.local.node, ownership.table.fingerprint)
         let kind = content.deltaCount > 0 ? DataKind.replicateWithDeltas : DataKind.replicate
         let isSent = rpc.ask(
             address, kind: isIndirect ? DataKind.replicateIndirectly : kind, as: request,

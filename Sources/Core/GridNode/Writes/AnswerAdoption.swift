@@ -110,15 +110,6 @@ struct AnswerAdoption {
         }
     }
 
-    /// The version of this node's recent write of a key that is read, if it is known; unless `ofPrimary`, only one that another member has stamped.
-    func ownWrite(for order: borrowing Order, ofPrimary: Bool = false, at wall: WallTime) -> Version? {
-        let (key, slot) = (order.decision.key, order.slot)
-        return replica.recentWrites.exactVersion(
-            for: replica.fingerprint(of: key.span),
-            except: ofPrimary ? nil : replica.ownership.primaryOrigin(of: slot),
-            at: wall)
-    }
-
     /// Without zones a write is noted by key only if a stand-in may have decided it.
     private func noteStandIn(_ answer: OrderAnswer, of order: borrowing Order, at wall: WallTime) {
         guard case .decided(let decided, _) = answer else { return }

@@ -163,7 +163,7 @@ struct OrderForwarder: ~Copyable {
             mayGoOn = order.history.abandoned != nil
         case .notPrimary where order.decision.isPlainRead:
             // With the version of the write, any owner that has it can answer.
-            let version = AnswerAdoption(replica: replica).ownWrite(for: order, ofPrimary: true, at: now.wall)
+            let version = replica.recentWrites.exactVersion(ofKey: order.decision.key, at: replica, now.wall)
             mayGoOn =
                 !isPassedUp && age < configuration.patience && (version == nil || replica.readsFromPrimary)
         case .notPrimary:

@@ -364,8 +364,11 @@ struct WriteCoordinator: ~Copyable {
                 answer, of: order, isDecidedHere: isDecidedHere, at: now.wall)
             if case .failed = told, order.decision.isPlainRead, now.instant < order.endsAt { told = nil }
             if order.decision.isPlainRead, case .read(let form, _, _) = answer, now.instant < order.endsAt,
-                let written = AnswerAdoption(replica: replica).ownWrite(for: order, at: now.wall),
-                form?.metadata.version ?? .least < written
+                let written = replica.recentWrites.exactVersion(
+                    ofKey: order.decision.key, at: replica, now.wall),
+                form?.metadata.version ?? .least < written,
+                // What the primary has stamped itself and lacks, it has evicted.
+                written.origin != replica.ownership.primaryOrigin(of: order.slot)
             {
                 told = nil
             }

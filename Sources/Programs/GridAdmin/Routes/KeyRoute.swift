@@ -26,7 +26,7 @@ struct KeyRoute {
                 "unknown parameter '\(name)' for \(request.method); PUT takes ttl, such as ttl=60s, tags and "
                     + "concern, and DELETE takes concern")
         }
-        let concern = request.parameters["concern"].flatMap { Self.concerns[$0] }
+        let concern = request.parameters["concern"].flatMap { Self.concerns[$0.lowercased()] }
         guard concern != nil || request.parameters["concern"] == nil else {
             return .text(.badRequest, "concern takes local, one, quorum or all")
         }
