@@ -134,6 +134,40 @@ struct TraceDecoderTests {
         #expect(problem?.description.hasPrefix(beginning) == true, "\(problem as Any)")
     }
 
+    @Test("Columns with other headings are named by the user, also in place of one that would be recognised")
+    func namedColumns() throws {
+        var decoder = TraceDecoder(fileName: "t", columns: try #require(ColumnNames("key=LBN,time_ms=when")))
+        var requests: [String] = []
+
+        try decoder.read(Array("id,when,lbn\n1,1500,a\n2,2500,b\n".utf8), isLast: true) {
+            requests.append("\($0.nanoseconds ?? 0) \($0.key.printable())")
+        }
+
+        #expect(requests == ["1500000000 a", "2500000000 b"])
+        #expect(["key", "lbn=key", "key=a,key=b"].allSatisfy { ColumnNames($0) == nil })
+    }
+
+    @Test("Numbers that may be a spreadsheet's dates are ambiguous until their unit is named")
+    func serialDates() throws {
+        let rows = ",key\n46384.5,a\n46384.75,b\n"
+
+        #expect(try read(Array(("time" + rows).utf8)).decoder.ambiguity != nil)
+        #expect(try read(Array(("time_days" + rows).utf8)).decoder.ambiguity == nil)
+        #expect(try read("time_days" + rows) == ["0 read a - -", "21600000 read b - -"])
+        #expect(try read(Array("time,key\n46384.5,a\n46500,b\n".utf8)).decoder.ambiguity == nil)
+    }
+
+    @Test("Placeholders and a row of totals are reported")
+    func spreadsheetRows() throws {
+        let (requests, decoder) = try read(Array("time_s,op,key,size\n1,get,total,n/a\nTotal,,,12\n".utf8))
+
+        #expect(requests == ["0 read total - -"])
+        #expect(
+            decoder.notes == [
+                "Fields such as 'n/a' or 'null', taken as empty: 1.", "Rows with totals, ignored: 1.",
+            ])
+    }
+
     @Test("What is left out or reordered is said")
     func notes() throws {
         let text = "2.0 [0 x] \"GET\" \"a\"\n1.0 [1 x] \"GET\" \"a\"\n3.0 [0 x] \"FLUSHALL\"\n4.0 [0 x] \"GE"

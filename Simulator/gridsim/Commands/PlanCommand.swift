@@ -13,6 +13,10 @@ struct PlanCommand {
                 "--format", "NAME",
                 "monitor, twitter, csv, gridsim or keys (default: recognised by the content).",
                 completedBy: .words(TraceFormat.allCases.map(\.rawValue))),
+            CommandOption(
+                "--columns", "PAIRS",
+                "What the columns of a CSV file are, if their headings do not tell: such as key=lbn,time_ms=ts,size=len."
+            ),
             CommandOption("--json", "", "Print JSON instead of the summary."),
             CommandOption(
                 "--html", "FILE", "Also write the plan as one HTML page with curves.", completedBy: .file),
@@ -21,6 +25,7 @@ struct PlanCommand {
     private let path: String
     private let wanted: PlanArguments
     private let format: TraceFormat?
+    private let columns: ColumnNames
     private let requestsPerSecond: Int
     private let wantsJSON: Bool
     private let pagePath: String?
@@ -28,6 +33,12 @@ struct PlanCommand {
     init(_ arguments: ParsedCommand) throws(CommandProblem) {
         (path, wanted) = (arguments.requiredOperand, try PlanArguments(arguments))
         format = try arguments.value("--format", .word)
+        guard let columns = ColumnNames(arguments["--columns"] ?? "") else {
+            throw .misuse(
+                "--columns takes pairs such as key=lbn,time_ms=ts, for each of key, time, operation, size, ttl, key_size and client at most once"
+            )
+        }
+        self.columns = columns
         requestsPerSecond = try arguments.number("--rate", in: 1...1_000_000_000) ?? 10_000
         (wantsJSON, pagePath) = (arguments.contains("--json"), arguments["--html"])
         guard pagePath != path else { throw .misuse("--html would overwrite the trace; name another file") }
@@ -56,7 +67,7 @@ struct PlanCommand {
         } catch {
             throw CommandProblem(message: "the file \(path) \(error)")
         }
-        var decoder = TraceDecoder(fileName: file.name, format: format)
+        var decoder = TraceDecoder(fileName: file.name, format: format, columns: columns)
         var sampler = TrafficSampler(for: wanted.shape.settings, requestsPerSecond: requestsPerSecond)
         var isLast = false
         while !isLast {
@@ -68,6 +79,9 @@ struct PlanCommand {
                 throw CommandProblem(message: error.description)
             }
             bar.show("reading: \(decoder.requestCount) requests", fraction: file.readFraction)
+        }
+        if let ambiguity = decoder.ambiguity {
+            throw CommandProblem(message: "\(file.name): \(ambiguity), or give --columns time_days=HEADING")
         }
         let traffic = sampler.finish(recordedPartsPerMillion: decoder.samplePartsPerMillion)
         guard traffic.requestCount > 0, let format = decoder.format else {

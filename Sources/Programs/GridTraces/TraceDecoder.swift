@@ -16,6 +16,7 @@ package struct TraceDecoder {
 
     private let fileName: String
     private let wantedFormat: TraceFormat?
+    private let columnNames: ColumnNames
     private var splitter = LineSplitter()
     private var firstLines: [(bytes: ArraySlice<UInt8>, number: Int)] = []
     private var layout: TraceLayout?
@@ -29,8 +30,8 @@ package struct TraceDecoder {
     package private(set) var samplePartsPerMillion = 1_000_000
 
     /// Without `format`, the content decides.
-    package init(fileName: String, format: TraceFormat? = nil) {
-        self.fileName = fileName
+    package init(fileName: String, format: TraceFormat? = nil, columns: ColumnNames = ColumnNames()) {
+        (self.fileName, columnNames) = (fileName, columns)
         wantedFormat = format
     }
 
@@ -68,9 +69,15 @@ package struct TraceDecoder {
         }
     }
 
+    /// What the trace leaves open that changes its whole meaning, with the remedy.
+    package var ambiguity: String? {
+        guard case .table(let reader, _) = layout, reader.mayHaveSerialDates else { return nil }
+        return "The times may be seconds or a spreadsheet's dates; name their column 'time_s' or 'time_days'"
+    }
+
     /// What was left out or taken for granted, a sentence each.
     package var notes: [String] {
-        var notes = remarks
+        var notes = remarks + (ambiguity.map { [$0 + "."] } ?? [])
         if case .table(let reader, _) = layout {
             if !reader.columns.ignored.isEmpty {
                 notes.append(
@@ -80,6 +87,10 @@ package struct TraceDecoder {
             if reader.columns[.operation] == nil {
                 notes.append("No column is named 'operation', so every row is a read.")
             }
+            if reader.placeholderCount > 0 {
+                notes.append("Fields such as 'n/a' or 'null', taken as empty: \(reader.placeholderCount).")
+            }
+            if reader.totalCount > 0 { notes.append("Rows with totals, ignored: \(reader.totalCount).") }
             let units: [Int64?: String] = [1: "ns", 1_000: "µs", 1_000_000: "ms", 1_000_000_000: "seconds"]
             if reader.columns[.time]?.unit == nil, let unit = units[reader.timeUnit] {
                 notes.append("Times are taken as \(unit); a heading such as 'time_ms' sets the unit.")
@@ -117,7 +128,7 @@ package struct TraceDecoder {
     private mutating func recognise(into receive: (TraceRequest) -> Void) throws(DocumentProblem) {
         let lines = exchange(&firstLines, with: [])
         do throws(LineProblem) {
-            layout = try TraceLayout(of: lines.map(\.bytes.trimmed), as: wantedFormat)
+            layout = try TraceLayout(of: lines.map(\.bytes.trimmed), as: wantedFormat, given: columnNames)
         } catch {
             throw problem(error, line: lines[0].number)
         }

@@ -24,14 +24,15 @@ enum TraceLayout {
     /// Looks at the first lines that are not empty.
     ///
     /// One line of a format suffices, so that a broken first line is reported and does not change the format.
-    init(of lines: [ArraySlice<UInt8>], as wanted: TraceFormat?) throws(LineProblem) {
+    init(of lines: [ArraySlice<UInt8>], as wanted: TraceFormat?, given: ColumnNames) throws(LineProblem) {
+        let wanted = given.pairs.isEmpty ? wanted : .csv
         guard !lines.contains(where: { $0.contains(0) }) else {
             throw LineProblem("the file is not text in UTF-8, or in UTF-16 with a byte order mark")
         }
         let rows = lines.filter { $0.first != UInt8(ascii: "#") }
         func isPossible(_ format: TraceFormat) -> Bool { wanted ?? format == format }
         let header = lines.indices.lazy.compactMap { index in
-            Self.header(at: index, of: lines).map { ($0, index) }
+            Self.header(at: index, of: lines, given: given).map { ($0, index) }
         }
         if wanted == .monitor
             || wanted == nil && (rows.contains(where: MonitorLine.resembles) || rows.map(\.text) == ["OK"])
@@ -49,10 +50,15 @@ enum TraceLayout {
             self = .keys
         } else if wanted == .twitter {
             throw LineProblem("expected time, key, key size, value size, client, operation and TTL")
+        } else if !given.pairs.isEmpty {
+            throw LineProblem(
+                "no header has a key and every heading that --columns names; the first line is \(lines[0].quoted)"
+            )
         } else {
             throw LineProblem(
                 "the lines have several fields, but no header names a column 'key'; add a header such as "
-                    + "'time,operation,key,size,ttl', or give --format keys if each line is a key")
+                    + "'time,operation,key,size,ttl', name the column with --columns key=HEADING, or give --format keys if each line is a key"
+            )
         }
     }
 
@@ -69,8 +75,10 @@ enum TraceLayout {
     private static func hasHeader(_ rows: [ArraySlice<UInt8>]) -> Bool { header(at: 0, of: rows) != nil }
 
     /// A lone heading counts only in the first line, because further down it is a key.
-    private static func header(at index: Int, of lines: [ArraySlice<UInt8>]) -> TableReader? {
-        guard let reader = TableReader(header: lines[index]) else { return nil }
+    private static func header(
+        at index: Int, of lines: [ArraySlice<UInt8>], given: ColumnNames = ColumnNames()
+    ) -> TableReader? {
+        guard let reader = TableReader(header: lines[index], given: given) else { return nil }
         let isComment = lines[index].first == UInt8(ascii: "#")
         guard reader.columns.headings.count == 1 else {
             return isComment && !haveFields(Array(lines[(index + 1)...])) ? nil : reader

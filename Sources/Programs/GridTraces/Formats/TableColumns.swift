@@ -1,3 +1,22 @@
+/// What the user says of the columns of a table, such as `key=lbn,time_ms=ts`: a heading that is known here, and that of the file.
+package struct ColumnNames: Sendable {
+    fileprivate(set) var pairs: [(role: TableColumns.Role, unit: Int64?, heading: String)] = []
+
+    package init() {}
+
+    /// `nil` unless each pair names a column that is known here, and another one.
+    package init?(_ text: String) {
+        for pair in text.split(separator: ",") {
+            let sides = pair.split(separator: "=", maxSplits: 1)
+            guard sides.count == 2,
+                let (role, column) = TableColumns(headings: [ArraySlice(sides[0].utf8)]).columns.first,
+                !pairs.contains(where: { $0.role == role })
+            else { return nil }
+            pairs.append((role, column.unit, TableColumns.name(of: ArraySlice(sides[1].utf8))))
+        }
+    }
+}
+
 /// Which column of a table has what.
 struct TableColumns {
     enum Role: CaseIterable {
@@ -31,6 +50,7 @@ struct TableColumns {
                     ("s sec secs seconds utc", 1_000_000_000), ("ms msec millis milliseconds", 1_000_000),
                     ("us µs usec micros microseconds", 1_000), ("ns nanos nanoseconds", 1),
                     ("min minutes", 60_000_000_000), ("h hours", 3_600_000_000_000),
+                    ("days", 86_400_000_000_000),
                 ]
             case .valueSize, .keySize:
                 [("b bytes", 1), ("kb", 1_000), ("kib", 1 << 10), ("mb", 1_000_000), ("mib", 1 << 20)]
@@ -54,12 +74,21 @@ struct TableColumns {
     }
 
     let headings: [ArraySlice<UInt8>]
-    private var columns: [(role: Role, column: Column)] = []
+    fileprivate var columns: [(role: Role, column: Column)] = []
+    private let isGiven: Bool
+    private var lacksGivenName = false
 
-    init(headings: [ArraySlice<UInt8>]) {
-        self.headings = headings
-        let names = headings.map { $0.prefix(64).lowercasedText.filter { $0.isLetter || $0.isNumber } }
-        for role in Role.allCases {
+    init(headings: [ArraySlice<UInt8>], given: ColumnNames = ColumnNames()) {
+        (self.headings, isGiven) = (headings, !given.pairs.isEmpty)
+        let names = headings.map(Self.name)
+        for (role, unit, heading) in given.pairs {
+            guard let index = names.firstIndex(of: heading) else {
+                lacksGivenName = true
+                continue
+            }
+            columns.append((role, Column(index: index, unit: unit)))
+        }
+        for role in Role.allCases where self[role] == nil {
             var endings: [(text: String, unit: Int64?)] = [("", nil)]
             for (suffixes, size) in role.units {
                 endings += suffixes.split(separator: " ").flatMap { [(String($0), size), ("in" + $0, size)] }
@@ -76,6 +105,10 @@ struct TableColumns {
         }
     }
 
+    fileprivate static func name(of heading: ArraySlice<UInt8>) -> String {
+        heading.prefix(64).lowercasedText.filter { $0.isLetter || $0.isNumber }
+    }
+
     subscript(role: Role) -> Column? { columns.first { $0.role == role }?.column }
 
     /// The headings that mean nothing here.
@@ -88,8 +121,8 @@ struct TableColumns {
 
     /// Whether the headings are those of a table of requests, and not by chance one of its rows.
     var isHeader: Bool {
-        guard let key = self[.key] else { return false }
-        guard headings.count > 1 else { return headings[key.index].lowercasedText.contains("key") }
+        guard let key = self[.key], !lacksGivenName else { return false }
+        guard headings.count > 1 else { return isGiven || headings[key.index].lowercasedText.contains("key") }
         return !headings.contains { DecimalText($0) != nil }
     }
 }

@@ -21,16 +21,20 @@ final class TableReader {
     private var knownOperations: [(name: ArraySlice<UInt8>, operation: TraceRequest.Operation)] = []
     /// In nanoseconds; without one in the heading, it is what makes the first time a date of this century, or else a second.
     private(set) var timeUnit: Int64?
+    /// How many sizes and TTLs were words such as `n/a`, and how many rows were totals.
+    private(set) var (placeholderCount, totalCount) = (0, 0)
+    /// The whole parts of the first and the latest time, if those are numbers.
+    private var wholeTimes: (first: Int64, latest: Int64)?
 
     /// `nil` unless the line is a header.
-    convenience init?(header line: ArraySlice<UInt8>) {
+    convenience init?(header line: ArraySlice<UInt8>, given: ColumnNames) {
         let line = line.drop { $0 == UInt8(ascii: "#") }.trimmed
         let candidates = Self.delimiters.compactMap { delimiter -> (UInt8, TableColumns)? in
             var fields: [ArraySlice<UInt8>] = []
             guard line.count < 4_096, (try? Self.split(line, at: delimiter, into: &fields)) != nil,
                 fields.count > 1 || delimiter == UInt8(ascii: ",")
             else { return nil }
-            let columns = TableColumns(headings: fields)
+            let columns = TableColumns(headings: fields, given: given)
             // A sentence may have the word "key" in it.
             return columns.isHeader && (delimiter != UInt8(ascii: " ") || columns.ignored.isEmpty)
                 ? (delimiter, columns) : nil
@@ -54,9 +58,27 @@ final class TableReader {
         timeUnit = columns[.time]?.unit
     }
 
-    /// Gives `receive` the request of a row, as often as the row says; an empty row and a repeated header have none.
+    /// Whether times without a unit may as well be a spreadsheet's dates: days since 1900, within a month of this century.
+    var mayHaveSerialDates: Bool {
+        guard columns[.time]?.unit == nil, let (first, latest) = wholeTimes else { return false }
+        return (36_526...73_050).contains(first) && latest - first <= 31
+    }
+
+    /// Gives `receive` the request of a row, as often as the row says; an empty row, a repeated header and a total have none.
     func read(_ line: ArraySlice<UInt8>, into receive: (TraceRequest) -> Void) throws(LineProblem) {
         try Self.split(line, at: delimiter, into: &fields)
+        do throws(LineProblem) {
+            try readFields(into: receive)
+        } catch {
+            let label = fields.first { !$0.isEmpty }?.prefix(16).lowercasedText.filter(\.isLetter)
+            guard !isTwitter, ["total", "totals", "subtotal", "grandtotal", "sum"].contains(label) else {
+                throw error
+            }
+            totalCount += 1
+        }
+    }
+
+    private func readFields(into receive: (TraceRequest) -> Void) throws(LineProblem) {
         let count = columns.headings.count
         while fields.count > count, fields.last?.isEmpty == true { fields.removeLast() }
         guard fields != columns.headings, fields.contains(where: { !$0.isEmpty }) else { return }
@@ -97,6 +119,7 @@ final class TableReader {
         let isNothing =
             field.first?.isDigit == false
             && ["-", "-1", "na", "n/a", "nan", "null", "none", "\\n"].contains(field.lowercasedText)
+        if isNothing, field.first != UInt8(ascii: "-") { placeholderCount += 1 }
         return isNothing ? nil : field
     }
 
@@ -130,7 +153,7 @@ final class TableReader {
                 (100_000_000_000_000_000, 1), (100_000_000_000_000, 1_000), (100_000_000_000, 1_000_000),
             ]
             let unit = timeUnit ?? magnitudes.first { number.whole >= $0.least }?.unit ?? 1_000_000_000
-            timeUnit = unit
+            (timeUnit, wholeTimes) = (unit, (wholeTimes?.first ?? number.whole, number.whole))
             if let nanoseconds = number.times(unit) { return nanoseconds }
         }
         guard
