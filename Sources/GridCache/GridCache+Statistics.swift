@@ -198,6 +198,10 @@ extension GridCache {
         public let key: [UInt8]
         /// This key's share of the local reads, in thousandths.
         public let sharePerThousand: Int
+        /// How many reads of the sample were of this key.
+        public let sampledCount: Int
+        /// How many reads the sample has; the smaller it is, the less the share means.
+        public let sampleSize: Int
     }
 
     /// The keys that were read most in this member's own memory lately, the hottest first.
@@ -205,7 +209,9 @@ extension GridCache {
     /// They are found in a sample of the reads.
     public func hottestKeys(limit: Int = 10) -> [HotKey] {
         replica.store.hotKeys(limit: max(0, limit)).map { hotKey in
-            HotKey(key: hotKey.key, sharePerThousand: hotKey.sharePerThousand)
+            HotKey(
+                key: hotKey.key, sharePerThousand: hotKey.sharePerThousand, sampledCount: hotKey.sampledCount,
+                sampleSize: hotKey.sampleSize)
         }
     }
 }

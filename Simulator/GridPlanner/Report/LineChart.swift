@@ -1,7 +1,6 @@
-/// Lines between two axes, as SVG; its texts must be free of markup.
+/// A line between two axes, as SVG; its texts must be free of markup.
 struct LineChart {
     struct Line {
-        let name: String
         /// From 0 to 1 across, and in the unit of the chart upwards.
         let points: [(x: Double, y: Double)]
         /// What a mark on each point says; empty for none.
@@ -9,14 +8,14 @@ struct LineChart {
         var emphasizedIndex: Int?
     }
 
-    private static let (width, height) = (760.0, 320.0)
     private static let margins = (left: 72.0, right: 36.0, top: 14.0, bottom: 48.0)
 
     let title: String
-    let lines: [Line]
+    let line: Line
     let xTicks: [(x: Double, label: String)]
     let xLabel: String
     let top: Double
+    var size = (width: 760.0, height: 320.0)
     let yLabel: (Double) -> String
 
     /// The least number of 1, 2, 4 or 8 with zeros behind it that is not below `value`, so that quarters of it are round.
@@ -28,7 +27,7 @@ struct LineChart {
 
     var svg: String {
         var parts = [
-            "<svg viewBox=\"0 0 \(Int(Self.width)) \(Int(Self.height))\" role=\"img\" aria-label=\"\(title)\">"
+            "<svg viewBox=\"0 0 \(Int(size.width)) \(Int(size.height))\" role=\"img\" aria-label=\"\(title)\">"
         ]
         for quarter in 0...4 {
             let value = top * Double(quarter) / 4
@@ -44,34 +43,25 @@ struct LineChart {
                 "<text x=\"\(across(tick.x))\" y=\"\(up(0))\" dy=\"\(drop)\" text-anchor=\"middle\">\(tick.label)</text>"
             )
         }
-        for (number, line) in lines.enumerated().reversed() {
-            let points = line.points.map { "\(across($0.x)),\(up($0.y))" }.joined(separator: " ")
+        let points = line.points.map { "\(across($0.x)),\(up($0.y))" }.joined(separator: " ")
+        parts.append("<polyline points=\"\(points)\"/>")
+        for (index, (point, mark)) in zip(line.points, line.marks).enumerated() {
+            let radius = index == line.emphasizedIndex ? 7 : 3.5
             parts.append(
-                "<g class=\"line\(number)\"><polyline points=\"\(points)\"><title>\(line.name)</title></polyline>"
+                "<circle cx=\"\(across(point.x))\" cy=\"\(up(point.y))\" r=\"\(radius)\"><title>\(mark)</title></circle>"
             )
-            for (index, (point, mark)) in zip(line.points, line.marks).enumerated() {
-                let radius = index == line.emphasizedIndex ? 7 : 3.5
-                parts.append(
-                    "<circle cx=\"\(across(point.x))\" cy=\"\(up(point.y))\" r=\"\(radius)\"><title>\(mark)</title></circle>"
-                )
-            }
-            parts.append("</g>")
-        }
-        let legend = lines.enumerated().map {
-            "<li class=\"line\($0.offset)\"><span>\($0.element.name)</span></li>"
         }
         return parts.joined(separator: "\n") + "</svg>"
-            + (lines.count > 1 ? "<ul class=\"legend\">\(legend.joined())</ul>" : "")
     }
 
     private func across(_ x: Double) -> String {
         Figure.decimal(
-            Self.margins.left + x * (Self.width - Self.margins.left - Self.margins.right), places: 1)
+            Self.margins.left + x * (size.width - Self.margins.left - Self.margins.right), places: 1)
     }
 
     private func up(_ y: Double) -> String {
         Figure.decimal(
-            Self.margins.top + (1 - min(1, y / top)) * (Self.height - Self.margins.top - Self.margins.bottom),
+            Self.margins.top + (1 - min(1, y / top)) * (size.height - Self.margins.top - Self.margins.bottom),
             places: 1)
     }
 }

@@ -15,7 +15,7 @@ extension Plan {
         }
         let right =
             traffic.hotKeys.isEmpty
-            ? [] : Self.aligned(tables.hotKeys(count: max(5, curve.count), characterCount: 36))
+            ? [] : Self.aligned(tables.hotKeys(count: max(5, curve.count), characterCount: 26))
         lines.append("")
         for index in 0..<max(left.count, right.count) {
             let text = index < left.count ? left[index] : ""

@@ -28,8 +28,9 @@ package struct PlanPage {
             <h2>Assumptions</h2><ul>\(plan.assumptions(tables.source).map { "<li>\(Self.escaped($0))</li>" }.joined())</ul>
             <h2>Hit ratio against memory</h2>\(curveChart.svg)\(Self.table(tables.curve))
             <h2>Load on the origin</h2>
-            <p>Reads that miss or fail. Each incident begins when the warm-up ends.</p>
-            \(originChart.svg)\(Self.table(tables.origin))<dl>\(definitions.joined())</dl>
+            <p>Reads that miss or fail. Each incident begins when the warm-up ends. All charts have the same axes.</p>
+            <div class="multiples">\(originFigures.joined(separator: "\n"))</div>
+            \(Self.table(tables.origin))<dl>\(definitions.joined())</dl>
             <h2>Hot keys and skew</h2><div class="beside">\(Self.table(tables.hotKeys(count: 10, characterCount: 120)))
             \(Self.table([["node", "requests as primary"]] + shares))</div>
             <h2>Configuration of each node</h2><pre>\(plan.configuration.joined(separator: "\n"))</pre>
@@ -47,39 +48,40 @@ package struct PlanPage {
             ticks.append((place, Figure.bytes(point.memoryLimitInBytes)))
         }
         let line = LineChart.Line(
-            name: "hit ratio",
             points: zip(places, plan.curve).compactMap { x, point in
                 plan.known(point.outcome.hitRatio.steady).map { (x, $0) }
             },
             marks: tables.curve.dropFirst().map { "\($0[0]): \($0[1])" },
             emphasizedIndex: plan.curve.firstIndex { $0.memoryLimitInBytes == plan.shape.memoryLimitInBytes })
         return LineChart(
-            title: "Hit ratio against memory", lines: [line], xTicks: ticks, xLabel: "memory per node", top: 1
+            title: "Hit ratio against memory", line: line, xTicks: ticks, xLabel: "memory per node", top: 1
         ) {
             Figure.decimal($0 * 100, places: 0) + "%"
         }
     }
 
-    private var originChart: LineChart {
+    /// One small chart for each course.
+    private var originFigures: [String] {
         let courses = plan.origin.courses
         let count = max(1, courses.map(\.rates.count).max() ?? 1)
         let step = (count + Self.maximumPointCount - 1) / Self.maximumPointCount
-        let lines = courses.map { course in
+        let top = LineChart.roundTop(above: courses.map(\.peak).max() ?? 0)
+        let ticks = (0...2).map {
+            (Double($0) / 2, Figure.time(milliseconds: Int64(count * plan.origin.windowSeconds * 500 * $0)))
+        }
+        return courses.map { course in
             // A rate holds for its whole window.
             let points = stride(from: 0, to: course.rates.count, by: step).flatMap { start in
                 let rate = course.rates[start...].prefix(step).max() ?? 0
                 return [start, min(start + step, count)].map { (x: Double($0) / Double(count), y: rate) }
             }
-            return LineChart.Line(name: course.title, points: points)
+            let chart = LineChart(
+                title: "Reads per second at the origin: \(course.title)",
+                line: LineChart.Line(points: points),
+                xTicks: ticks, xLabel: "time since it began", top: top, size: (width: 300, height: 190)
+            ) { Figure.count($0) + "/s" }
+            return "<figure><figcaption>\(course.title)</figcaption>\(chart.svg)</figure>"
         }
-        let ticks = (0...4).map {
-            (Double($0) / 4, Figure.time(milliseconds: Int64(count * plan.origin.windowSeconds * 250 * $0)))
-        }
-        return LineChart(
-            title: "Reads per second at the origin", lines: lines, xTicks: ticks,
-            xLabel: "time since the incident began",
-            top: LineChart.roundTop(above: courses.map(\.peak).max() ?? 0)
-        ) { Figure.count($0) + "/s" }
     }
 
     /// Exact for powers of two, and linear between them.

@@ -80,9 +80,12 @@ struct PlanTables {
     }
 
     func hotKeys(count: Int, characterCount: Int) -> [[String]] {
-        [["hot key", "requests"]]
+        [["hot key", "requests", "of \(Figure.count(Double(plan.traffic.requestCount)))"]]
             + plan.traffic.hotKeys.prefix(count).map {
-                [$0.key[...].printable(upTo: characterCount), Figure.percentage(plan.share(of: $0))]
+                [
+                    $0.key[...].printable(upTo: characterCount), Figure.count(Double($0.count)),
+                    Figure.percentage(plan.share(of: $0)),
+                ]
             }
     }
 

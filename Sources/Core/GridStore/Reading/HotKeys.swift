@@ -3,8 +3,12 @@ private import GridCollections
 /// A key that is read often.
 package struct HotKey: Hashable, Sendable {
     package let key: [UInt8]
-    /// How many of a thousand reads that found a value were of this key, lately.
-    package let sharePerThousand: Int
+    /// How many reads of the sample were of this key.
+    package let sampledCount: Int
+    /// How many recent reads that found a value are in the sample.
+    package let sampleSize: Int
+
+    package var sharePerThousand: Int { sampledCount * 1_000 / max(1, sampleSize) }
 }
 
 /// Counts the keys that are read most, in a sample of the reads.
@@ -84,7 +88,7 @@ struct HotKeys: ~Copyable {
     /// The keys that were read most, the hottest first.
     func hottest(limit: Int) -> [HotKey] {
         let counted = keys.indices.map { index in
-            HotKey(key: keys[index], sharePerThousand: counters[index].count * 1_000 / max(1, noteCount))
+            HotKey(key: keys[index], sampledCount: counters[index].count, sampleSize: noteCount)
         }
         return Array(
             counted.filter { $0.sharePerThousand > 0 }

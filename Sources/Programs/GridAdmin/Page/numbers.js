@@ -146,7 +146,8 @@ function showHotKeys(stats) {
   const rows = stats.hot_keys.slice(0, 8).map(function (hot) {
     const button = element("button", { type: "button", title: "Look up this key" },
       element("i", { style: { width: hot.share_per_thousand / top * 100 + "%" } }),
-      element("span", { className: "mono" }, hot.key), percent(hot.share_per_thousand, 1000));
+      element("span", { className: "mono" }, hot.key),
+      percent(hot.share_per_thousand, 1000) + " (" + hot.sampled_reads + " of " + hot.sample_size + ")");
     button.addEventListener("click", function () { lookUp(hot.key, hot.path.split("/").pop()); });
     return element("li", {}, button);
   });

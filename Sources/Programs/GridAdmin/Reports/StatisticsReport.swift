@@ -61,6 +61,8 @@ struct StatisticsReport {
             .init("key", .text(String(decoding: hotKey.key, as: UTF8.self))),
             .init("path", .text("/v1/keys/" + PercentCoding.segment(hotKey.key))),
             .init("share_per_thousand", .number(hotKey.sharePerThousand)),
+            .init("sampled_reads", .number(hotKey.sampledCount)),
+            .init("sample_size", .number(hotKey.sampleSize)),
         ])
     }
 }
