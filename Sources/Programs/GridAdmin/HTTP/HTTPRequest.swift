@@ -5,6 +5,7 @@ package import GridReplication
 package struct HTTPRequest: Hashable, Sendable {
     /// The header fields that anybody here looks at.
     package enum Field: String, Hashable, Sendable, CaseIterable {
+        case accept = "Accept"
         case authorization = "Authorization"
         case contentLength = "Content-Length"
         case host = "Host"

@@ -41,8 +41,8 @@ final class ChangeRoute: Sendable {
         }
         let (count, seat) = (streamCount.add(1, ordering: .relaxed).newValue, Seat(at: self))
         guard count <= Self.maximumStreamCount else {
-            return .text(
-                .serviceUnavailable,
+            return Self.refusal(
+                of: request, .serviceUnavailable,
                 "this node already serves \(Self.maximumStreamCount) event streams, which is the limit")
         }
         let changes: CacheChanges
@@ -55,7 +55,7 @@ final class ChangeRoute: Sendable {
                     prefix: parameters["prefix"] ?? "", includingValues: wantsValues, after: token)
             }
         } catch {
-            return .text(error.status, "\(error)")
+            return Self.refusal(of: request, error.status, "\(error)")
         }
         var response = HTTPResponse(.ok, contentType: "text/event-stream")
         response.stream = HTTPStream(filler: Array(":\n\n".utf8)) { buffer in
@@ -63,6 +63,18 @@ final class ChangeRoute: Sendable {
             withExtendedLifetime(seat) {}
         }
         return response
+    }
+
+    /// A browser's `EventSource` never connects again after any status but 200, so it is told in a stream to come back.
+    private static func refusal(of request: HTTPRequest, _ status: HTTPResponse.Status, _ reason: String)
+        -> HTTPResponse
+    {
+        guard status == .serviceUnavailable, request.fields[.accept] == "text/event-stream" else {
+            return .text(status, reason)
+        }
+        let data = DocumentValue.map([.init("kind", .text("unavailable")), .init("reason", .text(reason))])
+        let body = Array("retry: 2000\nevent: unavailable\ndata: \(data.jsonLine)\n\n".utf8)
+        return HTTPResponse(.ok, contentType: "text/event-stream", body: body)
     }
 
     private static func write(_ changes: CacheChanges, to buffer: StreamBuffer) async {
