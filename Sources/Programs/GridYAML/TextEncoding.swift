@@ -1,13 +1,16 @@
 extension [UInt8] {
     /// The text as UTF-8 without a byte order mark.
     ///
-    /// UTF-16 with a byte order mark, which Windows PowerShell writes, is converted. If it is malformed it is left
-    /// as it is, for the parser to refuse.
+    /// UTF-16, which Windows tools write, is converted; without a byte order mark it shows by the zero byte of its first character.
+    /// If it is malformed it is left as it is, for the parser to refuse.
     var asUTF8: ArraySlice<UInt8> {
         if starts(with: [0xEF, 0xBB, 0xBF]) { return dropFirst(3) }
-        let isBigEndian = starts(with: [0xFE, 0xFF])
-        guard isBigEndian || starts(with: [0xFF, 0xFE]), count.isMultiple(of: 2) else { return self[...] }
-        let units = stride(from: 2, to: count, by: 2).map { index in
+        let hasMark = starts(with: [0xFE, 0xFF]) || starts(with: [0xFF, 0xFE])
+        guard count.isMultiple(of: 2), hasMark || prefix(2).count(where: { $0 == 0 }) == 1 else {
+            return self[...]
+        }
+        let isBigEndian = self[0] == (hasMark ? 0xFE : 0)
+        let units = stride(from: hasMark ? 2 : 0, to: count, by: 2).map { index in
             let unit = UInt16(self[index]) << 8 | UInt16(self[index + 1])
             return isBigEndian ? unit : unit.byteSwapped
         }

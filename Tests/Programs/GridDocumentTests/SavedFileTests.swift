@@ -4,9 +4,11 @@ import Testing
 
 @Suite("Files as editors save them")
 struct SavedFileTests {
-    @Test("UTF-16 with a byte order mark is read in either byte order", arguments: [true, false])
-    func utf16(isBigEndian: Bool) throws {
-        let bytes = "\u{FEFF}a: é😀\r\nb: 2\r\n".utf16.map { isBigEndian ? $0 : $0.byteSwapped }
+    @Test(
+        "UTF-16 is read in either byte order, with a mark or without", arguments: [true, false],
+        ["\u{FEFF}", ""])
+    func utf16(isBigEndian: Bool, mark: String) throws {
+        let bytes = "\(mark)a: é😀\r\nb: 2\r\n".utf16.map { isBigEndian ? $0 : $0.byteSwapped }
             .flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
 
         #expect(try DocumentReader.read(bytes, fileName: "a.yaml").shape == "{a: é😀, b: 2}")
