@@ -45,12 +45,16 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let copyLeases = Capabilities(rawValue: 65_536)
     /// Compressed messages, requests for an owner that is not the primary, and passing changes on within a zone.
     package static let zones = Capabilities(rawValue: 131_072)
+    /// Updates that edit bit fields.
+    package static let bitFields = Capabilities(rawValue: 262_144)
+    /// Messages to shard channels.
+    package static let shardChannels = Capabilities(rawValue: 524_288)
 
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .requestBatches, .deltas,
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
-        .zones,
+        .zones, .bitFields, .shardChannels,
     ]
 }

@@ -88,7 +88,7 @@ struct CommandLineTests {
 
     @Test("The version is printed before anything is checked")
     func version() throws {
-        #expect(try ConfigurationSources("--weight", "x", "--version").load() == .print("gridcached 0.1.0\n"))
+        #expect(try ConfigurationSources("--weight", "x", "--version").load() == .print("gridcached 0.3.0\n"))
     }
 
     @Test("The help is printed whatever else is said, and explains every setting within 100 columns")
