@@ -1,5 +1,6 @@
 import GridConfiguration
 import GridDeterminism
+import GridMembership
 
 /// Delays between the zones of a random scenario: those of one region, or those of several.
 enum DistantZones {
