@@ -86,7 +86,7 @@ struct ModelStep {
         case .append(let tail):
             let whole = (bytes ?? []) + tail
             return (whole, .number(Int64(whole.count)))
-        case .addDecimal, .overwrite, .operate:
+        case .addDecimal, .overwrite, .editBits, .operate:
             preconditionFailure("no workload makes the edit \(edit)")
         }
     }

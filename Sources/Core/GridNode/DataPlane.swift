@@ -409,7 +409,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 invalidations.begin(id, of: tags, over: &rpc, at: now)
                 fenceExchange.claim(at: now)
             case .changes(let question): try changes.begin(id, question, over: &rpc, at: now)
-            case .list, .count, .draw, .share, .member, .custody, .snapshots:
+            case .list, .count, .draw, .share, .member, .custody, .snapshots, .delivery:
                 queries.begin(id, survey, over: &rpc, at: now)
             }
             rpc.flush()
@@ -429,7 +429,11 @@ package struct DataPlane: ~Copyable, LinkOwner {
         let ownership = replica.ownership
         for index in ownership.others
         where receiver == nil || receiver == ownership.table.members[Int(index)].id {
-            rpc.tell(ownership.addresses[Int(index)], kind: DataKind.publish, at: now) {
+            guard !message.isSharded || rpc.member(index, of: ownership, supports: .shardChannels) else {
+                continue
+            }
+            let kind = message.isSharded ? DataKind.publishToShard : DataKind.publish
+            rpc.tell(ownership.addresses[Int(index)], kind: kind, at: now) {
                 $0.write(message)
             }
         }
@@ -543,7 +547,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case DataKind.compare: try responder.serveQuestions(message, &reader, over: &rpc, at: now)
         case DataKind.discard: try responder.serveDiscards(message, &reader, over: &rpc, at: now)
         case DataKind.request: try responder.serveRequests(message, &reader, over: &rpc)
-        case DataKind.publish: rpc.effects.messages.append(try reader.readChannelMessage())
+        case DataKind.publish, DataKind.publishToShard:
+            rpc.effects.messages.append(try reader.readChannelMessage(isSharded: kind != DataKind.publish))
         case DataKind.trace: traces.announce(header.request, on: link, try reader.readTraceContext())
         case _ where DataKind.isAnswer(kind): try receiveAnswer(message, &reader, at: now)
         default: rpc.decline(kind: kind, header, on: link, at: now)
@@ -592,7 +597,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .changes(let query, let node) where kind == DataKind.changesAnswer:
             try changes.receive(&reader, from: node, for: query, over: &rpc, at: now)
         case .barrier(let wait, let node) where kind == DataKind.barrierAnswer:
-            queries.receive(from: node, at: wait, over: &rpc, at: now)
+            let isDelivered = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
+            queries.receive(isDelivered, from: node, at: wait, over: &rpc, at: now)
         case .survey(let survey) where kind == DataKind.surveyAnswer:
             queries.receive(try reader.readMemberAnswer(), for: survey, over: &rpc, at: now)
         case .batch(let outbox, let isIndirect) where kind == DataKind.replicated:
@@ -638,7 +644,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .fences(let peer): fenceExchange.fail(peer)
         case .changes(let query, let node): changes.fail(node, for: query, over: &rpc, at: now)
         case .barrier(let wait, let node):
-            queries.receive(from: node, at: wait, over: &rpc, at: now)
+            queries.receive(false, from: node, at: wait, over: &rpc, at: now)
         case .survey(let survey): queries.receive(nil, for: survey, over: &rpc, at: now)
         case .batch(let outbox, let isIndirect):
             sender.fail(key, of: outbox, isIndirect: isIndirect, over: &rpc, at: now)

@@ -35,7 +35,7 @@ extension GridCache {
         switch try await decide(update, concern).edit {
         case .number(let sum): return sum
         case .overflow: throw .integerOverflow
-        case .notAnInteger, .tooLong, .decimal, .notADecimal, .decimalOverflow, .collection, nil:
+        case .notAnInteger, .tooLong, .decimal, .notADecimal, .decimalOverflow, .fields, .collection, nil:
             throw .notAnInteger
         }
     }

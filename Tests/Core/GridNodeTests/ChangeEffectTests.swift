@@ -15,7 +15,7 @@ struct ChangeEffectTests {
         let operation = CollectionOperation(code, of: .hash)
         let version = Version(timestamp: HybridTimestamp(packed: 1), origin: OriginTag(rawValue: 0))
         var decision = UpdateDecision(
-            UpdateRule(.operate(isRead: false)), operandByteCount: 0, at: WallTime(milliseconds: 0),
+            UpdateRule(.operate(isRead: false)), at: WallTime(milliseconds: 0),
             maximumValueByteCount: 99)
         var result = CollectionResult(number: count)
         (result.hadElements, result.hasElements) = (true, true)

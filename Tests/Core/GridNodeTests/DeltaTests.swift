@@ -47,6 +47,21 @@ struct DeltaTests {
         #expect(byteCount < 3_000)
     }
 
+    @Test("Setting a bit sends the change and not the value, through any node", arguments: 0..<3)
+    func bit(entry: Int) throws {
+        var field = try #require(BitField(width: 1, isSigned: false, at: 8 * 100_000 + 7))
+        (field.operation, field.amount) = (.set, 1)
+        var byteCount = 0
+        cluster.wire.onWritten = { byteCount += $1.count }
+
+        cluster.wait(for: editing(.editBits(BitEdit([field]).operand)), at: entry)
+        cluster.wire.advance(by: .seconds(1))
+
+        let expected = String(value.prefix(100_000)) + "1" + value.dropFirst(100_001)
+        #expect([0, 1].allSatisfy { cluster.held(key, at: $0) == expected })
+        #expect(byteCount < 1_000)
+    }
+
     @Test(
         "An owner that holds another version, or none, gets the whole value", arguments: [false, true],
         [0, 1])

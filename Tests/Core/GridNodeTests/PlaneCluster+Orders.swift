@@ -24,7 +24,7 @@ extension Replica {
     /// Applies an update whoever the primary is, and replicates nothing.
     func decide(_ update: EntryUpdate, at wall: WallTime) throws -> UpdateResult {
         let (key, operand, executor) = (update.key, update.operand, Executor(self))
-        var decision = executor.decision(update.rule, operandByteCount: operand.count, at: wall)
+        var decision = executor.decision(update.rule, at: wall)
         _ = try executor.apply(
             &decision, operand: operand.span, forKey: key.span, fingerprint(of: key.span), .unordered)
         return decision.result

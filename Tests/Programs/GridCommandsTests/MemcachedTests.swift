@@ -31,6 +31,25 @@ struct MemcachedTests {
         #expect(harness.requests == [.update(deletion, concern: .one)])
     }
 
+    @Test("A blank line is an unknown command, and a flush may be delayed by seconds or until a time")
+    func blankLineAndDelayedFlush() {
+        #expect(
+            ask(" ", "flush_all 5", "flush_all 1700000009 noreply", "flush_all -1") == "ERROR\r\nOK\r\nOK\r\n"
+        )
+        #expect(
+            harness.administrativeRequests == [
+                .removeAllEntriesLater(.seconds(5)), .removeAllEntriesLater(.seconds(9)), .removeAllEntries,
+            ])
+    }
+
+    @Test("An item counts as read and as last used at its write, and flags for proxies are ignored")
+    func accessFlags() {
+        _ = ask("set a 0 0 1", "x")
+
+        #expect(ask("mg a h Pone Ltwo") == "HD h1\r\n")
+        #expect(ask("mg a l").hasPrefix("HD l"))
+    }
+
     @Test("Items are stored with their flags, under conditions, and read together")
     func storing() {
         #expect(ask("set a 5 0 3", "one") == "STORED\r\n")

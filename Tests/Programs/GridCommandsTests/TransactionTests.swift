@@ -16,6 +16,23 @@ struct TransactionTests {
         }
     }
 
+    @Test("More commands than a transaction has steps are still carried out at once")
+    func manyCommands() {
+        let count = SlotTransaction.maximumStepCount + 1
+        harness.sendRaw("MULTI\r\n" + String(repeating: "INCR a\r\n", count: count))
+
+        #expect(harness.command("EXEC").hasSuffix(":\(count)\r\n"))
+        #expect(harness.requests.count(where: \.isUpdate) == 1)
+    }
+
+    @Test("WAIT does not wait within a transaction, which stays atomic")
+    func waitingWithin() {
+        for command in ["MULTI", "SET {t}a 1", "WAIT 1 0", "SET {t}b 1"] { harness.command(command) }
+
+        #expect(harness.command("EXEC") == "*3\r\n+OK\r\n:0\r\n+OK\r\n")
+        #expect(harness.requests.count == 1)
+    }
+
     @Test(
         "Of two clients that read, compute and write one key, one succeeds",
         arguments: ["SET a 2", "DEL a", "INCR a", "SET a 2 XX"])

@@ -1,4 +1,3 @@
-import GridCollections
 import GridReplication
 import Testing
 
@@ -11,14 +10,14 @@ struct ChannelHubTests {
     func listeners() {
         let message = ChannelMessage(channel: Array("news".utf8), content: Array("hello".utf8))
         let hub = ChannelHub()
-        let (news, pattern) = (Topic.channel(message.channel), Topic.pattern(GlobPattern(Array("n*".utf8))))
+        let (news, pattern) = (Topic(of: message), Topic(.pattern, Array("n*".utf8)))
         hub.apply([SubscriptionChange(topic: news, isListening: true)], of: 1) { _, _ in }
         hub.apply([news, pattern].map { SubscriptionChange(topic: $0, isListening: true) }, of: 2) { _, _ in }
 
         #expect(hub.deliver(message) == 3)
         #expect(hub.deliver(ChannelMessage(channel: Array("now".utf8), content: [])) == 1)
-        #expect(hub.channels(matching: nil) == [message.channel])
-        #expect(hub.listenerCount(of: message.channel) == 2)
+        #expect(hub.channels(.channel) == [message.channel])
+        #expect(hub.listenerCount(of: news) == 2)
         #expect(hub.patternCount == 1)
 
         for listener in [Int64(1), 2] {
@@ -27,6 +26,6 @@ struct ChannelHubTests {
             ) { _, _ in }
         }
         #expect(hub.deliver(message) == 0)
-        #expect(hub.channels(matching: nil) == [])
+        #expect(hub.channels(.channel) == [])
     }
 }

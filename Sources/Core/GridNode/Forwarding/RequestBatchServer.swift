@@ -91,7 +91,7 @@ struct RequestBatchServer: ~Copyable {
             let operand = try reader.readOperand(of: rule)
             guard isWelcome, var authority else { break }
             authority.isOrdered = !(isNear && rule.isRead)
-            var decision = executor.decision(rule, operandByteCount: operand.count, at: wall)
+            var decision = executor.decision(rule, at: wall)
             do throws(OperationFailure) {
                 isAnswered = try executor.execute(
                     &decision, operand: operand, forKey: key, fingerprint, authority,

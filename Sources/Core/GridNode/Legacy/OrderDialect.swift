@@ -30,6 +30,7 @@ enum OrderDialect: Hashable, Sendable {
     {
         if decision.labelling != .none && !rpc.member(node, of: ownership, supports: .labels)
             || decision.needsCollections && !rpc.member(node, of: ownership, supports: .collections)
+            || decision.editsBits && !rpc.member(node, of: ownership, supports: .bitFields)
         {
             return .decided(.failed(.needsUpgrade(members: ownership.nodes([node]))))
         }

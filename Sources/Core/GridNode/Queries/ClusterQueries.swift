@@ -46,6 +46,7 @@ struct ClusterQueries: ~Copyable {
 
     /// Begins a survey; its answer is a ``CompletedSurvey``.
     mutating func begin(_ id: SurveyID, _ survey: ClusterSurvey, over rpc: inout PeerRPC, at now: Moment) {
+        if case .delivery(let time) = survey { return barrier.begin(id, within: time, over: &rpc, at: now) }
         let ownership = replica.ownership
         var (survey, share) = (survey, SlotSet?.none)
         if case .share(let whole, let slots) = survey {
@@ -80,9 +81,10 @@ struct ClusterQueries: ~Copyable {
 
     /// A member has passed a barrier, or cannot.
     mutating func receive(
-        from node: UInt16, at wait: DeliveryBarrier.Key, over rpc: inout PeerRPC, at now: Moment
+        _ isDelivered: Bool, from node: UInt16, at wait: DeliveryBarrier.Key, over rpc: inout PeerRPC,
+        at now: Moment
     ) {
-        let survey = barrier.receive(from: node, for: wait, over: &rpc, at: now)
+        let survey = barrier.receive(isDelivered, from: node, for: wait, over: &rpc, at: now)
         resume(survey, over: &rpc, at: now)
     }
 
@@ -98,7 +100,7 @@ struct ClusterQueries: ~Copyable {
     ) throws(WireError) {
         let (request, link) = (message.header.request, message.link)
         guard message.kind == DataKind.survey else {
-            return barrier.serve(request, on: link, over: &rpc, at: now)
+            return try barrier.serve(request, &reader, on: link, over: &rpc, at: now)
         }
         let answer = MemberReport(replica: replica).answer(try reader.readMemberQuestion(), at: now.wall)
         rpc.reply(kind: DataKind.surveyAnswer, to: request, on: link, at: now) { $0.write(answer) }

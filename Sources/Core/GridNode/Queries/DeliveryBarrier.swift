@@ -3,11 +3,12 @@ import GridDeterminism
 import GridIdentity
 import GridLink
 import GridReplication
+import GridWire
 
-/// Lets a list of keys wait until every owner has the deletions that this node's users were told of.
+/// Waits until every owner has the writes that have been acknowledged: each member answers once its outboxes have delivered what is in them now.
 ///
-/// Where owners evict, a list takes the keys of all of them and not only those of the primaries. So each member is asked to answer once
-/// its outboxes have delivered what is in them now. An owner that takes long is not waited for.
+/// `WAIT` asks for that. So does a list of keys where owners evict, because it then takes the keys of all of them and not only those of
+/// the primaries, and must not name a deleted one. A list does not wait for an owner that takes long.
 struct DeliveryBarrier: ~Copyable {
     typealias Key = GenerationalTable<Wait>.Key
 
@@ -15,6 +16,7 @@ struct DeliveryBarrier: ~Copyable {
     enum Waiter: Sendable {
         /// With the ``RecentWrites/removalCount`` at its beginning.
         case survey(ClusterQueries.Key, removalCount: UInt64)
+        case user(SurveyID)
         case peer(LinkID, request: UInt64)
     }
 
@@ -23,9 +25,12 @@ struct DeliveryBarrier: ~Copyable {
         let endsAt: Instant
         var marks: [(outbox: Outbox, mark: UInt64)]
         var round: PeerRound
+        /// Whether every member that has answered has delivered everything.
+        var isDelivered = true
     }
 
     private static let pause = Duration.milliseconds(1)
+    private static let longestWait = Duration.seconds(10)
 
     private let replica: Replica
     private let patience: Duration
@@ -54,18 +59,37 @@ struct DeliveryBarrier: ~Copyable {
         return begin(waiter, asking: others, in: ownership, for: patience, over: &rpc, at: now)
     }
 
-    /// Begins to wait for a peer, a little less long than that waits itself.
-    mutating func serve(_ request: UInt64, on link: LinkID, over rpc: inout PeerRPC, at now: Moment) {
+    /// Begins to wait for a user, whose answer is a ``CompletedSurvey``.
+    mutating func begin(_ id: SurveyID, within time: Duration?, over rpc: inout PeerRPC, at now: Moment) {
+        let (ownership, time) = (replica.ownership, min(time ?? Self.longestWait, Self.longestWait))
+        let others = ownership.hosts.filter { $0 != ownership.localIndex }
+        guard others.allSatisfy({ rpc.member($0, of: ownership, supports: .ordering) }) else {
+            return rpc.effects.surveyed.append(
+                CompletedSurvey(survey: id, result: .success(SurveyFindings())))
+        }
+        _ = begin(.user(id), asking: others, in: ownership, for: time, over: &rpc, at: now)
+    }
+
+    /// Begins to wait for a peer, as long as that waits itself.
+    mutating func serve(
+        _ request: UInt64, _ reader: inout WireReader, on link: LinkID, over rpc: inout PeerRPC,
+        at now: Moment
+    ) throws(WireError) {
+        let time = reader.remainingByteCount > 0 ? .milliseconds(try reader.readUInt32()) : patience * 3 / 4
         _ = begin(
-            .peer(link, request: request), asking: [], in: replica.ownership, for: patience * 3 / 4,
+            .peer(link, request: request), asking: [], in: replica.ownership,
+            for: min(time, Self.longestWait),
             over: &rpc, at: now)
     }
 
     /// A member has answered, or cannot; returns the survey if it may go on.
-    mutating func receive(from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment)
-        -> ClusterQueries.Key?
-    {
-        _ = waits.update(key) { $0.round.noteAnswer(from: node, over: rpc) }
+    mutating func receive(
+        _ isDelivered: Bool, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment
+    ) -> ClusterQueries.Key? {
+        _ = waits.update(key) {
+            $0.round.noteAnswer(from: node, over: rpc)
+            if !isDelivered { $0.isDelivered = false }
+        }
         return advance(key, over: &rpc, at: now)
     }
 
@@ -96,9 +120,10 @@ struct DeliveryBarrier: ~Copyable {
     {
         guard var wait = waits[key] else { return nil }
         let addresses = wait.round.ownership.addresses
+        let milliseconds = UInt32(wait.endsAt.elapsed(since: now.instant).wholeNanoseconds / 1_000_000)
         wait.round.advance(isOverdue: false, over: &rpc, at: now) { node, rpc in
             rpc.ask(addresses[Int(node)], kind: DataKind.barrier, purpose: .barrier(key, node: node), at: now)
-            { _ in }.map { [$0] }
+            { $0.write(milliseconds) }.map { [$0] }
         }
         wait.marks.removeAll { $0.outbox.hasDeliveredKeys(before: $0.mark) }
         guard wait.marks.isEmpty && wait.round.isOver || wait.endsAt <= now.instant else {
@@ -107,9 +132,20 @@ struct DeliveryBarrier: ~Copyable {
         }
         wait.round.giveUp(over: &rpc)
         waits.remove(key)
+        let isDelivered = wait.isDelivered && wait.marks.isEmpty && wait.round.missed.isEmpty
         switch wait.waiter {
+        case .user(let id):
+            var findings = SurveyFindings()
+            // A member that has just died may have taken writes with it.
+            findings.isDelivered =
+                isDelivered
+                && (replica.completeness.absentees.isEmpty || !replica.isRebalancing(at: now.instant))
+            rpc.effects.surveyed.append(CompletedSurvey(survey: id, result: .success(findings)))
+            return nil
         case .peer(let link, let request):
-            rpc.reply(kind: DataKind.barrierAnswer, to: request, on: link, at: now) { _ in }
+            rpc.reply(kind: DataKind.barrierAnswer, to: request, on: link, at: now) {
+                $0.write(UInt8(isDelivered ? 1 : 0))
+            }
             return nil
         case .survey(let survey, let removalCount):
             deliveredCount = max(deliveredCount, removalCount)

@@ -32,13 +32,15 @@ extension Replica {
         guard ownership.localIndex != nil, ownership.table.ownerCount > 0 else { throw .notReady }
         let (key, operand, executor) = (update.key, update.operand, Executor(self))
         try check(valueByteCount: operand.count, forKey: key)
-        var decision = executor.decision(update.rule, operandByteCount: operand.count, at: wall)
+        var decision = executor.decision(update.rule, at: wall)
         var carried: StoredForm?
         if ownership.owns(slot) {
             _ = try executor.apply(
                 &decision, operand: operand.span, forKey: key.span, fingerprint(of: key.span), .unordered)
         } else {
-            let change = decision.decide(held: nil, value: nil) { nextVersion(at: wall) }
+            let change = decision.decide(held: nil, value: nil, operand: operand.span) {
+                nextVersion(at: wall)
+            }
             if case .store(let version, let expiry) = change {
                 carried = StoredForm(
                     metadata: EntryMetadata(version: version, expiry: expiry), bytes: operand)

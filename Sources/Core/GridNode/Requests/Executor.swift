@@ -83,7 +83,7 @@ package struct Executor: Sendable {
         _ rule: UpdateRule, operand: Span<UInt8>, forKey key: Span<UInt8>, _ fingerprint: KeyFingerprint,
         _ concern: WriteConcern, at wall: WallTime, waking woken: inout [Outbox]
     ) -> CacheAnswer? {
-        var decision = decision(rule, operandByteCount: operand.count, at: wall)
+        var decision = decision(rule, at: wall)
         do throws(OperationFailure) {
             let isDecided = try execute(
                 &decision, operand: operand, forKey: key, fingerprint, concern, waking: &woken)
@@ -245,9 +245,9 @@ package struct Executor: Sendable {
 
     /// An update that is yet to be decided.
     @inline(__always)
-    package func decision(_ rule: UpdateRule, operandByteCount: Int, at wall: WallTime) -> UpdateDecision {
+    package func decision(_ rule: UpdateRule, at wall: WallTime) -> UpdateDecision {
         UpdateDecision(
-            rule, operandByteCount: operandByteCount, at: wall,
+            rule, at: wall,
             maximumValueByteCount: replica.store.configuration.maximumValueByteCount)
     }
 
@@ -348,12 +348,12 @@ package struct Executor: Sendable {
                     newValue: rule.stores
                         ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
                     readsValue: rule.readsValue, compresses: rule.stores, within: holding
-                ) { change(&decision, ofKey: key, in: slot, $0, $1, authority, &obstacle) }
+                ) { change(&decision, ofKey: key, in: slot, $0, $1, operand, authority, &obstacle) }
             } else {
                 try LabelledEntries(of: store).update(
                     forKey: key, fingerprint, at: wall, operand: operand,
                     seesKept: rule.labelling == .leasing, within: holding
-                ) { change(&decision, ofKey: key, in: slot, $0, $1, authority, &obstacle) }
+                ) { change(&decision, ofKey: key, in: slot, $0, $1, operand, authority, &obstacle) }
             }
         } catch {
             throw OperationFailure(error)
@@ -364,7 +364,8 @@ package struct Executor: Sendable {
     @inline(__always)
     private func change(
         _ decision: inout UpdateDecision, ofKey key: Span<UInt8>, in slot: KeySlot, _ held: EntryMetadata?,
-        _ value: Span<UInt8>?, _ authority: Authority, _ obstacle: inout Authority.Obstacle?
+        _ value: Span<UInt8>?, _ operand: Span<UInt8>, _ authority: Authority,
+        _ obstacle: inout Authority.Obstacle?
     ) -> EntryChange {
         let (isBlind, wall) = (decision.rule.isBlind, decision.wall)
         let lacksEntry =
@@ -374,7 +375,9 @@ package struct Executor: Sendable {
             to: isBlind ? .blindWrite : .conditionalWrite, ofKey: key, in: slot, held: held?.version,
             lacksEntry: lacksEntry, at: replica)
         guard obstacle == nil else { return .none }
-        let change = decision.decide(held: held, value: value) { replica.nextVersion(at: wall) }
+        let change = decision.decide(held: held, value: value, operand: operand) {
+            replica.nextVersion(at: wall)
+        }
         if decision.effect.isVisible { replica.endAbsence(ofKey: key, in: slot) }
         return change
     }

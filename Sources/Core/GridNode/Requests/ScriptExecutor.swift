@@ -153,7 +153,7 @@ struct ScriptExecutor {
 
     private func decide(_ update: EntryUpdate, within shard: HeldShard) throws(Stop) -> UpdateDecision {
         let (executor, key, operand) = (Executor(replica), update.key, update.operand)
-        var decision = executor.decision(update.rule, operandByteCount: operand.count, at: wall)
+        var decision = executor.decision(update.rule, at: wall)
         let obstacle: Authority.Obstacle?
         do {
             try replica.check(valueByteCount: operand.count, forKey: key)

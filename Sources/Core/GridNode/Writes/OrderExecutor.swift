@@ -212,7 +212,7 @@ struct OrderExecutor: Sendable {
     {
         let (key, operand, executor) = (update.key, update.operand, Executor(replica))
         let fingerprint = store.fingerprint(of: key.span)
-        var decision = executor.decision(update.rule, operandByteCount: operand.count, at: wall)
+        var decision = executor.decision(update.rule, at: wall)
         if let obstacle = try executor.apply(
             &decision, operand: operand.span, forKey: key.span, fingerprint, authority)
         {

@@ -82,12 +82,12 @@ struct TransactionCourse {
         if rule.labelling == .leasing { rule.labelling = .given }
         let operand = update.operand
         var decision = UpdateDecision(
-            rule, operandByteCount: operand.count, at: wall, maximumValueByteCount: maximumValueByteCount)
+            rule, at: wall, maximumValueByteCount: maximumValueByteCount)
         let change =
             rule.operates
             ? decision.decide(OperationHead(operand.span), held: held, isLive: value != nil, stamp: stamp)
                 .map(EntryChange.operate) ?? EntryChange.none
-            : decision.decide(held: held, value: value, stamp: stamp)
+            : decision.decide(held: held, value: value, operand: operand.span, stamp: stamp)
         if case .operate = change { operation = (number, decision) } else { note(decision, ofStep: number) }
         // A script takes a lock by requiring that the key is absent.
         if case .store(let version, let expiry) = change, value == nil, !transaction.requirements.isEmpty {

@@ -7,7 +7,6 @@ package import GridVersioning
 /// Decides an update against the entry that a replica holds.
 package struct UpdateDecision {
     let rule: UpdateRule
-    private let operandByteCount: Int
     let wall: WallTime
     private let maximumValueByteCount: Int
     /// What the caller is told.
@@ -19,9 +18,8 @@ package struct UpdateDecision {
     private(set) var effect = ChangeEffect.unseen
     private var isRemoval = false
 
-    package init(_ rule: UpdateRule, operandByteCount: Int, at wall: WallTime, maximumValueByteCount: Int) {
+    package init(_ rule: UpdateRule, at wall: WallTime, maximumValueByteCount: Int) {
         self.rule = rule
-        self.operandByteCount = operandByteCount
         self.wall = wall
         self.maximumValueByteCount = maximumValueByteCount
     }
@@ -41,7 +39,9 @@ package struct UpdateDecision {
     /// Looks at what is held and says what becomes of it, with the operand as the new value.
     ///
     /// `stamp` is called once, and only for a change.
-    package mutating func decide(held: EntryMetadata?, value: Span<UInt8>?, stamp: () -> Version)
+    package mutating func decide(
+        held: EntryMetadata?, value: Span<UInt8>?, operand: Span<UInt8>, stamp: () -> Version
+    )
         -> EntryChange
     {
         if _slowPath(held?.isCollection == true), value != nil, rule.needsString { return leave(.wrongKind) }
@@ -61,7 +61,7 @@ package struct UpdateDecision {
             (written, effect) = (version, .deletedNothing)
             return .delete(version: version)
         }
-        let change = change(of: live, value, to: expiry, stamp)
+        let change = change(of: live, value, by: operand, to: expiry, stamp)
         guard let written else { return change }
         if case .delete = change {
             effect = live == nil && rule.condition != .always ? .deletedNothing : .deleted
@@ -119,7 +119,8 @@ package struct UpdateDecision {
     }
 
     private mutating func change(
-        of live: EntryMetadata?, _ value: Span<UInt8>?, to expiry: WallTime?, _ stamp: () -> Version
+        of live: EntryMetadata?, _ value: Span<UInt8>?, by operand: Span<UInt8>, to expiry: WallTime?,
+        _ stamp: () -> Version
     ) -> EntryChange {
         let byteCount = live?.valueByteCount(storedByteCount: value?.count ?? 0) ?? 0
         switch rule.action {
@@ -160,17 +161,39 @@ package struct UpdateDecision {
         case .operate:
             preconditionFailure("an operation on a collection is decided like a change of a string")
         case .append:
-            return splice(at: byteCount, of: live, byteCount: byteCount, expiry, stamp)
+            return splice(operand.count, at: byteCount, of: live, byteCount: byteCount, expiry, stamp)
         case .overwrite(let offset):
-            guard operandByteCount > 0 else { return leave(.number(Int64(byteCount))) }
-            return splice(at: offset, of: live, byteCount: byteCount, expiry, stamp)
+            guard !operand.isEmpty else { return leave(.number(Int64(byteCount))) }
+            return splice(operand.count, at: offset, of: live, byteCount: byteCount, expiry, stamp)
+        case .editBits:
+            return editBits(BitEdit(operand: operand), of: live, value, expiry, stamp)
         }
     }
 
-    private mutating func splice(
-        at offset: Int, of live: EntryMetadata?, byteCount: Int, _ expiry: WallTime?, _ stamp: () -> Version
+    @inline(never)
+    private mutating func editBits(
+        _ edit: BitEdit?, of live: EntryMetadata?, _ value: Span<UInt8>?, _ expiry: WallTime?,
+        _ stamp: () -> Version
     ) -> EntryChange {
-        let (end, overflows) = offset.addingReportingOverflow(operandByteCount)
+        guard let edit else { return leave(.collection(CollectionResult(.unknownOperation))) }
+        let range = edit.writtenRange
+        guard range.upperBound <= maximumValueByteCount else {
+            return leave(.tooLong(byteCount: range.upperBound))
+        }
+        let (results, patch) = if let value { edit.apply(to: value) } else { edit.apply(to: Span()) }
+        defer { result.edit = .fields(results) }
+        guard let patch,
+            case .splice(let offset, let version, _) = splice(
+                patch.count, at: range.lowerBound, of: live, byteCount: value?.count ?? 0, expiry, stamp)
+        else { return .none }
+        return .patch(patch, offset: offset, version: version, expiry: expiry)
+    }
+
+    private mutating func splice(
+        _ count: Int, at offset: Int, of live: EntryMetadata?, byteCount: Int, _ expiry: WallTime?,
+        _ stamp: () -> Version
+    ) -> EntryChange {
+        let (end, overflows) = offset.addingReportingOverflow(count)
         let total = max(byteCount, overflows ? .max : end)
         guard total <= maximumValueByteCount else { return leave(.tooLong(byteCount: total)) }
         result.edit = .number(Int64(total))

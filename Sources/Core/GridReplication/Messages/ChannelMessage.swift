@@ -7,8 +7,11 @@ package struct ChannelMessage: Hashable, Sendable {
     package var content: [UInt8]
     /// The same for all members that tell of one event, so that a node passes only the first of them on; `nil` for any other message.
     package var identity: UInt64?
+    /// Shard channels have names of their own, and no pattern matches them; the kind of the frame tells it.
+    package var isSharded: Bool
 
-    package init(channel: [UInt8], content: [UInt8], identity: UInt64? = nil) {
+    package init(channel: [UInt8], content: [UInt8], identity: UInt64? = nil, isSharded: Bool = false) {
+        self.isSharded = isSharded
         self.identity = identity
         self.channel = channel
         self.content = content
@@ -25,10 +28,11 @@ extension WireWriter {
 
 extension WireReader {
     @_lifetime(self: copy self)
-    package mutating func readChannelMessage() throws(WireError) -> ChannelMessage {
+    package mutating func readChannelMessage(isSharded: Bool = false) throws(WireError) -> ChannelMessage {
         let channel = [UInt8](copying: try readCountedBytes("channel", maximum: Int(UInt32.max)))
         let content = [UInt8](copying: try readCountedBytes("message", maximum: Int(UInt32.max)))
         return ChannelMessage(
-            channel: channel, content: content, identity: remainingByteCount > 0 ? try readUInt64() : nil)
+            channel: channel, content: content, identity: remainingByteCount > 0 ? try readUInt64() : nil,
+            isSharded: isSharded)
     }
 }

@@ -104,6 +104,8 @@ package enum DataKind {
     package static let compressed: UInt8 = 82
     /// The sender is receiving slots from its own zone, so the same slots from other zones can wait; nobody answers.
     package static let postponement: UInt8 = 84
+    /// A message to a shard channel; nobody answers.
+    package static let publishToShard: UInt8 = 86
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }

@@ -38,6 +38,7 @@ extension WireWriter {
         case .addDecimal(let difference):
             write(UInt8(6))
             write(difference)
+        case .editBits: write(UInt8(7))
         case .operate(let isRead): write(UInt8(isRead ? 41 : 40))
         }
         if rule.hasOperand { writeCountedBytes(operand) }
@@ -130,6 +131,7 @@ extension WireReader {
         case 4: return .append
         case 5: return .overwrite(offset: try readCount(of: "offset", maximum: Int(UInt32.max)))
         case 6: return .addDecimal(try readDecimalNumber())
+        case 7: return .editBits
         case 40, 41: return .operate(isRead: tag == 41)
         default: throw .invalidValue(field: "update value", value: UInt64(tag))
         }

@@ -82,6 +82,13 @@ extension WireWriter {
             write(number)
         case .notADecimal: write(UInt8(6))
         case .decimalOverflow: write(UInt8(7))
+        case .fields(let numbers):
+            write(UInt8(8))
+            writeCount(numbers.count)
+            for number in numbers {
+                write(UInt8(number == nil ? 0 : 1))
+                if let number { write(UInt64(bitPattern: number)) }
+            }
         case .collection(let result):
             write(UInt8(40))
             write(result.status.rawValue << 2 | (result.hadElements ? 2 : 0) | (result.hasElements ? 1 : 0))
@@ -164,6 +171,12 @@ extension WireReader {
         case 5: return .decimal(try readDecimalNumber())
         case 6: return .notADecimal
         case 7: return .decimalOverflow
+        case 8:
+            var numbers: [Int64?] = []
+            for _ in 0..<(try readCount(of: "bit fields", maximum: remainingByteCount)) {
+                numbers.append(try readUInt8() == 0 ? nil : Int64(bitPattern: try readUInt64()))
+            }
+            return .fields(numbers)
         case 40:
             let flags = try readUInt8()
             var result = CollectionResult(

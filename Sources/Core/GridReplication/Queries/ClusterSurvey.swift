@@ -26,6 +26,8 @@ package enum ClusterSurvey: Hashable, Sendable {
     case invalidate([TagID])
     /// What has changed; it goes to all owners at once.
     case changes(ChangeQuestion)
+    /// Whether all owners get, within that time, every write that has been acknowledged; it goes to all members at once.
+    case delivery(within: Duration?)
 
     /// How many tags one invalidation may name.
     package static let maximumTagCount = 1_024
@@ -70,6 +72,8 @@ package struct SurveyFindings: Hashable, Sendable {
     ///
     /// Nothing is flushed while a member of wire 1.0 takes part, and a share is not counted by a node that does not own it.
     package var isUnsupported = false
+    /// Whether every owner has every write that was acknowledged before the question, if that was asked.
+    package var isDelivered = false
     /// What has changed, if that was asked.
     package var changes: ChangePage?
 

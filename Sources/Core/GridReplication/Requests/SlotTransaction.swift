@@ -50,6 +50,7 @@ package struct SlotTransaction: Hashable, Sendable {
             return switch update.value {
             case .keep, .delete: false
             case .edit(.operate(let bytes, _)): CollectionOperation.mayAdd(bytes.span)
+            case .edit(.editBits(let bytes)): BitEdit(operand: bytes.span)?.writtenRange.isEmpty == false
             case .store, .edit(.append), .edit(.overwrite), .edit(.add), .edit(.addDecimal): true
             }
         }
@@ -67,7 +68,8 @@ package struct SlotTransaction: Hashable, Sendable {
             guard case .update(let update) = self else { return key.count }
             return switch update.value {
             case .store(let value): key.count + value.count
-            case .edit(.append(let bytes)), .edit(.overwrite(let bytes, _)), .edit(.operate(let bytes, _)):
+            case .edit(.append(let bytes)), .edit(.overwrite(let bytes, _)), .edit(.editBits(let bytes)),
+                .edit(.operate(let bytes, _)):
                 key.count + bytes.count
             case .keep, .delete, .edit(.add), .edit(.addDecimal): key.count
             }

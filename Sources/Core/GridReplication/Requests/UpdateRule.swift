@@ -11,6 +11,7 @@ package struct UpdateRule: Hashable, Sendable {
         case addDecimal(DecimalNumber)
         case append
         case overwrite(offset: Int)
+        case editBits
         case operate(isRead: Bool)
     }
 
@@ -45,13 +46,15 @@ package struct UpdateRule: Hashable, Sendable {
 
     package var operates: Bool { if case .operate = action { true } else { false } }
 
+    package var editsBits: Bool { if case .editBits = action { true } else { false } }
+
     /// Whether it only reads a collection.
     package var isRead: Bool { if case .operate(true) = action { true } else { false } }
 
     /// Whether it makes no sense unless the key holds a string, or nothing.
     package var needsString: Bool {
         switch action {
-        case .add, .addDecimal, .append, .overwrite: true
+        case .add, .addDecimal, .append, .overwrite, .editBits: true
         case .store, .keep, .delete: reportsPrevious
         case .operate: false
         }
@@ -59,7 +62,7 @@ package struct UpdateRule: Hashable, Sendable {
 
     package var hasOperand: Bool {
         switch action {
-        case .store, .append, .overwrite, .operate: true
+        case .store, .append, .overwrite, .editBits, .operate: true
         case .keep, .delete, .add, .addDecimal: false
         }
     }
@@ -67,7 +70,7 @@ package struct UpdateRule: Hashable, Sendable {
     /// Whether what is to be done, or reported, depends on the bytes of the current value.
     package var readsValue: Bool {
         switch action {
-        case .add, .addDecimal: true
+        case .add, .addDecimal, .editBits: true
         case .store, .keep, .delete, .append, .overwrite: reportsPrevious
         case .operate: false
         }
@@ -78,7 +81,7 @@ package struct UpdateRule: Hashable, Sendable {
         switch action {
         case .keep, .delete: true
         case .operate(let isRead): !isRead
-        case .store, .add, .addDecimal, .append, .overwrite: false
+        case .store, .add, .addDecimal, .append, .overwrite, .editBits: false
         }
     }
 
@@ -105,7 +108,7 @@ package struct UpdateRule: Hashable, Sendable {
         }
         return switch action {
         case .store, .delete: true
-        case .keep, .add, .addDecimal, .append, .overwrite, .operate: false
+        case .keep, .add, .addDecimal, .append, .overwrite, .editBits, .operate: false
         }
     }
 }
@@ -121,6 +124,7 @@ extension EntryUpdate {
             case .addDecimal(let difference): .edit(.addDecimal(difference))
             case .append: .edit(.append(operand))
             case .overwrite(let offset): .edit(.overwrite(operand, offset: offset))
+            case .editBits: .edit(.editBits(operand))
             case .operate(let isRead): .edit(.operate(operand, isRead: isRead))
             }
         self.init(
@@ -139,6 +143,7 @@ extension EntryUpdate {
             case .edit(.addDecimal(let difference)): .addDecimal(difference)
             case .edit(.append): .append
             case .edit(.overwrite(_, let offset)): .overwrite(offset: offset)
+            case .edit(.editBits): .editBits
             case .edit(.operate(_, let isRead)): .operate(isRead: isRead)
             }
         var rule = UpdateRule(action, condition: condition, expiry: expiry, reportsPrevious: reportsPrevious)
@@ -150,7 +155,7 @@ extension EntryUpdate {
     package var operand: [UInt8] {
         switch value {
         case .store(let bytes), .edit(.append(let bytes)), .edit(.overwrite(let bytes, _)),
-            .edit(.operate(let bytes, _)):
+            .edit(.editBits(let bytes)), .edit(.operate(let bytes, _)):
             bytes
         case .keep, .delete, .edit(.add), .edit(.addDecimal): []
         }

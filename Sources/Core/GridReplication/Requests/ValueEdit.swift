@@ -13,6 +13,8 @@ package enum ValueEdit: Hashable, Sendable {
     case append([UInt8])
     /// Put bytes over the value from an offset on; a gap before them is filled with zeros.
     case overwrite([UInt8], offset: Int)
+    /// Carry out the ``BitEdit`` with these bytes.
+    case editBits([UInt8])
     /// Carry out the ``GridStore/CollectionOperation`` with these bytes; one that `isRead` changes nothing.
     case operate([UInt8], isRead: Bool)
 
@@ -22,6 +24,8 @@ package enum ValueEdit: Hashable, Sendable {
         case number(Int64)
         /// The number that the value spells now, of an edit that adds decimal numbers.
         case decimal(DecimalNumber)
+        /// What each operation of a ``BitEdit`` returns; `nil` for one that has overflowed and failed.
+        case fields([Int64?])
         /// Nothing changed: the value is not the decimal spelling of a 64-bit integer.
         case notAnInteger
         /// Nothing changed: the sum exceeds 64 bits.
@@ -38,4 +42,12 @@ package enum ValueEdit: Hashable, Sendable {
         package static var wrongKind: Outcome { .collection(CollectionResult(.wrongKind)) }
     }
 
+    /// How far into the value it writes, beyond the bytes that it brings along.
+    package var offset: Int {
+        switch self {
+        case .overwrite(_, let offset): offset
+        case .editBits(let operand): BitEdit(operand: operand.span)?.writtenRange.upperBound ?? 0
+        case .add, .addDecimal, .append, .operate: 0
+        }
+    }
 }

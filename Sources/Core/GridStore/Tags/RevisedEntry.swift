@@ -29,6 +29,9 @@ struct RevisedEntry {
         case .splice(let offset, let new, let end):
             (value, version, expiry) = (held.valueCopy(dictionary), new, end)
             value.splice(newValue, at: offset)
+        case .patch(let bytes, let offset, let new, let end):
+            (value, version, expiry) = (held.valueCopy(dictionary), new, end)
+            value.splice(bytes.span, at: offset)
         }
         // The label is read before anything moves.
         guard var label = EntryLabel(beginning: unsafe held.storedBytes.span) else { return nil }

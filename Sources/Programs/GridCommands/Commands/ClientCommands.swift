@@ -220,7 +220,8 @@ extension ClientState {
             id=\(connection.id) addr=\(connection.remoteAddress) laddr=\(connection.localAddress) \
             fd=-1 name=\(String(decoding: name, as: UTF8.self)) age=\(age) idle=\(idleTime) \
             flags=\(flags) db=\(keySpace.number) \
-            sub=\(subscriptions.channels.count) psub=\(subscriptions.patterns.count) ssub=0 \
+            sub=\(subscriptions.topics(of: .channel).count) psub=\(subscriptions.topics(of: .pattern).count) \
+            ssub=\(subscriptions.shardChannelCount) \
             multi=\(transaction.isQueueing ? transaction.queue.count : -1) qbuf=\(inputByteCount) qbuf-free=0 \
             argv-mem=0 multi-mem=\(transaction.queuedByteCount) rbs=0 rbp=0 obl=0 oll=0 omem=\(outputByteCount) \
             tot-mem=\(inputByteCount + transaction.queuedByteCount + outputByteCount) events=r \

@@ -94,7 +94,9 @@ extension CommandTable {
             command = subcommand
         }
         let argumentCount = request.count - 2
-        guard command.keys != .none else { throw CommandError("ERR The command has no key arguments") }
+        guard command.keys != .none, !command.keys.areChannels else {
+            throw CommandError("ERR The command has no key arguments")
+        }
         guard command.argumentCounts.contains(argumentCount) else {
             throw CommandError("ERR Invalid number of arguments specified for command")
         }

@@ -84,6 +84,7 @@ struct CommandManual {
         ttl key: Returns a key's remaining TTL in seconds.
         type key: Returns the type of a key, or none.
         unlink key …: Alias of DEL.
+        wait count milliseconds: Waits until earlier writes are replicated, and returns the number of replicas.
         # connection
         auth [user] password: Authenticates the connection.
         client: Commands for this node's client connections.
@@ -258,6 +259,14 @@ struct CommandManual {
         script|flush [ASYNC | SYNC]: Clears the script cache.
         script|kill: Returns an error, because scripts are bounded and end on their own.
         script|load script: Caches a script and returns its SHA-1 digest.
+        # bitmap
+        bitcount key [start end [BYTE | BIT]]: Counts the bits that are 1.
+        bitfield key [GET type offset | SET type offset number | INCRBY type offset number | OVERFLOW (WRAP | SAT | FAIL)] …: Reads and changes integers at any bit offsets.
+        bitfield_ro key [GET type offset] …: Reads integers at any bit offsets.
+        bitop (AND | OR | XOR | NOT) newkey key …: Stores a bitwise combination of strings.
+        bitpos key bit [start [end [BYTE | BIT]]]: Finds the first bit that is 1, or 0.
+        getbit key offset: Returns one bit.
+        setbit key offset bit: Sets one bit and returns the previous one.
         # pubsub
         psubscribe pattern …: Subscribes to channels that match patterns.
         publish channel message: Sends a message to subscribers on all nodes, at most once.
@@ -265,6 +274,11 @@ struct CommandManual {
         pubsub|channels [pattern]: Lists the channels with subscribers.
         pubsub|numpat: Returns the number of subscribed patterns.
         pubsub|numsub [channel …]: Returns the number of subscribers per channel.
+        pubsub|shardchannels [pattern]: Lists the shard channels with subscribers.
+        pubsub|shardnumsub [channel …]: Returns the number of subscribers per shard channel.
+        spublish channel message: Sends a message to the subscribers of a shard channel on all nodes, at most once.
+        ssubscribe channel …: Subscribes to shard channels.
+        sunsubscribe [channel …]: Unsubscribes from shard channels.
         punsubscribe [pattern …]: Unsubscribes from patterns.
         subscribe channel …: Subscribes to channels.
         unsubscribe [channel …]: Unsubscribes from channels.

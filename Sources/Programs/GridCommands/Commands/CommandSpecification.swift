@@ -97,8 +97,10 @@ final class CommandSpecification: Sendable {
 
     /// Whether the command changes what the connection is to those after it.
     var changesConnection: Bool {
-        topics.contains(.connection) && (flags.contains(.notInScripts) || name == "select")
+        topics.contains(.connection) && (flags.contains(.notInScripts) && name != "wait" || name == "select")
     }
+
+    var publishes: Bool { name == "publish" || name == "spublish" }
 
     /// The names of flags and topics that stand for groups of commands, as access control lists name them.
     var categories: [String] {
@@ -111,6 +113,7 @@ final class CommandSpecification: Sendable {
         if topics.contains(.list) { names.append("@list") }
         if topics.contains(.hash) { names.append("@hash") }
         if topics.contains(.string) { names.append("@string") }
+        if topics.contains(.bitmap) { names.append("@bitmap") }
         if flags.contains(.ofChannels) { names.append("@pubsub") }
         if flags.contains(.administers) || topics.contains(.administration) { names.append("@admin") }
         names.append(flags.contains(.isFast) ? "@fast" : "@slow")
@@ -183,6 +186,7 @@ struct CommandTopics: OptionSet, Sendable {
     static let set = CommandTopics(rawValue: 1 << 8)
     static let sortedSet = CommandTopics(rawValue: 1 << 9)
     static let list = CommandTopics(rawValue: 1 << 10)
+    static let bitmap = CommandTopics(rawValue: 1 << 11)
 }
 
 /// Which arguments of a command are keys.
@@ -199,6 +203,8 @@ struct KeyPositions: Hashable, Sendable {
     var isOfScript = false
     /// Whether the argument of a `STORE` option of `SORT` is one, too.
     var isOfSorting = false
+    /// Whether they are no keys but shard channels, by which cluster clients choose a node in the same way.
+    var areChannels = false
 
     static let none = KeyPositions(first: 0, last: 0, step: 0)
     static let one = KeyPositions(first: 1, last: 1, step: 1)
@@ -210,6 +216,8 @@ struct KeyPositions: Hashable, Sendable {
     static let allButLast = KeyPositions(first: 1, last: -2, step: 1)
     static let targetAndCounted = KeyPositions(first: 1, last: 1, step: 1, countIndex: 2)
     static let ofSorting = KeyPositions(first: 1, last: 1, step: 1, isOfSorting: true)
+    static let shardChannel = KeyPositions(first: 1, last: 1, step: 1, areChannels: true)
+    static let shardChannels = KeyPositions(first: 1, last: -1, step: 1, areChannels: true)
     static let ofScript = KeyPositions(first: 0, last: 0, step: 0, countIndex: 2, isOfScript: true)
 
     static func counted(at index: Int) -> KeyPositions {
@@ -219,7 +227,7 @@ struct KeyPositions: Hashable, Sendable {
     /// Which arguments of `request` are keys.
     func indices(in request: RESPRequest) -> [Int] {
         let fixed =
-            first > 0
+            first > 0 && !areChannels
             ? Array(
                 stride(
                     from: first, through: last < 0 ? request.count + last : min(last, request.count - 1),

@@ -4,7 +4,9 @@ extension CommandTable {
         userCommands + connectionCommands + stringCommands + editingCommands + keyCommands + keyspaceCommands
             + expiryCommands
             + serverCommands + transactionCommands + scriptCommands + channelCommands + clusterCommands
-            + collectionCommands + DumpCommands.specifications)
+            + collectionCommands + DumpCommands.specifications + BitCommands.specifications + [
+                WaitCommand.specification
+            ])
 
     private static let collectionCommands: [CommandSpecification] =
         HashCommands.specifications + SetCommands.specifications + SortedSetCommands.specifications
@@ -236,20 +238,29 @@ extension CommandTable {
     /// What a client may use that listens.
     private static let ofListeners: CommandFlags = [.ofChannels, .ofConnection, .isForListeners]
 
+    private static let aboutChannels: CommandFlags = [.ofChannels, .whileLoading, .whileStale]
+
     private static let channelCommands: [CommandSpecification] = [
-        .init("psubscribe", arity: -2, ofListeners, [], subscribeToPatterns),
-        .init("publish", arity: 3, [.ofChannels, .whileLoading, .whileStale, .isFast], [], publish),
+        .init("psubscribe", arity: -2, ofListeners, [], subscribe(to: .pattern)),
+        .init("publish", arity: 3, [aboutChannels, .isFast], [], publish),
         .init("pubsub", arity: -2, subcommands: channelSubcommands),
-        .init("punsubscribe", arity: -1, ofListeners, [], unsubscribeFromPatterns),
-        .init("subscribe", arity: -2, ofListeners, [], subscribe),
-        .init("unsubscribe", arity: -1, ofListeners, [], unsubscribe),
+        .init("punsubscribe", arity: -1, ofListeners, [], unsubscribe(from: .pattern)),
+        .init("spublish", arity: 3, [aboutChannels, .isFast], [], keys: .shardChannel, publish),
+        .init("ssubscribe", arity: -2, ofListeners, [], keys: .shardChannels, subscribe(to: .shardChannel)),
+        .init("subscribe", arity: -2, ofListeners, [], subscribe(to: .channel)),
+        .init(
+            "sunsubscribe", arity: -1, ofListeners, [], keys: .shardChannels, unsubscribe(from: .shardChannel)
+        ),
+        .init("unsubscribe", arity: -1, ofListeners, [], unsubscribe(from: .channel)),
     ]
 
     private static let channelSubcommands: [CommandSpecification] = [
-        .init("pubsub|channels", arity: -2, [.ofChannels, .whileLoading, .whileStale], [], listChannels),
+        .init("pubsub|channels", arity: -2, aboutChannels, [], listChannels(of: .channel)),
         .init("pubsub|help", arity: 2, [.whileLoading, .whileStale], [], listSubcommands),
-        .init("pubsub|numpat", arity: 2, [.ofChannels, .whileLoading, .whileStale], [], countPatterns),
-        .init("pubsub|numsub", arity: -2, [.ofChannels, .whileLoading, .whileStale], [], countListeners),
+        .init("pubsub|numpat", arity: 2, aboutChannels, [], countPatterns),
+        .init("pubsub|numsub", arity: -2, aboutChannels, [], countListeners(of: .channel)),
+        .init("pubsub|shardchannels", arity: -2, aboutChannels, [], listChannels(of: .shardChannel)),
+        .init("pubsub|shardnumsub", arity: -2, aboutChannels, [], countListeners(of: .shardChannel)),
     ]
 
     private static let clusterCommands: [CommandSpecification] = [

@@ -65,6 +65,14 @@ extension ClientState {
         return .requested(WallTime(milliseconds: UInt64(min(seconds, 1 << 40)) * 1_000), at: now)
     }
 
+    /// Flushes at the time that `seconds` names as an `exptime` does; at once for 0.
+    func flush(afterSeconds seconds: Int64) -> CommandOutcome {
+        guard seconds > 0, let time = expiry(afterSeconds: seconds).applied(to: nil), time > now else {
+            return .administer(.removeAllEntries)
+        }
+        return .administer(.removeAllEntriesLater(min(time.elapsed(since: now), .seconds(Int32.max))))
+    }
+
     /// Whether every member can hold an ``ItemMark``.
     var mayMarkItems: Bool { facilities.replica?.ownership.membersWithoutItemMarks.isEmpty ?? false }
 

@@ -9,8 +9,6 @@ extension CommandError {
         CommandError("SERVER_ERROR too much contention on this item; try again later")
     }
 
-    static var delayedFlush: CommandError { CommandError("CLIENT_ERROR delayed flush is not supported") }
-
     /// The error as clients of the text protocol know it, whoever has found the reason.
     var memcachedLine: String {
         let text = String(decoding: message, as: UTF8.self)

@@ -6,7 +6,7 @@ private import GridReplication
 /// In quiet mode (`q`) neither a success without a value nor a miss of `mg` is told.
 let metaCommands: [CommandSpecification] = [
     .init("mg", arity: -2, .readsOnly, keys: .one, metaGet),
-    .init("ms", arity: -4, .writes, keys: .one, metaSet),
+    .init("ms", arity: -2, .writes, keys: .one, metaSet),
     .init("md", arity: -2, .writes, keys: .one, metaDelete),
     .init("ma", arity: -2, .writes, keys: .one, metaArithmetic),
     .init("me", arity: -2, .readsOnly, keys: .one, metaDebug),
@@ -17,7 +17,7 @@ let metaCommands: [CommandSpecification] = [
 private func metaGet(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
     -> CommandOutcome
 {
-    let meta = try MetaRequest(request, flagsFrom: 2, to: request.count, known: "bcfkNOqRstuvT")
+    let meta = try MetaRequest(request, flagsFrom: 2, to: request.count, known: "bcfhklNOqRstuvT")
     var fetch = ItemFetch(
         key: meta.key, expiry: try meta.expiry("T", for: client),
         missExpiry: try meta.expiry("N", for: client),
@@ -41,6 +41,7 @@ private func metaGet(_ request: RESPRequest, _ client: inout ClientState) throws
 private func metaSet(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
     -> CommandOutcome
 {
+    guard request.count > 2 else { throw CommandError("CLIENT_ERROR bad command line format") }
     guard request.integer(at: 2) ?? -1 >= 0 else { throw CommandError("CLIENT_ERROR bad data chunk") }
     let meta = try MetaRequest(request, flagsFrom: 3, to: request.count - 1, known: "bcCFIkMNOqsT")
     let mode: ItemStorage.Mode =
@@ -58,7 +59,7 @@ private func metaSet(_ request: RESPRequest, _ client: inout ClientState) throws
         expiry: try meta.expiry("T", for: client) ?? client.defaultExpiry, token: try meta.number("C"),
         firstExpiry: try meta.expiry("N", for: client), acceptsOutdatedToken: meta.has("I"))
     if storage.acceptsOutdatedToken, storage.token != nil { try client.replicaForMarks() }
-    return storage.begin(client, then: meta.telling())
+    return storage.begin(client, then: meta.telling(tokenOfFailure: 0))
 }
 
 /// `md key flag …`.
@@ -127,14 +128,14 @@ extension MetaRequest {
     }
 
     /// Answers with the code for the outcome of a change.
-    fileprivate func telling() -> ItemContinuation {
+    fileprivate func telling(tokenOfFailure token: UInt64? = nil) -> ItemContinuation {
         { outcome, client in
             switch outcome {
             case .done(let held?) where has("v"): write(held, to: &client)
             case .done(let held): write("HD", held, isUsual: true, to: &client)
-            case .notStored: write("NS", to: &client)
-            case .exists: write("EX", to: &client)
-            case .notFound: write("NF", to: &client)
+            case .notStored: write("NS", token: token, to: &client)
+            case .exists: write("EX", token: token, to: &client)
+            case .notFound: write("NF", token: token, to: &client)
             }
             return .replied
         }
@@ -142,10 +143,11 @@ extension MetaRequest {
 
     /// Writes a code and what the client wants to be told, unless it is usual and the client is quiet.
     fileprivate func write(
-        _ code: String, _ held: HeldItem? = nil, isUsual: Bool = false, to client: inout ClientState
+        _ code: String, _ held: HeldItem? = nil, token: UInt64? = nil, isUsual: Bool = false,
+        to client: inout ClientState
     ) {
         guard !isUsual || !has("q") else { return }
-        client.writeLine(code + answers(about: held, at: client.now))
+        client.writeLine(code + answers(about: held, orToken: token, at: client.now))
     }
 
     /// Writes an item, with its data if the client wants that.

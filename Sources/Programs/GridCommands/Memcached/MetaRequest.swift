@@ -22,7 +22,9 @@ struct MetaRequest: Sendable {
             let word = request.bytes(at: index)
             return Flag(letter: word[0], token: Array(word[1...]))
         }
-        guard flags.allSatisfy({ known?.utf8.contains($0.letter) ?? true }) else {
+        // `P` and `L` are for proxies.
+        guard flags.allSatisfy({ known?.utf8.contains($0.letter) ?? true || "PL".utf8.contains($0.letter) })
+        else {
             throw CommandError("CLIENT_ERROR invalid flag")
         }
         guard flags.contains(where: { $0.letter == UInt8(ascii: "b") }) else {
@@ -57,7 +59,7 @@ struct MetaRequest: Sendable {
     }
 
     /// What the client wants to be told, in the order in which it asked.
-    func answers(about held: HeldItem?, at now: WallTime) -> String {
+    func answers(about held: HeldItem?, orToken fallback: UInt64? = nil, at now: WallTime) -> String {
         let item = held?.item
         return flags.map { flag in
             let token = String(decoding: flag.token, as: UTF8.self)
@@ -65,7 +67,10 @@ struct MetaRequest: Sendable {
             case UInt8(ascii: "O"): " O\(token)"
             case UInt8(ascii: "k"):
                 " k\(String(decoding: sentKey, as: UTF8.self))" + (has("b") ? " b" : "")
-            case UInt8(ascii: "c"): held.map { " c\($0.token)" } ?? ""
+            case UInt8(ascii: "c"): (held?.token ?? fallback).map { " c\($0)" } ?? ""
+            // Reads leave no trace in an entry, so every item counts as read, and as last used when it was written.
+            case UInt8(ascii: "h"): held == nil ? "" : " h1"
+            case UInt8(ascii: "l"): held.map { " l\($0.secondsSinceWrite(at: now))" } ?? ""
             case UInt8(ascii: "f"): item.map { " f\($0.flags)" } ?? ""
             case UInt8(ascii: "s"): item.map { " s\($0.data.count)" } ?? ""
             case UInt8(ascii: "t"): held.map { " t\($0.secondsToLive(at: now))" } ?? ""

@@ -158,15 +158,15 @@ private func touchItem(
     return ItemTouch(key: request.bytes(at: 1), expiry: expiry).begin(client, then: telling("TOUCHED"))
 }
 
-/// `flush_all [0] [noreply]`.
+/// `flush_all [exptime] [noreply]`.
 private func deleteItems(
     _ request: RESPRequest, _ client: inout ClientState
 ) throws(CommandError) -> CommandOutcome {
     heed(request, at: request.count - 1, &client)
-    guard request.count == 1 || client.isSilent && request.count == 2 || request.integer(at: 1) == 0 else {
-        throw .delayedFlush
+    guard let seconds = request.count > (client.isSilent ? 2 : 1) ? request.integer(at: 1) : 0 else {
+        throw CommandError("CLIENT_ERROR invalid exptime argument")
     }
-    return .administer(.removeAllEntries)
+    return client.flush(afterSeconds: seconds)
 }
 
 // MARK: The connection

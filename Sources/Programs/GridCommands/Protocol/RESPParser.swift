@@ -373,10 +373,10 @@ package struct RESPParser: Sendable {
             } else {
                 state = .inArguments(remaining: 1, byteCount: byteCount)
             }
-        } else if request.count > 0 {
-            state = .complete
         } else {
-            request.start = position
+            // A blank line is answered like an unknown command.
+            if request.count == 0 { request.append(argument: end..<end) }
+            state = .complete
         }
         return true
     }

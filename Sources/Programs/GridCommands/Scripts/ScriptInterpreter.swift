@@ -81,7 +81,7 @@ extension CommandTable {
             throw CommandError("ERR Wrong number of args calling Redis command from script")
         }
         guard !command.flags.contains(.notInScripts) else { throw .notInScripts }
-        guard !isReadOnly || !command.flags.contains(.writes) && command.name != "publish" else {
+        guard !isReadOnly || !command.flags.contains(.writes) && !command.publishes else {
             throw CommandError("ERR Write commands are not allowed from read-only scripts.")
         }
         if client.isRestricted { try client.authorize(request, as: command) }

@@ -2,7 +2,7 @@ import GridCollections
 import GridReplication
 import GridWire
 
-/// What the primary tells of a script that it has run: a count of messages, the channel and content of each, and then the reply.
+/// What the primary tells of a script that it has run: a count of messages, for each a byte that is 1 for a shard channel, the channel and the content, and then the reply.
 struct ScriptResult {
     private let bytes: [UInt8]
 
@@ -10,6 +10,7 @@ struct ScriptResult {
         var writer = WireWriter(reservingByteCount: reply.count + 1)
         writer.writeCount(messages.count)
         for message in messages {
+            writer.write(UInt8(message.isSharded ? 1 : 0))
             writer.writeCountedBytes(message.channel.span)
             writer.writeCountedBytes(message.content.span)
         }
@@ -35,12 +36,14 @@ struct ScriptResult {
         var (reader, messages) = (WireReader(bytes.span), [ChannelMessage]())
         do throws(WireError) {
             for _ in 0..<(try reader.readCount(of: "messages", maximum: bytes.count)) {
+                let isSharded = try reader.readUInt8() == 1
                 messages.append(
                     ChannelMessage(
                         channel: [UInt8](
                             copying: try reader.readCountedBytes("channel", maximum: bytes.count)),
                         content: [UInt8](
-                            copying: try reader.readCountedBytes("message", maximum: bytes.count))))
+                            copying: try reader.readCountedBytes("message", maximum: bytes.count)),
+                        isSharded: isSharded))
             }
         } catch {
             throw .unreadableResult

@@ -5,7 +5,7 @@
 struct ScriptScanner {
     /// They lead to `redis` and `KEYS` without naming them.
     private static let detours: Set<String> = ["_G", "loadstring"]
-    private static let keylessCommands: Set<String> = ["time", "publish"]
+    private static let keylessCommands: Set<String> = ["time", "publish", "spublish"]
     /// What begins the next statement in usual scripts.
     private static let statementStarts: Set<String> = ["", ";", "local", "if", "for", "return", "redis"]
 

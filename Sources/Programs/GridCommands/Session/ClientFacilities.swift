@@ -21,14 +21,14 @@ package final class ClientFacilities: Sendable {
     /// The node, which knows what it can change together; without it, that is what is in one slot.
     let replica: Replica?
     /// How many at this node would get a message to a channel.
-    let receiverCount: @Sendable ([UInt8]) -> Int
+    let receiverCount: @Sendable (Topic) -> Int
     /// Keeps the random numbers of its clients apart from those of other nodes.
     let nodeSeed: UInt64
     private let hasScriptHost = Atomic(false)
 
     package init(
         users: UserDirectory? = nil, replica: Replica? = nil, clock: MicrosecondClock = MicrosecondClock(),
-        nodeSeed: UInt64? = nil, receiverCount: @escaping @Sendable (_ channel: [UInt8]) -> Int = { _ in 0 }
+        nodeSeed: UInt64? = nil, receiverCount: @escaping @Sendable (Topic) -> Int = { _ in 0 }
     ) {
         self.nodeSeed = nodeSeed ?? replica.map { UInt64(OriginTag(of: $0.node).rawValue) << 32 } ?? 0
         self.receiverCount = receiverCount

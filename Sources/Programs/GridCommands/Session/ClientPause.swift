@@ -68,6 +68,6 @@ extension ClientState {
 extension CommandSpecification {
     /// Whether the command may change entries, or tell others something.
     fileprivate var mayWrite: Bool {
-        flags.contains(.writes) || name == "publish" || keys.isOfScript && !flags.contains(.readsOnly)
+        flags.contains(.writes) || publishes || keys.isOfScript && !flags.contains(.readsOnly)
     }
 }

@@ -26,7 +26,11 @@ struct ClientState: Sendable {
     var placementOfRedirection: UInt64?
     var keySpace = KeySpace.zero
     /// That of the configuration, unless the client has chosen another.
-    var writeConcern: WriteConcern
+    var writeConcern: WriteConcern {
+        didSet { if writeConcern.rawValue < weakestConcern.rawValue { weakestConcern = writeConcern } }
+    }
+    /// What holds for all writes of the connection.
+    private(set) var weakestConcern: WriteConcern
     /// The name that the client gave the connection; empty when it gave none.
     var name: [UInt8] = []
     var libraryName: [UInt8] = []
@@ -60,7 +64,7 @@ struct ClientState: Sendable {
         self.connection = connection
         self.configuration = configuration
         self.facilities = facilities
-        writeConcern = configuration.writeConcern
+        (writeConcern, weakestConcern) = (configuration.writeConcern, configuration.writeConcern)
         now = connection.openedAt
         random = SeededRandom(
             seed: facilities.nodeSeed ^ UInt64(connection.id) ^ connection.openedAt.milliseconds << 20)

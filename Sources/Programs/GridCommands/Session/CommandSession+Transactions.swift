@@ -67,12 +67,10 @@ extension CommandSession {
     /// Between the replies of a transaction it waits. It may come when the client has just stopped listening.
     package mutating func push(_ message: ChannelMessage, matching pattern: GlobPattern?) {
         guard !mustWait else { return heldPushes.hold(message, matching: pattern) }
-        let isWanted =
-            pattern.map { client.subscriptions.patterns.contains($0) }
-            ?? client.subscriptions.channels.contains(message.channel)
-        guard isWanted else { return }
+        let topic = pattern.map { Topic(.pattern, $0.bytes) } ?? Topic(of: message)
+        guard client.subscriptions.topics.contains(topic) else { return }
         client.reply.beginPush(count: pattern == nil ? 3 : 4)
-        client.reply.writeBulk(pattern == nil ? "message" : "pmessage")
+        client.reply.writeBulk(topic.kind.rawValue + "message")
         if let pattern { client.reply.writeBulk(pattern.bytes) }
         client.reply.writeBulk(message.channel)
         client.reply.writeBulk(message.content)

@@ -75,24 +75,29 @@ package final class KeyEvents: Sendable {
         }
     }
 
-    /// Notes what came of the request of a client.
-    package func note(_ request: CacheRequest, _ answer: CacheAnswer) {
+    /// Notes what came of the request of a client, whose command may have `events` of its own.
+    package func note(_ request: CacheRequest, _ answer: CacheAnswer, as events: CommandEvents? = nil) {
         switch (request, answer) {
         case (.read(let name, _, _), .missing): add("keymiss", .missed, name.span)
-        case (.update(let update, _), .updated(let result)): note(update, result)
+        case (.update(let update, _), .updated(let result)): note(update, result, events)
         case (.transaction(let transaction, _), .decided(let answers?)):
             for case (.update(let update), .updated(let result)) in zip(transaction.steps, answers) {
-                note(update, result)
+                note(update, result, events)
             }
         case (.read, _), (.boundedRead, _), (.orderedRead, _), (.update, _), (.transaction, _): break
         }
     }
 
-    private func note(_ update: EntryUpdate, _ result: UpdateResult) {
+    private func note(_ update: EntryUpdate, _ result: UpdateResult, _ events: CommandEvents?) {
         guard let version = result.version, !update.claimsLease else { return }
         let name = update.key
         if update.expiry.isDeletion(at: version.timestamp.wall) {
             return add("del", .generic, name.span)
+        }
+        if let events {
+            let isDeleted = update.value == .delete || result.collection?.hasElements == false
+            return add(
+                isDeleted ? events.deleted : events.stored, isDeleted ? .generic : events.kind, name.span)
         }
         switch update.value {
         case .store: if !update.keepsWriteStamp { add("set", .string, name.span) }
@@ -152,6 +157,7 @@ extension ValueEdit {
         case .addDecimal: "incrbyfloat"
         case .append: "append"
         case .overwrite: "setrange"
+        case .editBits: "setbit"
         case .operate: "set"
         }
     }

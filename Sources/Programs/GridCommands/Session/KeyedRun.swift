@@ -233,7 +233,7 @@ struct KeyedRun: ~Copyable {
         let key = request.span(at: 1)
         if let rule = command.rule {
             return withOperand(of: command, request, keyAt: 1) { operand in
-                var decision = executor.decision(rule, operandByteCount: operand.count, at: now)
+                var decision = executor.decision(rule, at: now)
                 do throws(OperationFailure) {
                     let concern = client.concern(isRead: rule.isRead)
                     guard

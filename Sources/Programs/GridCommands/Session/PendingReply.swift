@@ -13,6 +13,7 @@ enum PendingReply: Hashable, Sendable {
     case valuePart(ValuePart)
     /// How long the value is; 0 without one.
     case valueByteCount
+    case bits(BitQuery)
     /// The name of the type, or `none`.
     case type
     /// When or how soon the entry expires.
@@ -31,6 +32,8 @@ enum PendingReply: Hashable, Sendable {
     case isApplied
     /// The new number or length, or why there is none.
     case edited
+    /// What the only field of a ``BitEdit`` held.
+    case previousBit
     /// `OK`, or `BUSYKEY` when the condition did not hold.
     case restored
     case collectionChange(CollectionReply)
@@ -38,8 +41,10 @@ enum PendingReply: Hashable, Sendable {
     /// Whether the request changes an entry.
     var isOfUpdate: Bool {
         switch self {
-        case .value, .valuePart, .valueByteCount, .type, .expiry, .collectionRead: false
-        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .restored, .collectionChange: true
+        case .value, .valuePart, .valueByteCount, .bits, .type, .expiry, .collectionRead: false
+        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .previousBit, .restored,
+            .collectionChange:
+            true
         }
     }
 
@@ -47,8 +52,10 @@ enum PendingReply: Hashable, Sendable {
     var part: ValuePart {
         switch self {
         case .valuePart(let part): part
+        case .bits(let query): query.part
         case .valueByteCount, .type, .expiry: .nothing
-        case .value, .okay, .okayOrNull, .previousValue, .isApplied, .edited, .restored, .collectionRead,
+        case .value, .okay, .okayOrNull, .previousValue, .isApplied, .edited, .previousBit, .restored,
+            .collectionRead,
             .collectionChange:
             .whole
         }
@@ -79,8 +86,13 @@ enum PendingReply: Hashable, Sendable {
         case .previousValue: writer.writeValue(of: result.previous)
         case .isApplied: writer.writeInteger(result.isApplied ? 1 : 0)
         case .edited: writer.write(result.edit)
+        case .previousBit:
+            guard case .fields(let fields) = result.edit, case let bit?? = fields.first else {
+                return writer.write(result.edit)
+            }
+            writer.writeInteger(bit)
         case .restored: writer.write(restoring: result)
-        case .value, .valuePart, .valueByteCount, .type, .expiry:
+        case .value, .valuePart, .valueByteCount, .bits, .type, .expiry:
             preconditionFailure("a read has changed an entry")
         }
     }
@@ -99,9 +111,11 @@ enum PendingReply: Hashable, Sendable {
         case .value: writer.writeNull()
         case .valuePart: writer.writeBulk("")
         case .valueByteCount: writer.writeInteger(0)
+        case .bits(let query): writer.writeInteger(query.answerWithoutValue)
         case .type: writer.writeSimpleString("none")
         case .expiry: writer.writeInteger(-2)
-        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .restored, .collectionRead,
+        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .previousBit, .restored,
+            .collectionRead,
             .collectionChange:
             preconditionFailure("an update is not answered by a miss")
         }
@@ -113,13 +127,15 @@ enum PendingReply: Hashable, Sendable {
     func write(_ part: Span<UInt8>, of outline: EntryOutline, to writer: inout RESPWriter) {
         switch self {
         case .value where outline.kind != nil, .valuePart where outline.kind != nil,
-            .valueByteCount where outline.kind != nil:
+            .valueByteCount where outline.kind != nil, .bits where outline.kind != nil:
             writer.writeError(CommandError.wrongType.message)
         case .value, .valuePart: writer.writeBulk(part)
         case .valueByteCount: writer.writeInteger(Int64(outline.byteCount))
+        case .bits(let query): writer.writeInteger(query.answer(from: part, ofByteCount: outline.byteCount))
         case .type: writer.writeSimpleString(outline.kind.typeName)
         case .expiry(let form): writer.writeInteger(form.number(forExpiry: outline.expiry))
-        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .restored, .collectionRead,
+        case .okay, .okayOrNull, .previousValue, .isApplied, .edited, .previousBit, .restored,
+            .collectionRead,
             .collectionChange:
             preconditionFailure("an update is not answered by a value")
         }
@@ -218,6 +234,9 @@ extension RESPWriter {
             writeError(CommandError("ERR the owner of the key does not support this command yet").message)
         case .number(let number): writeInteger(number)
         case .decimal(let number): writeBulk(number.description)
+        case .fields(let numbers):
+            beginArray(count: numbers.count)
+            for number in numbers { if let number { writeInteger(number) } else { writeNull() } }
         case .notAnInteger: writeError(CommandError.notAnInteger.message)
         case .notADecimal: writeError(CommandError.notADecimal.message)
         case .decimalOverflow:

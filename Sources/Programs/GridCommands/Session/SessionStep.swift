@@ -54,15 +54,17 @@ package enum Interruption: Hashable, Sendable {
 package enum AdministrativeRequest: Hashable, Sendable {
     /// Remove every entry; answered by ``AdministrativeAnswer/done``.
     case removeAllEntries
+    /// The same after this time, unless another flush comes first; answered at once.
+    case removeAllEntriesLater(Duration)
     /// Give a message to everybody who listens, at any node; answered by ``AdministrativeAnswer/count(_:)``, those at other
     /// nodes not included.
     case publish(ChannelMessage)
     /// The same for the messages of a script whose reply is written; answered by ``AdministrativeAnswer/silent``.
     case publishCommitted([ChannelMessage])
     /// The channels that somebody listens to at this node; answered by ``AdministrativeAnswer/names(_:)``.
-    case listChannels(matching: GlobPattern?)
+    case listChannels(Topic.Kind, matching: GlobPattern?)
     /// How many listen to each channel at this node; answered by ``AdministrativeAnswer/counts(_:)``.
-    case countListeners(channels: [[UInt8]])
+    case countListeners([Topic])
     /// How many patterns somebody listens to at this node; answered by ``AdministrativeAnswer/count(_:)``.
     case countPatterns
     /// Who owns which keys; answered by ``AdministrativeAnswer/cluster(_:as:)``.

@@ -1,17 +1,23 @@
-package import GridCollections
+package import GridReplication
 
 /// What a client can listen to.
-package enum Topic: Hashable, Sendable {
-    case channel([UInt8])
-    /// Every channel whose name matches.
-    case pattern(GlobPattern)
+package struct Topic: Hashable, Sendable {
+    /// The raw value begins the names of its commands and messages.
+    package enum Kind: String, Hashable, Sendable {
+        case channel = ""
+        /// Every channel whose name matches.
+        case pattern = "p"
+        case shardChannel = "s"
+    }
 
-    /// The bytes that the client named it by.
-    var name: [UInt8] {
-        switch self {
-        case .channel(let name): name
-        case .pattern(let pattern): pattern.bytes
-        }
+    package let kind: Kind
+    package let name: [UInt8]
+
+    package init(_ kind: Kind, _ name: [UInt8]) { (self.kind, self.name) = (kind, name) }
+
+    /// The channel of a message.
+    package init(of message: ChannelMessage) {
+        self.init(message.isSharded ? .shardChannel : .channel, message.channel)
     }
 }
 
@@ -23,22 +29,26 @@ package struct SubscriptionChange: Hashable, Sendable {
 
 /// What one client listens to.
 struct Subscriptions: Hashable, Sendable {
-    private(set) var channels: Set<[UInt8]> = []
-    private(set) var patterns: Set<GlobPattern> = []
+    private(set) var topics: Set<Topic> = []
+    private(set) var shardChannelCount = 0
 
-    var count: Int { channels.count + patterns.count }
-    var isEmpty: Bool { channels.isEmpty && patterns.isEmpty }
+    var isEmpty: Bool { topics.isEmpty }
 
-    var topics: [Topic] { channels.map { .channel($0) } + patterns.map { .pattern($0) } }
+    /// What a confirmation tells: shard channels are counted apart from the rest.
+    func count(beside kind: Topic.Kind) -> Int {
+        kind == .shardChannel ? shardChannelCount : topics.count - shardChannelCount
+    }
+
+    func topics(of kind: Topic.Kind) -> [Topic] { topics.filter { $0.kind == kind } }
 
     /// Makes a change; returns whether it is one.
     mutating func apply(_ change: SubscriptionChange) -> Bool {
-        switch (change.topic, change.isListening) {
-        case (.channel(let name), true): channels.insert(name).inserted
-        case (.channel(let name), false): channels.remove(name) != nil
-        case (.pattern(let pattern), true): patterns.insert(pattern).inserted
-        case (.pattern(let pattern), false): patterns.remove(pattern) != nil
+        guard change.isListening ? topics.insert(change.topic).inserted : topics.remove(change.topic) != nil
+        else {
+            return false
         }
+        if change.topic.kind == .shardChannel { shardChannelCount += change.isListening ? 1 : -1 }
+        return true
     }
 
     /// Ends everything; returns what that changes.

@@ -51,6 +51,8 @@ struct EntryCopy: Sendable {
             var value = current.take()?.value ?? []
             value.splice(newValue.span, at: offset)
             current = FoundEntry(value: value, version: version, expiry: expiry)
+        case .patch(let bytes, let offset, let version, let expiry):
+            return apply(.splice(offset: offset, version: version, expiry: expiry), newValue: bytes)
         case .changeExpiry(let version, let expiry):
             current?.version = version
             current?.expiry = expiry

@@ -21,11 +21,13 @@ enum TransactionForm: Sendable {
             keys += command.keys.indices(in: request).map { client.keySpace.name(of: request.bytes(at: $0)) }
         }
         let allKeys = keys + transaction.watchedKeys.map(\.key)
-        guard !allKeys.isEmpty, client.canTransact(allKeys) else {
+        // Steps name a key each time; copies are made once for each.
+        let fitsSteps = allKeys.count <= SlotTransaction.maximumStepCount
+        guard !allKeys.isEmpty, client.canTransact(fitsSteps ? allKeys : Array(Set(allKeys))) else {
             self = .separate
             return
         }
-        var (plan, isSimple) = (TransactionPlan(), true)
+        var (plan, isSimple) = (TransactionPlan(), fitsSteps)
         for request in transaction.queue {
             var trial = client
             trial.reply = RESPWriter(version: client.reply.version)

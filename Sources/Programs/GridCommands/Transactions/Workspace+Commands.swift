@@ -57,7 +57,7 @@ extension Workspace {
         case .administer(.publish(let message)):
             do throws(CommandError) {
                 try publish(message)
-                client.reply.writeInteger(Int64(client.facilities.receiverCount(message.channel)))
+                client.reply.writeInteger(Int64(client.facilities.receiverCount(Topic(of: message))))
             } catch {
                 client.reply.writeError(error.message)
             }

@@ -159,7 +159,7 @@ struct Workspace: Sendable {
         // It differs from every other version here, and that is all that matters.
         let version = Version(timestamp: HybridTimestamp(packed: changeCount), origin: OriginTag(rawValue: 0))
         var decision = UpdateDecision(
-            rule, operandByteCount: operand.count, at: now,
+            rule, at: now,
             maximumValueByteCount: maximumValueByteCount)
         let held = current.map {
             EntryMetadata(
@@ -175,7 +175,9 @@ struct Workspace: Sendable {
             }
             return .updated(decision.result)
         }
-        let change = decision.decide(held: held, value: current?.value.span) { version }
+        let change = decision.decide(held: held, value: current?.value.span, operand: operand.span) {
+            version
+        }
         copies[index].apply(change, newValue: operand)
         if label != nil, decision.result.isApplied {
             // Only an entry with a label is stored although it has expired.
@@ -233,8 +235,8 @@ struct Workspace: Sendable {
 
     /// Prepares for a commit at several primaries, none of which can decline when a key expires while it is locked.
     mutating func prepareForSeveralPrimaries() {
-        // Locks last less than that, with the default write timeout.
-        let end = now + .seconds(1)
+        // Locks last less than that, with the default write timeout of any profile.
+        let end = now + .seconds(2)
         for index in copies.indices { copies[index].detach(ofKey: keys[index], ifOriginalExpiresBy: end) }
     }
 

@@ -46,8 +46,8 @@ extension RESPRequest {
     /// The channels, or patterns for them, that a command names to listen or to speak.
     fileprivate func channels(of command: CommandSpecification) -> [[UInt8]] {
         switch command.name {
-        case "subscribe", "psubscribe": bytes(from: 1)
-        case "publish": [bytes(at: 1)]
+        case "subscribe", "psubscribe", "ssubscribe": bytes(from: 1)
+        case "publish", "spublish": [bytes(at: 1)]
         default: []
         }
     }

@@ -28,6 +28,7 @@ final class Administration: Sendable {
     let lines = WaitingLines()
     let encodings = EncodingSettings()
     let percentiles = Locked(Percentile.standard)
+    private let flusher: Flusher
     private let baseline = StatisticsBaseline()
     private let pace = ServerPace(since: SystemClock().monotonic)
 
@@ -43,6 +44,7 @@ final class Administration: Sendable {
         self.channels = channels
         self.facilities = facilities
         trackedKeys = TrackedKeys(of: node.replica, on: node.loops[0])
+        flusher = Flusher(of: node)
         directory = ClusterDirectory(of: node)
         rosters = node.planes.map { ConnectionRoster(on: $0.loop, traffic: counters.addLoop()) }
     }
@@ -63,14 +65,17 @@ final class Administration: Sendable {
                 channels.deliver(message)
             }
             completion(.silent)
-        case .listChannels(let pattern):
-            completion(.names(channels.channels(matching: pattern)))
-        case .countListeners(let names):
-            completion(.counts(names.map { .init(name: $0, count: channels.listenerCount(of: $0)) }))
+        case .listChannels(let kind, let pattern):
+            completion(.names(channels.channels(kind, matching: pattern)))
+        case .countListeners(let topics):
+            completion(.counts(topics.map { .init(name: $0.name, count: channels.listenerCount(of: $0)) }))
         case .countPatterns:
             completion(.count(channels.patternCount))
         case .removeAllEntries:
-            completion(removeAllEntries())
+            completion(flusher.flush())
+        case .removeAllEntriesLater(let delay):
+            flusher.flush(after: delay)
+            completion(.done)
         case .listSettings(let patterns):
             let matching = settings.filter { setting in patterns.contains { $0.matches(setting.name) } }
             completion(.settings(matching.map { .init(name: $0.name, value: $0.value) }))
@@ -161,15 +166,6 @@ final class Administration: Sendable {
         if !isTaken { gather(from: index + 1, found, part, completion) }
     }
 
-    /// Forgets everything, if this node is the whole cluster.
-    ///
-    /// What one member of several forgets comes back from the others, key by key, at reads and repairs.
-    private func removeAllEntries() -> AdministrativeAnswer {
-        guard node.overview.liveMemberCount <= 1 else { return .sharesEntries }
-        node.replica.removeAll(at: node.replica.wall)
-        return .done
-    }
-
     /// Adds up what the planes have done, each on its own loop, one after the other.
     private func addPlanes(
         from index: Int, to total: DataPlaneStatistics,
@@ -199,7 +195,8 @@ final class Administration: Sendable {
             identity: node.identity, boundAddress: boundAddress,
             maximumClientCount: counters.maximumClientCount, wall: clock.wall,
             uptime: clock.monotonic.elapsed(since: startedAt), process: .current,
-            server: server, rates: rates, channelCount: channels.channels(matching: nil).count,
+            server: server, rates: rates, channelCount: channels.channels(.channel).count,
+            shardChannelCount: channels.channels(.shardChannel).count,
             patternCount: channels.patternCount, tracking: trackedKeys.statistics,
             scriptCount: facilities.scripts.count, blockedClientCount: lines.count, store: store,
             keySpaces: KeySpace.all.map(node.replica.store.usage),

@@ -279,11 +279,12 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
 
     private func performAll(_ requests: [CacheRequest], at now: WallTime) {
         let node = administration.node
+        let events = administration.facilities.keyEvents.watchesRequests ? session.events : nil
         for request in requests { administration.trackedKeys.note(request, at: now) }
         RequestGroup.perform(requests, part: session.awaitedPart, on: plane, of: node, at: now) {
             [self] answers in
             // Others are told of a change even if its client has gone.
-            for (request, answer) in zip(requests, answers) { note(request, answer) }
+            for (request, answer) in zip(requests, answers) { note(request, answer, as: events) }
             guard !isClosed else { return }
             guard !answers.contains(where: \.isOfShutdown) else { return end() }
             session.resume(with: answers)
@@ -291,9 +292,9 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         }
     }
 
-    private func note(_ request: CacheRequest, _ answer: CacheAnswer) {
+    private func note(_ request: CacheRequest, _ answer: CacheAnswer, as events: CommandEvents? = nil) {
         let keyEvents = administration.facilities.keyEvents
-        if keyEvents.watchesRequests { keyEvents.note(request, answer) }
+        if keyEvents.watchesRequests { keyEvents.note(request, answer, as: events) }
         administration.trackedKeys.note(request, answer)
         tracking?.note(request, answer, under: session.tracking)
     }

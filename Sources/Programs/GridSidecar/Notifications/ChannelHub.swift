@@ -8,7 +8,7 @@ final class ChannelHub: Sendable {
     typealias Receiver = @Sendable (_ message: ChannelMessage, _ pattern: GlobPattern?) -> Void
 
     private struct State {
-        var channels: [[UInt8]: [Int64: Receiver]] = [:]
+        var channels: [Topic: [Int64: Receiver]] = [:]
         var patterns: [GlobPattern: [Int64: Receiver]] = [:]
     }
 
@@ -19,14 +19,14 @@ final class ChannelHub: Sendable {
         state.withLock { state in
             for change in changes {
                 let receiver = change.isListening ? receiver : nil
-                switch change.topic {
-                case .channel(let name):
-                    state.channels[name, default: [:]][number] = receiver
-                    if state.channels[name]?.isEmpty == true { state.channels[name] = nil }
-                case .pattern(let pattern):
-                    state.patterns[pattern, default: [:]][number] = receiver
-                    if state.patterns[pattern]?.isEmpty == true { state.patterns[pattern] = nil }
+                guard change.topic.kind == .pattern else {
+                    state.channels[change.topic, default: [:]][number] = receiver
+                    if state.channels[change.topic]?.isEmpty == true { state.channels[change.topic] = nil }
+                    continue
                 }
+                let pattern = GlobPattern(change.topic.name)
+                state.patterns[pattern, default: [:]][number] = receiver
+                if state.patterns[pattern]?.isEmpty == true { state.patterns[pattern] = nil }
             }
         }
     }
@@ -34,20 +34,22 @@ final class ChannelHub: Sendable {
     /// Gives a message to everybody who wants it; returns how many times.
     @discardableResult
     func deliver(_ message: ChannelMessage) -> Int {
-        let receivers = receivers(of: message.channel)
+        let receivers = receivers(of: Topic(of: message))
         for receiver in receivers { receiver.receive(message, receiver.pattern) }
         return receivers.count
     }
 
     /// How many times a message to the channel would be given.
-    func receiverCount(of channel: [UInt8]) -> Int { receivers(of: channel).count }
+    func receiverCount(of channel: Topic) -> Int { receivers(of: channel).count }
 
-    private func receivers(of channel: [UInt8]) -> [(receive: Receiver, pattern: GlobPattern?)] {
+    private func receivers(of channel: Topic) -> [(receive: Receiver, pattern: GlobPattern?)] {
         state.withLock { state in
             var receivers = (state.channels[channel] ?? [:]).values.map {
                 (receive: $0, pattern: GlobPattern?.none)
             }
-            for (pattern, listeners) in state.patterns where pattern.matches(channel.span) {
+            guard channel.kind == .channel else { return receivers }
+            let name = channel.name
+            for (pattern, listeners) in state.patterns where pattern.matches(name.span) {
                 receivers += listeners.values.map { (receive: $0, pattern: pattern) }
             }
             return receivers
@@ -55,11 +57,12 @@ final class ChannelHub: Sendable {
     }
 
     /// The channels that somebody listens to by their names, those that match `pattern`.
-    func channels(matching pattern: GlobPattern?) -> [[UInt8]] {
-        state.withLock { state in state.channels.keys.filter { pattern?.matches($0.span) ?? true } }
+    func channels(_ kind: Topic.Kind, matching pattern: GlobPattern? = nil) -> [[UInt8]] {
+        let names = state.withLock { state in state.channels.keys.filter { $0.kind == kind }.map(\.name) }
+        return names.filter { pattern?.matches($0.span) ?? true }
     }
 
-    func listenerCount(of channel: [UInt8]) -> Int { state.withLock { $0.channels[channel]?.count ?? 0 } }
+    func listenerCount(of channel: Topic) -> Int { state.withLock { $0.channels[channel]?.count ?? 0 } }
 
     var patternCount: Int { state.withLock { $0.patterns.count } }
 }

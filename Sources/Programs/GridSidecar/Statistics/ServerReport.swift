@@ -152,6 +152,7 @@ struct ServerReport {
             ("keyspace_hits", snapshot.store.hitCount),
             ("keyspace_misses", snapshot.store.missCount),
             ("pubsub_channels", snapshot.channelCount),
+            ("pubsubshard_channels", snapshot.shardChannelCount),
             ("pubsub_patterns", snapshot.patternCount),
             ("tracking_total_keys", snapshot.tracking.keyCount),
             ("tracking_total_items", snapshot.tracking.registrationCount),

@@ -23,6 +23,7 @@ struct ServerSnapshot: Sendable {
     var rates = ServerRates()
     /// What clients of this node listen to.
     var channelCount = 0
+    var shardChannelCount = 0
     var patternCount = 0
     var tracking = TrackingStatistics()
     var scriptCount = 0

@@ -28,7 +28,7 @@ struct KeyspaceModel {
         case .draw(let number):
             return SurveyFindings(keys: keys.isEmpty ? [] : [keys[Int(number % UInt64(keys.count))]])
         case .share(let whole, _): return findings(whole, at: now)
-        case .member, .custody, .snapshots, .invalidate, .changes: return SurveyFindings()
+        case .member, .custody, .snapshots, .invalidate, .changes, .delivery: return SurveyFindings()
         case .flush(let space):
             var findings = SurveyFindings()
             findings.isUnsupported = !supportsFences
@@ -167,6 +167,8 @@ extension ValueEdit {
         case .overwrite(let bytes, let offset):
             guard !bytes.isEmpty else { return (nil, .number(Int64(byteCount))) }
             return Self.put(bytes, at: offset, of: value, maximumByteCount)
+        case .editBits:
+            preconditionFailure("bit commands are tested on a real store")
         case .operate:
             // The model holds only strings.
             return (nil, value == nil ? .collection(CollectionResult()) : .wrongKind)

@@ -164,12 +164,13 @@ final class SessionHarness {
         case .publishCommitted: return .silent
         case .publish, .countPatterns, .tellLatestSave: return .count(0)
         case .listChannels: return .names([])
-        case .countListeners(let names): return .counts(names.map { .init(name: $0, count: 0) })
+        case .countListeners(let topics): return .counts(topics.map { .init(name: $0.name, count: 0) })
         case .describeCluster: return .failed(.notReady)
         case .removeAllEntries:
             keyspace.removeAll()
             return .done
-        case .changeSettings, .resetStatistics, .resumeClients, .changeTracking: return .done
+        case .removeAllEntriesLater, .changeSettings, .resetStatistics, .resumeClients, .changeTracking:
+            return .done
         case .listStatistics: return .settings([.init(name: "curr_items", value: "3")])
         case .listClients: return .text("")
         case .endClients, .unblockClient: return .count(0)

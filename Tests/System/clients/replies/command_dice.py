@@ -61,6 +61,8 @@ class CommandDice:
             "value": lambda: dice.choice(VALUES),
             "index": lambda: dice.choice([0, 0, 1, 2, 3, 5, 100, -1, -1, -2, -3, -100]),
             "count": lambda: dice.choice([0, 1, 1, 2, 3, 20]),
+            "bit": lambda: Kept(dice.choice([0, 1, 7, 8, 13, 100, 3000])),
+            "field": lambda: dice.choice(["u1", "u4", "i5", "u8", "i16", "u63", "i64"]),
             "positive": lambda: dice.choice([1, 3, 100]),
             "integer": lambda: dice.choice([0, 1, 1, -1, 5, -20, 2**63 - 1, -(2**63)]),
             "decimal": lambda: dice.choice(["1", "0.5", "-2.25", "1e2", "inf"]),

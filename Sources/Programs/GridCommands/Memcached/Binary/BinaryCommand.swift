@@ -36,10 +36,15 @@ struct BinaryCommand: Sendable {
         case .delete: return ItemDeletion(key: key, token: token).begin(client) { tell($0, &$1) }
         case .increment, .decrement: return add(client)
         case .flush:
-            guard extras.allSatisfy({ $0 == 0 }) else { throw .delayedFlush }
-            return .administer(.removeAllEntries)
+            return client.flush(
+                afterSeconds: extras.isEmpty ? 0 : Int64(extras.bigEndian(UInt32.self, at: 0)))
         case .statistics:
             guard !key.isEmpty else { return .administer(.listStatistics) }
+            // The groups that memcached has are empty here.
+            let groups = ["settings", "items", "slabs", "sizes", "conns", "detail", "reset", "extstore"]
+            guard groups.contains(where: { key.starts(with: $0.utf8) }) else {
+                return tell(.notFound, &client)
+            }
             frame.writeSuccess(to: &client.reply)
         case .nothing, .verbosity:
             frame.writeSuccess(to: &client.reply)

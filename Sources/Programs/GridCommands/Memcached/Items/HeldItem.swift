@@ -21,6 +21,10 @@ struct HeldItem: Hashable, Sendable {
     var isStale = false
     var lease = Lease.none
 
+    func secondsSinceWrite(at now: WallTime) -> Int64 {
+        now.elapsed(since: HybridTimestamp(packed: token).wall).components.seconds
+    }
+
     /// −1 when the item does not expire.
     func secondsToLive(at now: WallTime) -> Int64 {
         expiry.map { $0.elapsed(since: now).components.seconds } ?? -1

@@ -1,0 +1,129 @@
+private import GridCollections
+private import GridWire
+
+/// One operation on an integer that is stored at any bit of a value, most significant bit first.
+///
+/// Source: redis.io, "BITFIELD".
+package struct BitField: Hashable, Sendable {
+    /// The numbers are part of the protocol.
+    package enum Operation: UInt8, Hashable, Sendable {
+        case get, set, add
+    }
+
+    /// What becomes of a result that does not fit; the numbers are part of the protocol.
+    package enum Overflow: UInt8, Hashable, Sendable {
+        case wrap, saturate, fail
+    }
+
+    package var operation = Operation.get
+    package var overflow = Overflow.wrap
+    package var amount: Int64 = 0
+    fileprivate let offset: UInt32
+    fileprivate let width: UInt8
+    fileprivate let isSigned: Bool
+
+    /// `nil` unless it has 1 to 64 bits, or 63 without a sign.
+    package init?(width: UInt8, isSigned: Bool, at offset: UInt32) {
+        guard width >= 1, width <= (isSigned ? 64 : 63) else { return nil }
+        (self.offset, self.width, self.isSigned) = (offset, width, isSigned)
+    }
+
+    fileprivate var bits: Range<Int> { Int(offset)..<Int(offset) + Int(width) }
+
+    /// The lowest bits of `number` as this field reads them.
+    fileprivate func truncating(_ number: Int64) -> Int64 {
+        let (shift, raw) = (64 - Int(width), UInt64(bitPattern: number))
+        return isSigned ? Int64(bitPattern: raw << shift) >> shift : Int64((raw << shift) >> shift)
+    }
+
+    /// What a write makes of `old`; `nil` if it fails.
+    fileprivate func number(replacing old: Int64) -> Int64? {
+        let maximum = Int64.max >> ((isSigned ? 64 : 63) - Int(width))
+        let (sum, overflows) = amount.addingReportingOverflow(operation == .add ? old : 0)
+        guard overflows || truncating(sum) != sum else { return sum }
+        // A negative number that is stored without a sign counts as a large one.
+        let isTooLarge = overflows ? amount > 0 : sum > 0 || operation == .set && !isSigned
+        return switch overflow {
+        case .wrap: truncating(sum)
+        case .saturate: isTooLarge ? maximum : isSigned ? ~maximum : 0
+        case .fail: nil
+        }
+    }
+}
+
+/// Operations on bit fields of one value, which are carried out in order and at once.
+///
+///     for each: operation, overflow, width and sign in 8 bits each; offset in 32; amount in 64
+package struct BitEdit: Hashable, Sendable {
+    private var fields: [BitField]
+
+    package init(_ fields: [BitField]) { self.fields = fields }
+
+    /// `nil` for bytes that no ``operand`` has.
+    package init?(operand: Span<UInt8>) {
+        var reader = WireReader(operand)
+        fields = []
+        while reader.remainingByteCount > 0 {
+            // A truncated operand is refused like any other invalid one.
+            guard let head = try? reader.readUInt32(), let offset = try? reader.readUInt32(),
+                let amount = try? reader.readUInt64(),
+                let operation = BitField.Operation(rawValue: UInt8(head >> 24)),
+                let overflow = BitField.Overflow(rawValue: UInt8(head >> 16 & 255)),
+                var field = BitField(width: UInt8(head >> 8 & 255), isSigned: head & 1 == 1, at: offset)
+            else { return nil }
+            (field.operation, field.overflow, field.amount) = (operation, overflow, Int64(bitPattern: amount))
+            fields.append(field)
+        }
+    }
+
+    package var operand: [UInt8] {
+        var writer = WireWriter()
+        for field in fields {
+            for byte in [
+                field.operation.rawValue, field.overflow.rawValue, field.width, field.isSigned ? 1 : 0,
+            ] {
+                writer.write(byte)
+            }
+            writer.write(field.offset)
+            writer.write(UInt64(bitPattern: field.amount))
+        }
+        return writer.takeBytes()
+    }
+
+    /// The bytes from the first that it writes to the last; the value grows to include them.
+    package var writtenRange: Range<Int> {
+        let written = fields.filter { $0.operation != .get }.map(\.bits)
+        guard let start = written.map(\.lowerBound).min(), let end = written.map(\.upperBound).max() else {
+            return 0..<0
+        }
+        return start / 8..<(end + 7) / 8
+    }
+
+    /// What each operation returns, and the new bytes of the ``writtenRange`` unless the value stays as it is.
+    package func apply(to value: Span<UInt8>) -> (results: [Int64?], patch: [UInt8]?) {
+        let range = writtenRange
+        var patch = [UInt8](copying: value.extracting(range.clamped(to: value.indices)))
+        var isChanged = patch.count < range.count
+        patch += repeatElement(0, count: range.count - patch.count)
+        var results: [Int64?] = []
+        for field in fields {
+            var raw: Int64 = 0
+            for bit in field.bits {
+                let index = bit / 8
+                let byte =
+                    range.contains(index)
+                    ? patch[index - range.lowerBound] : index < value.count ? value[index] : 0
+                raw = raw << 1 | Int64(byte >> (7 - bit % 8) & 1)
+            }
+            let old = field.truncating(raw)
+            let new = field.operation == .get ? old : field.number(replacing: old)
+            results.append(field.operation == .add || new == nil ? new : old)
+            guard let new, new != old else { continue }
+            isChanged = true
+            for (place, bit) in field.bits.reversed().enumerated() where (new ^ old) >> place & 1 == 1 {
+                patch[bit / 8 - range.lowerBound] ^= 0x80 >> (bit % 8)
+            }
+        }
+        return (results, isChanged ? patch : nil)
+    }
+}

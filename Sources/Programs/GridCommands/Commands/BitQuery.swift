@@ -1,0 +1,42 @@
+import GridStore
+
+/// A question about a range of bits, which is answered from only the bytes that hold them.
+struct BitQuery: Hashable, Sendable {
+    enum Question: Hashable, Sendable {
+        /// How many are 1.
+        case count
+        case firstOne
+        case firstZero
+        /// The same if the value is thought to go on with zeros.
+        case firstZeroOrEnd
+    }
+
+    /// Both ends are included; negative ones count from the end of the value.
+    var range = ValuePart.whole
+    /// Otherwise the range counts bytes.
+    var isInBits = false
+    var question = Question.count
+
+    var part: ValuePart { isInBits ? ValuePart(start: range.start >> 3, end: range.end >> 3) : range }
+
+    var answerWithoutValue: Int64 { question == .firstOne ? -1 : 0 }
+
+    /// `bytes` are the ``part`` of a value of `byteCount` bytes.
+    func answer(from bytes: Span<UInt8>, ofByteCount byteCount: Int) -> Int64 {
+        let start = part.range(inByteCount: byteCount).lowerBound * 8
+        let bits = isInBits ? range.range(inByteCount: byteCount * 8) : start..<start + bytes.count * 8
+        guard !bits.isEmpty, !bytes.isEmpty else { return question == .count ? 0 : -1 }
+        let (first, last) = (UInt8.max >> (bits.lowerBound % 8), UInt8.max << (7 - (bits.upperBound - 1) % 8))
+        var count = 0
+        for index in bytes.indices {
+            var byte = question == .count || question == .firstOne ? bytes[index] : ~bytes[index]
+            if index == 0 { byte &= first }
+            if index == bytes.count - 1 { byte &= last }
+            guard question == .count || byte == 0 else {
+                return Int64(start + index * 8 + byte.leadingZeroBitCount)
+            }
+            count += byte.nonzeroBitCount
+        }
+        return Int64(question == .count ? count : question == .firstZeroOrEnd ? bits.upperBound : -1)
+    }
+}

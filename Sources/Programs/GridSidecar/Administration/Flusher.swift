@@ -1,0 +1,43 @@
+import GridCollections
+import GridCommands
+import GridDeterminism
+import GridDriver
+import GridNode
+import GridReplication
+import GridRuntime
+
+/// Flushes the cache for clients, at once or later; from any thread.
+final class Flusher: Sendable {
+    private let node: NodeDriver
+    private let cancellation = Locked<Cancellation?>(nil)
+
+    private struct Cancellation {
+        let cancel: @Sendable () -> Void
+    }
+
+    init(of node: NodeDriver) { self.node = node }
+
+    /// Forgets everything, if this node is the whole cluster; a delayed flush is cancelled in any case.
+    ///
+    /// What one member of several forgets comes back from the others, key by key, at reads and repairs.
+    func flush() -> AdministrativeAnswer {
+        replacePending(by: nil)
+        guard node.overview.liveMemberCount <= 1 else { return .sharesEntries }
+        node.replica.removeAll(at: node.replica.wall)
+        return .done
+    }
+
+    /// Flushes the cluster after `delay`, in place of any earlier such request to this node.
+    func flush(after delay: Duration) {
+        let plane = node.planes[0]
+        let cancel = plane.loop.schedule(after: delay) { hasPassed in
+            // No client waits for the outcome. Members that miss the flush learn of it by gossip.
+            if hasPassed { plane.perform(.flush(nil)) { _ in } }
+        }
+        replacePending(by: Cancellation(cancel: cancel))
+    }
+
+    private func replacePending(by next: Cancellation?) {
+        cancellation.withLock { exchange(&$0, with: next) }?.cancel()
+    }
+}
