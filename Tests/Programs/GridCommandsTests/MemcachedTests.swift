@@ -42,6 +42,12 @@ struct MemcachedTests {
             ])
     }
 
+    @Test("The data of a cas without a token is read as a command, and an HTTP request ends the connection")
+    func strayLines() {
+        #expect(ask("cas a 0 0 1", "x", "get HTTP/1.1") == "ERROR\r\nERROR\r\nEND\r\n")
+        #expect(ask("GET / HTTP/1.1").isEmpty && harness.isAborted)
+    }
+
     @Test("An item counts as read and as last used at its write, and flags for proxies are ignored")
     func accessFlags() {
         _ = ask("set a 0 0 1", "x")

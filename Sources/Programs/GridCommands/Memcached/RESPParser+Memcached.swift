@@ -29,7 +29,11 @@ extension RESPParser {
         } else {
             return nil
         }
-        guard request.count > place, let count = request.integer(at: place), count >= 0 else { return nil }
+        // Without its token a `cas` is no command, and what follows is read as the next one.
+        let wordCount = place + (request.isKeyword("CAS", at: 0) ? 2 : 1)
+        guard request.count >= wordCount, let count = request.integer(at: place), count >= 0 else {
+            return nil
+        }
         return Int(count)
     }
 }

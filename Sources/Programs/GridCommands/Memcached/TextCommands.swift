@@ -13,12 +13,12 @@ private let textCommands: [CommandSpecification] = [
     .init("gets", arity: -2, .readsOnly, keys: .all, getItems),
     .init("gat", arity: -3, .writes, [], getAndTouchItems),
     .init("gats", arity: -3, .writes, [], getAndTouchItems),
-    .init("set", arity: -6, .writes, keys: .one, storeItem(.set)),
-    .init("add", arity: -6, .writes, keys: .one, storeItem(.add)),
-    .init("replace", arity: -6, .writes, keys: .one, storeItem(.replace)),
-    .init("append", arity: -6, .writes, keys: .one, storeItem(.append)),
-    .init("prepend", arity: -6, .writes, keys: .one, storeItem(.prepend)),
-    .init("cas", arity: -7, .writes, keys: .one, storeItem(.set, compares: true)),
+    .init("set", arity: -5, .writes, keys: .one, storeItem(.set)),
+    .init("add", arity: -5, .writes, keys: .one, storeItem(.add)),
+    .init("replace", arity: -5, .writes, keys: .one, storeItem(.replace)),
+    .init("append", arity: -5, .writes, keys: .one, storeItem(.append)),
+    .init("prepend", arity: -5, .writes, keys: .one, storeItem(.prepend)),
+    .init("cas", arity: -6, .writes, keys: .one, storeItem(.set, compares: true)),
     .init("delete", arity: -2, .writes, keys: .one, deleteItem),
     .init("incr", arity: -3, .writes, keys: .one, addToItem),
     .init("decr", arity: -3, .writes, keys: .one, addToItem),
@@ -108,7 +108,8 @@ private func storeItem(_ mode: ItemStorage.Mode, compares: Bool = false) -> Comm
         let wordCount = compares ? 6 : 5
         if request.count > wordCount + 1 { heed(request, at: wordCount, &client) }
         guard let flags = UInt32(exactly: try number(request, at: 2)) else { throw badFormat }
-        guard request.integer(at: 4) ?? -1 >= 0 else { throw CommandError("CLIENT_ERROR bad data chunk") }
+        // Without a valid length no data was read.
+        guard try number(request, at: 4) >= 0 else { throw CommandError("CLIENT_ERROR bad data chunk") }
         var storage = ItemStorage(
             key: request.bytes(at: 1), mode: mode,
             item: MemcachedItem(flags: flags, data: request.bytes(at: request.count - 1)))

@@ -24,17 +24,19 @@ package final class CommandTally: Sendable {
     let table: CommandTable
     let clock: @Sendable () -> Instant
     /// One for each ``CommandPlace/number``.
-    private let rows = InlineArray<256, Row> { _ in Row() }
+    private let rows = InlineArray<320, Row> { _ in Row() }
     /// The errors; nothing is known of the commands here.
     private let errors = Locked(CommandStatistics())
     /// How long the calls took that were measured, like ``rows``.
-    private let latencies = Locked([LatencyCounts?](repeating: nil, count: 256))
+    private let latencies = Locked([LatencyCounts?]())
     private let isTrackingLatencies = Atomic(true)
 
     /// Begins to count; `clock` tells how long calls take, and without one they take no time.
     package init(for dialect: ClientDialect, clock: @escaping @Sendable () -> Instant = { .zero }) {
         table = dialect == .redis ? .standard : .memcached
         self.clock = clock
+        precondition(table.rows.count < rows.count, "\(table.rows.count) commands do not fit into the tally")
+        latencies.withLock { [count = rows.count] in $0 = Array(repeating: nil, count: count) }
     }
 
     // MARK: The loop's thread

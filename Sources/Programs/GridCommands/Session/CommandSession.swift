@@ -235,7 +235,10 @@ package struct CommandSession: ~Copyable {
             client.reply.mute()
         }
         (client.isSilent, client.binaryFrame) = (false, parser.binary.frame)
-        if parser.request.refusal == nil, parser.request.isHTTP {
+        if parser.request.refusal == nil,
+            parser.request.isHTTP
+                || client.configuration.dialect == .memcached && parser.request.isHTTPRequestLine
+        {
             phase = .aborted
             return .abort
         }

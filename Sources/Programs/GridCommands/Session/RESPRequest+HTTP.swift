@@ -6,4 +6,10 @@ extension RESPRequest {
     var isHTTP: Bool {
         isKeyword("POST", at: 0) || isKeyword("HOST:", at: 0)
     }
+
+    /// Whether a line from a client of memcached, whose commands are in lower case, is the first one of an HTTP request.
+    var isHTTPRequestLine: Bool {
+        (2...3).contains(count) && text(at: 0).allSatisfy(\.isUppercase)
+            && text(at: count - 1).hasPrefix("HTTP/")
+    }
 }

@@ -143,7 +143,8 @@ final class Administration: Sendable {
             for roster in rosters { roster.loop.submit { roster.resetCommandStatistics() } }
             completion(.done)
         case .listStatistics:
-            completion(.settings(snapshot(planes: DataPlaneStatistics()).memcachedStatistics))
+            let flushes = AdministrativeAnswer.Setting(name: "cmd_flush", value: "\(flusher.count)")
+            completion(.settings(snapshot(planes: DataPlaneStatistics()).memcachedStatistics + [flushes]))
         }
     }
 

@@ -5,17 +5,22 @@ import GridDriver
 import GridNode
 import GridReplication
 import GridRuntime
+import Synchronization
 
 /// Flushes the cache for clients, at once or later; from any thread.
 final class Flusher: Sendable {
     private let node: NodeDriver
     private let cancellation = Locked<Cancellation?>(nil)
+    private let requests = Atomic(0)
 
     private struct Cancellation {
         let cancel: @Sendable () -> Void
     }
 
     init(of node: NodeDriver) { self.node = node }
+
+    /// How many flushes clients have asked for.
+    var count: Int { requests.load(ordering: .relaxed) }
 
     /// Forgets everything, if this node is the whole cluster; a delayed flush is cancelled in any case.
     ///
@@ -38,6 +43,7 @@ final class Flusher: Sendable {
     }
 
     private func replacePending(by next: Cancellation?) {
+        requests.add(1, ordering: .relaxed)
         cancellation.withLock { exchange(&$0, with: next) }?.cancel()
     }
 }

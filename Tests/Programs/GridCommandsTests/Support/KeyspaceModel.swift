@@ -167,8 +167,17 @@ extension ValueEdit {
         case .overwrite(let bytes, let offset):
             guard !bytes.isEmpty else { return (nil, .number(Int64(byteCount))) }
             return Self.put(bytes, at: offset, of: value, maximumByteCount)
-        case .editBits:
-            preconditionFailure("bit commands are tested on a real store")
+        case .editBits(let operand):
+            let edit = BitEdit(operand: operand.span) ?? BitEdit([])
+            var old: [UInt8] = []
+            if let value { old = [UInt8](copying: value) }
+            let range = edit.writtenRange
+            guard range.upperBound <= maximumByteCount else {
+                return (nil, .tooLong(byteCount: range.upperBound))
+            }
+            let (results, patch) = edit.apply(to: old.span)
+            guard let patch else { return (nil, .fields(results)) }
+            return (Self.put(patch, at: range.lowerBound, of: value, maximumByteCount).0, .fields(results))
         case .operate:
             // The model holds only strings.
             return (nil, value == nil ? .collection(CollectionResult()) : .wrongKind)

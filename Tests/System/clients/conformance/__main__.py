@@ -21,8 +21,9 @@ from Tests.System.rig import program
 
 # These run on one node, and through each member of a cluster.
 CLUSTER_UNITS = ["tracking", "introspection", "type/hash", "type/set", "type/zset", "type/list"]
-CLUSTER_UNITS += ["type/list-2", "type/list-3", "sort"]
+CLUSTER_UNITS += ["type/list-2", "type/list-3", "sort", "bitops", "bitfield"]
 UNITS = ["type/string", "type/incr", "keyspace", "expire", "other", "multi", "pubsub", "scan", "info"]
+UNITS += ["pubsubshard"]
 MODULES = ["commands", "pipeline", "pubsub", "scripting", "lock", "monitor", "encoding", "cache"]
 MODULES += ["command_parser", "connection_pool"]
 # These wait for a script that never ends, and here every script does.
