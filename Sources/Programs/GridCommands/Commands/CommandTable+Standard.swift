@@ -85,7 +85,8 @@ extension CommandTable {
     private static let stringCommands: [CommandSpecification] = [
         .init("get", arity: 2, [.readsOnly, .isFast], .string, keys: .one, keyed: get),
         .init("getdel", arity: 2, [.writes, .isFast], .string, keys: .one, keyed: getAndDelete),
-        .init("getex", arity: -2, [.writes, .isFast], .string, keys: .one, keyed: getAndExpire),
+        .init(
+            "getex", arity: -2, [.writes, .isFast], .string, keys: .one, keyed: getAndExpire, refuseExpiry),
         .init("getset", arity: 3, [.writes, .needsMemory, .isFast], .string, keys: .one, keyed: getAndSet),
         .init("mget", arity: -2, [.readsOnly, .isFast], .string, keys: .all, keyed: getMany),
         .init("mset", arity: -3, [.writes, .needsMemory], .string, keys: .alternate, keyed: setMany),

@@ -109,13 +109,35 @@ extension CommandTable {
     /// A time that is not a number is an error here even without an entry, where Redis tells null.
     static func getAndExpire(
         _ request: RESPRequest, _ client: borrowing ClientState
-    ) throws(CommandError) -> KeyedCommand {
-        let options = try StringOptions(request, from: 2, for: .getAndExpire, at: client.now)
+    ) -> KeyedCommand? {
+        // `refuseExpiry` tells what is wrong.
+        guard let options = try? StringOptions(request, from: 2, for: .getAndExpire, at: client.now) else {
+            return nil
+        }
         guard let expiry = options.expiry else { return .read(then: .value) }
         let condition: EntryUpdate.Condition = expiry == .never ? .ifExpiry(.present) : .ifPresent
         return .change(
             UpdateRule(.keep, condition: condition, expiry: expiry, reportsPrevious: true),
             then: .previousValue)
+    }
+
+    /// `GETEX` with a bad option; Redis looks at the key before it reads the time.
+    static func refuseExpiry(_ request: RESPRequest, _ client: inout ClientState) throws(CommandError)
+        -> CommandOutcome
+    {
+        var refusal = CommandError.syntax
+        do throws(CommandError) {
+            _ = try StringOptions(request, from: 2, for: .getAndExpire, at: client.now)
+        } catch {
+            refusal = error
+        }
+        guard refusal != .syntax else { throw refusal }
+        return .proceed([client.read(request.bytes(at: 1))]) {
+            [refusal] answers, client throws(CommandError) in
+            if let entry = answers[0].entry { throw entry.kind == nil ? refusal : .wrongType }
+            client.reply.writeNull()
+            return .replied
+        }
     }
 }
 

@@ -63,6 +63,8 @@ class CommandDice:
             "count": lambda: dice.choice([0, 1, 1, 2, 3, 20]),
             "bit": lambda: Kept(dice.choice([0, 1, 7, 8, 13, 100, 3000])),
             "field": lambda: dice.choice(["u1", "u4", "i5", "u8", "i16", "u63", "i64"]),
+            # Redis saturates the least 64-bit number to a field's maximum.
+            "amount": lambda: dice.choice([0, 1, 1, -1, 5, -20, 300, 2**62, -(2**62)]),
             "positive": lambda: dice.choice([1, 3, 100]),
             "integer": lambda: dice.choice([0, 1, 1, -1, 5, -20, 2**63 - 1, -(2**63)]),
             "decimal": lambda: dice.choice(["1", "0.5", "-2.25", "1e2", "inf"]),
@@ -83,7 +85,8 @@ class CommandDice:
 
     def command(self) -> list[Argument]:
         command = self._expand(self.random.choice(self._forms))
-        if self.random.random() < BAD_ARGUMENT_SHARE:
+        # Redis 7.0 reads the range of these two after the key, and later versions before it.
+        if self.random.random() < BAD_ARGUMENT_SHARE and command[0] not in ("BITCOUNT", "BITPOS"):
             self._damage(command)
         return command
 

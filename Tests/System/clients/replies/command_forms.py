@@ -27,7 +27,7 @@ FORMS = {
         "SETRANGE string count value",
         "(SETBIT string bit (0 | 1) | GETBIT string bit | BITCOUNT string [index index [(BYTE | BIT)]])",
         "BITPOS string (0 | 1) [count [index [(BYTE | BIT)]]]",
-        "BITFIELD string {[OVERFLOW (WRAP | SAT | FAIL)] (GET field bit | (SET | INCRBY) field bit integer)}",
+        "BITFIELD string {[OVERFLOW (WRAP | SAT | FAIL)] (GET field bit | (SET | INCRBY) field bit amount)}",
         "BITOP ((AND | OR | XOR) string {string} | NOT string string)",
         "(INCR | DECR) string",
         "(INCRBY | DECRBY) string integer",
