@@ -1,4 +1,4 @@
-"""Builds and runs an app that depends on GridCache by git URL, as the pages describe, with and without QUIC.
+"""Builds and runs an app that depends on GridCache by git URL: a release with QUIC, and a branch without.
 
 Usage: consumer.py CLONE FOLDER. The apps are created in FOLDER.
 """
@@ -14,6 +14,7 @@ from Tests.System.manual.terminal import Terminal
 
 PLACEHOLDER = "file:///path/to/gridcache"
 REQUIREMENT = 'branch: "main"'
+RELEASE = 'from: "0.3.0"'
 WITHOUT_QUIC = f"{REQUIREMENT}, traits: []"
 TIMEOUT_IN_SECONDS = 550
 
@@ -32,8 +33,9 @@ def manifest(pages: list[Page]) -> str:
     for text in [PLACEHOLDER, REQUIREMENT]:
         if text not in complete.code:
             raise PageError(f"{complete.place}: the manifest lacks {text}")
-    if not any(WITHOUT_QUIC in page.prose for page in pages):
-        raise PageError(f"no page says `{WITHOUT_QUIC}`, which is how the test leaves out QUIC")
+    for text in [WITHOUT_QUIC, RELEASE]:
+        if not any(text in page.prose for page in pages):
+            raise PageError(f"no page says `{text}`, which the test builds with")
     return complete.code
 
 
@@ -56,7 +58,7 @@ def main() -> None:
     clone, folder = Path(sys.argv[1]).resolve(), Path(sys.argv[2])
     page = Page.read(GETTING_STARTED)
     package = manifest([Page.read(README), page]).replace(PLACEHOLDER, clone.as_uri())
-    run_app(page, package, folder / "with-quic", has_quic=True)
+    run_app(page, package.replace(REQUIREMENT, RELEASE), folder / "with-quic", has_quic=True)
     run_app(page, package.replace(REQUIREMENT, WITHOUT_QUIC), folder / "without-quic", has_quic=False)
 
 
