@@ -5,9 +5,11 @@ Usage: walkthrough.py CHECKOUT TIMEOUT, where TIMEOUT is the limit for each comm
 
 import contextlib
 import re
+import subprocess
 import sys
 import time
 import urllib.request
+from dataclasses import replace
 from pathlib import Path
 
 from Tests.System.manual.consumer import manifest
@@ -49,12 +51,20 @@ class Walkthrough:
 
     def _run_client(self, command: Command) -> None:
         self._wait_for_nodes()
+        if source := re.search(r" import redis://127\.0\.0\.1:(\d+)", command.text):
+            self._start_redis(command, source[1])
         # Replication is asynchronous, and a script types faster than a reader: a read may be repeated.
         for _ in range(10 if " GET " in command.text else 0):
             with contextlib.suppress(PageError):
                 return self._start(command).finish()
             time.sleep(0.1)
         return self._start(command).finish()
+
+    def _start_redis(self, importing: Command, port: str) -> None:
+        """The reader's own Redis, with one key. Debian's redis-tools has the server under another name."""
+        server = f"exec -a redis-server redis-check-rdb --bind 127.0.0.1 --port {port} --save ''"
+        self._start(replace(importing, text=server)).wait_for("Ready to accept connections")
+        subprocess.run(["redis-cli", "-p", port, "SET", "imported", "1"], check=True, capture_output=True)
 
     def _open_links(self, block: Block) -> None:
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

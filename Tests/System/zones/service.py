@@ -9,7 +9,14 @@ from contextlib import ExitStack
 from Tests.System.rig.node import wait_for
 from Tests.System.rig.resp import CheckError
 from Tests.System.zones.figures import Figure, none_of
-from Tests.System.zones.load import BackgroundLoad, Outcome, Request, converse_together, milliseconds, random_key
+from Tests.System.zones.load import (
+    BackgroundLoad,
+    Outcome,
+    Request,
+    converse_together,
+    milliseconds,
+    random_key,
+)
 from Tests.System.zones.site import NEWCOMER, Site
 
 LOST_ZONE = "c"
