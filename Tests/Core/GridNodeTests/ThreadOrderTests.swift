@@ -121,7 +121,7 @@ struct ThreadOrderTests {
         let blindCount = await failureCount { [order] _ in
             let outcome = try? OrderExecutor(replica: replica).execute(
                 order, after: nil, at: Moment(instant: .zero, wall: wall))
-            guard case .read(.read(let form, _, let absentSince))? = outcome else { return true }
+            guard case .read(.read(let form, _, let absentSince, _))? = outcome else { return true }
             return (absentSince == nil) == (form?.metadata.isTombstone == false)
         } beside: {
             replica.apply(EntryUpdate(key: key, value: .store(bytes("0"))))

@@ -118,6 +118,24 @@ struct ZoneRoutingTests {
         #expect(read(key) == "old")
     }
 
+    @Test("A read of a part that has to wait for the node's own write fetches only that part")
+    func partOfOwnWrite() {
+        let value = (0..<20_000).map { String($0 * 7_919) }.joined()
+        cluster.wire.stations[3].unheard = [0]
+        #expect(cluster.write(value, key, at: 5) == applied)
+        cluster.wire.advance(by: .milliseconds(20))
+        var byteCount = 0
+        cluster.wire.onWritten = { byteCount += $1.count }
+
+        let read = cluster.wire.run(5) {
+            $0.begin(.read(key: key, level: .one), part: ValuePart(start: 1, end: 4), at: $1, into: &$2)
+        }
+        cluster.wire.advance(by: .milliseconds(200))
+
+        #expect(cluster.text(cluster.answer(to: read, at: 5)) == "7919")
+        #expect(byteCount < 10_000)
+    }
+
     @Test("A node that was refused a key by SET NX does not miss it at a lagging owner")
     func refusedCondition() {
         cluster.wire.stations[3].unheard = [0]

@@ -124,9 +124,7 @@ struct RequestBatch: Sendable {
             }
             if ticket != 0 { capabilities.insert(.copyLeases) }
             fields.write(task.rawValue)
-            let isWhole = part.isWhole
-            fields.write(UInt8(isWhole ? 0 : 1))
-            if !isWhole { fields.write(UInt64(bitPattern: part.start), UInt64(bitPattern: part.end)) }
+            fields.write(part)
         case .update(let rule, _):
             task = wantsCopy ? .updateAndCopy : .update
             fields.write(task.rawValue)
@@ -170,6 +168,13 @@ struct RequestBatch: Sendable {
 }
 
 extension WireWriter {
+    @inline(__always)
+    mutating func write(_ part: ValuePart) {
+        let isWhole = part.isWhole
+        write(UInt8(isWhole ? 0 : 1))
+        if !isWhole { write(UInt64(bitPattern: part.start), UInt64(bitPattern: part.end)) }
+    }
+
     /// Writes a batch without its deadline.
     mutating func write(_ batch: borrowing RequestBatch) {
         writeCount(batch.items.count)

@@ -67,7 +67,7 @@ struct RequestBatchReplies {
                 !adoption.isOvertaken(
                     form, ofKey: key, askedAt: askedAt, awaitsFences: awaitsFences, at: wall)
             else { return .declined }
-            guard isWanted else { return byteCount == nil ? .unfinished(.read(form, marks: [])) : .declined }
+            guard isWanted else { return .unfinished(.read(form, marks: [], wholeByteCount: byteCount)) }
             if item.task == .orderedRead, byteCount == nil {
                 adoption.note(form.metadata.version, for: item.request.fingerprint, at: wall)
                 adoption.keep(form, ofKey: key, in: slot, at: wall)
@@ -76,9 +76,7 @@ struct RequestBatchReplies {
             if item.ticket != 0, byteCount == nil {
                 adoption.replica.hotCache.keep(answer, forKey: key, item.ticket)
             }
-            guard byteCount != nil, case .found(var entry) = answer else { return .told(answer) }
-            entry.wholeByteCount = byteCount
-            return .told(.found(entry))
+            return .told(byteCount == nil ? answer : answer.asPart(ofByteCount: byteCount))
         case (.decided, .update), (.decided, .script):
             guard case .decided(let answer) = try reader.readUpdateAnswer(),
                 item.request.action.isAnswered(by: answer)

@@ -68,6 +68,7 @@ struct SingleRequest {
             at: beganAt)
         (order.terms.wantsNews, order.terms.watches) = (options.wantsNews, options.watches)
         order.terms.nearFloor = options.nearFloor
+        if decision.isPlainRead, case .read(_, let part) = action { order.terms.part = part }
         return order
     }
 }

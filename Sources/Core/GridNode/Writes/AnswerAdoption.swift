@@ -98,13 +98,16 @@ struct AnswerAdoption {
                     wakesWaiters: !isLeasing)
             }
             return decided
-        case .read(let form, _, let absentSince):
+        case .read(let form, _, let absentSince, let wholeByteCount):
             let key = decision.key
-            if let form, !isDecidedHere, !decision.isPlainRead {
+            if let form, !isDecidedHere, !decision.isPlainRead, wholeByteCount == nil {
                 keep(form, ofKey: key.span, in: order.slot, at: wall)
             }
             if order.terms.watches { return watched(form?.metadata, absentSince: absentSince) }
-            return form.map { replica.answer(from: $0, ofKey: key.span, at: wall) } ?? .missing
+            return form.map {
+                replica.answer(from: $0, ofKey: key.span, at: wall).asPart(ofByteCount: wholeByteCount)
+            }
+                ?? .missing
         case .unsettled, .again, .notPrimary, .inDoubt:
             return nil
         }
@@ -125,7 +128,7 @@ struct AnswerAdoption {
 
     private func note(_ answer: OrderAnswer, of order: borrowing Order, at wall: WallTime) {
         let decision = order.decision
-        if case .read(let key, isThorough: true) = decision, case .read(let form, _, _) = answer {
+        if case .read(let key, isThorough: true) = decision, case .read(let form, _, _, _) = answer {
             note(form?.metadata.version, for: replica.fingerprint(of: key.span), at: wall)
         }
         guard case .decided(let decided, let copies) = answer, decision.isUpdate else { return }
@@ -169,6 +172,13 @@ struct AnswerAdoption {
 }
 
 extension CacheAnswer {
+    /// The same if what was found is only a part of a value of that length; `nil` for the whole.
+    func asPart(ofByteCount byteCount: Int?) -> CacheAnswer {
+        guard case .found(var entry) = self else { return self }
+        entry.wholeByteCount = byteCount
+        return .found(entry)
+    }
+
     /// The version that an update has made, or has found and reported; only a transaction has other steps than 0.
     func version(atStep step: Int) -> Version? {
         switch self {

@@ -47,6 +47,7 @@ private enum OrderTag {
     static let inDoubt: UInt8 = 5
     static let unsettled: UInt8 = 6
     static let watched: UInt8 = 7
+    static let part: UInt8 = 8
 }
 
 extension WireWriter {
@@ -90,6 +91,7 @@ extension WireWriter {
         case .read(let key, let isThorough):
             write(isThorough ? OrderTag.thoroughRead : OrderTag.read)
             writeCountedBytes(key.span)
+            if !terms.part.isWhole { write(terms.part) }
         }
     }
 
@@ -106,15 +108,16 @@ extension WireWriter {
                 if let delta = copy.delta { write(headOf: delta) }
                 writeStoredForm(metadata: copy.metadata, stored: stored.span)
             }
-        case .read(let form, let marks, let absentSince?):
+        case .read(let form, let marks, let absentSince?, _):
             write(OrderTag.watched)
             write(absentSince.packed)
             write(OrderAnswer.read(form, marks: marks))
-        case .read(let form?, let marks, nil):
-            write(OrderTag.found)
+        case .read(let form?, let marks, nil, let wholeByteCount):
+            write(wholeByteCount == nil ? OrderTag.found : OrderTag.part)
+            if let wholeByteCount { writeCount(wholeByteCount) }
             writeStoredForm(metadata: form.metadata, stored: form.bytes.span)
             write(marks: marks)
-        case .read(nil, _, nil): write(OrderTag.missing)
+        case .read(nil, _, nil, _): write(OrderTag.missing)
         case .again: write(OrderTag.again)
         case .notPrimary: write(OrderTag.notPrimary)
         case .inDoubt: write(OrderTag.inDoubt)
@@ -150,7 +153,9 @@ extension WireReader {
                 since: HybridTimestamp(packed: try readUInt64()))
         }
         if flags & OrderTag.hasNearFloor != 0 { terms.nearFloor = try readVersion() }
-        return OrderMessage(decision: try readDecision(), concern: concern, terms: terms, timeout: timeout)
+        let decision = try readDecision()
+        if decision.isPlainRead, remainingByteCount > 0 { terms.part = try readValuePart() }
+        return OrderMessage(decision: decision, concern: concern, terms: terms, timeout: timeout)
     }
 
     @_lifetime(self: copy self)
@@ -166,6 +171,9 @@ extension WireReader {
             }
             return .decided(answer, copies: copies)
         case OrderTag.found, OrderTag.missing: return try readEntry(tag: tag, absentSince: nil)
+        case OrderTag.part:
+            let byteCount = try readCount(of: "value", maximum: Int(UInt32.max))
+            return .read(try readStoredForm(), marks: try readMarks(), wholeByteCount: byteCount)
         case OrderTag.watched:
             let stamp = HybridTimestamp(packed: try readUInt64())
             return try readEntry(tag: try readUInt8(), absentSince: stamp)

@@ -85,6 +85,8 @@ struct OrderTerms: Hashable, Sendable {
     var watches = false
     /// If there is one, the receiver decides from its own copy in place of the primary, once that is no older; see ``NearRoute``.
     var nearFloor: Version?
+    /// What a plain read needs of the value.
+    var part = ValuePart.whole
 }
 
 /// An entry that a decision made, for an entry node that is an owner.
@@ -102,7 +104,10 @@ struct OrderedCopy: Hashable, Sendable {
 enum OrderAnswer: Hashable, Sendable {
     case decided(CacheAnswer, copies: [OrderedCopy] = [])
     /// What the primary holds of a key that is read; an old entry comes with the marks of its lineage.
-    case read(StoredForm?, marks: [Lineage.Mark], absentSince: HybridTimestamp? = nil)
+    ///
+    /// With a `wholeByteCount` the entry has only the ``OrderTerms/part`` of its value.
+    case read(
+        StoredForm?, marks: [Lineage.Mark], absentSince: HybridTimestamp? = nil, wholeByteCount: Int? = nil)
     /// The primary holds nothing of a key that is read, and has yet to receive the slot: others have to be asked.
     case unsettled
     /// Nothing was done, and the same member may be asked again: the deadline had passed, or the slot was busy.

@@ -150,19 +150,23 @@ struct OrderExecutor: Sendable {
         case .read(let key, let isThorough):
             let absentSince = order.terms.watches ? watchAbsence(of: key, in: order.slot, at: now.wall) : nil
             let marks = replica.kinship.marks
-            var form: StoredForm?
+            var (form, wholeByteCount) = (StoredForm?.none, Int?.none)
             let result = Executor(replica).read(
                 key.span, store.fingerprint(of: key.span),
-                from: isThorough ? .ordered : authority.isOrdered ? .primary : .owners(.one), authority,
+                from: isThorough ? .ordered : authority.isOrdered ? .primary : .owners(.one),
+                part: order.terms.part, authority,
                 at: now.wall
-            ) { metadata, stored, _ in form = StoredForm(metadata: metadata, copying: stored) }
+            ) { (form, wholeByteCount) = (StoredForm(metadata: $0, copying: $1), $2) }
             if case .obstructed(let obstacle) = result { return Outcome(obstacle) }
             guard result != .unsettled else { return .read(.unsettled) }
             // Another thread may have removed or written the key between the two looks.
             let isLive = form?.metadata.isLive(at: now.wall) == true
             if order.terms.watches, absentSince == nil, !isLive { return .refused(.again) }
             let isOld = form.map { replica.kinship.isOld($0.metadata.version, at: now.wall) } ?? false
-            return .read(.read(form, marks: isOld ? marks : [], absentSince: isLive ? nil : absentSince))
+            return .read(
+                .read(
+                    form, marks: isOld ? marks : [], absentSince: isLive ? nil : absentSince,
+                    wholeByteCount: wholeByteCount))
         }
     }
 

@@ -202,7 +202,7 @@ struct OrderForwarder: ~Copyable {
                 return .answer(order, answer)
             }
             return .fetchCopies(order, decided, from: sent.ownership.table.members[Int(sent.node)].id)
-        case .read(let form, let marks, _):
+        case .read(let form, let marks, _, _):
             guard case .read = order.decision else { return timeOut(order) }
             let key = order.decision.key
             if let form, !order.terms.watches,

@@ -363,7 +363,7 @@ struct WriteCoordinator: ~Copyable {
             var told = AnswerAdoption(replica: replica).adopt(
                 answer, of: order, isDecidedHere: isDecidedHere, at: now.wall)
             if case .failed = told, order.decision.isPlainRead, now.instant < order.endsAt { told = nil }
-            if order.decision.isPlainRead, case .read(let form, _, _) = answer, now.instant < order.endsAt,
+            if order.decision.isPlainRead, case .read(let form, _, _, _) = answer, now.instant < order.endsAt,
                 let written = replica.recentWrites.exactVersion(
                     ofKey: order.decision.key, at: replica, now.wall),
                 form?.metadata.version ?? .least < written,
