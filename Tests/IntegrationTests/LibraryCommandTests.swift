@@ -17,6 +17,19 @@ extension GridcachedTests {
         }
 
         @Test(
+            "WAIT counts on a write concern only if all writes of the connection had it", arguments: [0, 1])
+        func guaranteed(replicaCount: Int) async throws {
+            let client = try await SharedCluster.clients()[0]
+            let first = replicaCount == 1 ? ["PING"] : ["SET", "awaited", "0"]
+
+            let replies = try client.pipeline([
+                first, ["CONCERN.SET", "ALL"], ["SET", "awaited", "1"], ["WAIT", "0", "0"],
+            ])
+
+            #expect(replies.last == .integer(replicaCount))
+        }
+
+        @Test(
             "A message to a shard channel reaches only its subscribers, also from a script", arguments: 0..<3)
         func shardChannels(node: Int) async throws {
             let (listener, sender) = (
@@ -43,6 +56,8 @@ extension GridcachedTests {
             arguments: [
                 (["RENAME", "{e}from", "{e}to"], ["rename_from", "rename_to"]),
                 (["RENAME", "{e}from", "far"], ["rename_from", "rename_to"]),
+                (["RENAME", "{e}from", "other"], ["rename_from", "rename_to"]),
+                (["RENAME", "{e}from", "third"], ["rename_from", "rename_to"]),
                 (["COPY", "{e}from", "far", "REPLACE"], ["copy_to"]),
                 (["SUNIONSTORE", "far", "{e}from"], ["sunionstore"]),
                 (["ZUNIONSTORE", "far", "1", "{e}from"], ["zunionstore"]),
@@ -66,7 +81,7 @@ extension GridcachedTests {
             {
                 words.append(word)
             }
-            #expect(words.dropLast().sorted() == expected)
+            #expect(Array(words.dropLast()) == expected)
         }
     }
 }

@@ -27,10 +27,16 @@ struct ClientState: Sendable {
     var keySpace = KeySpace.zero
     /// That of the configuration, unless the client has chosen another.
     var writeConcern: WriteConcern {
-        didSet { if writeConcern.rawValue < weakestConcern.rawValue { weakestConcern = writeConcern } }
+        didSet {
+            if setupCommandCount != nil || writeConcern.rawValue < weakestConcern.rawValue {
+                weakestConcern = writeConcern
+            }
+        }
     }
     /// What holds for all writes of the connection.
     private(set) var weakestConcern: WriteConcern
+    /// How many commands the client has sent, while all of them were about the connection and so have written nothing.
+    var setupCommandCount: UInt64? = 0
     /// The name that the client gave the connection; empty when it gave none.
     var name: [UInt8] = []
     var libraryName: [UInt8] = []

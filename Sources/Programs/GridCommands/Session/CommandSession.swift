@@ -247,6 +247,10 @@ package struct CommandSession: ~Copyable {
                 return carryOut(try client.refuseItem(RESPRequest(arguments: line)))
             }
             let handler = try client.handler(of: parser.request, in: table)
+            if let count = client.setupCommandCount {
+                let isSetup = table.specification(of: parser.request)?.topics.contains(.connection) == true
+                client.setupCommandCount = isSetup && count + 1 == commandCount ? commandCount : nil
+            }
             guard !client.isListeningOnly || table.isForListeners(parser.request) else {
                 throw .onlyForListeners(parser.request)
             }

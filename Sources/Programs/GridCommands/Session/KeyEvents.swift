@@ -75,17 +75,23 @@ package final class KeyEvents: Sendable {
         }
     }
 
-    /// Notes what came of the request of a client, whose command may have `events` of its own.
-    package func note(_ request: CacheRequest, _ answer: CacheAnswer, as events: CommandEvents? = nil) {
-        switch (request, answer) {
-        case (.read(let name, _, _), .missing): add("keymiss", .missed, name.span)
-        case (.update(let update, _), .updated(let result)): note(update, result, events)
-        case (.transaction(let transaction, _), .decided(let answers?)):
-            for case (.update(let update), .updated(let result)) in zip(transaction.steps, answers) {
-                note(update, result, events)
+    /// Notes what came of requests of a client that were carried out together, for a command that may have `events` of its own.
+    package func note(_ requests: [CacheRequest], _ answers: [CacheAnswer], as events: CommandEvents? = nil) {
+        var changes: [(update: EntryUpdate, result: UpdateResult)] = []
+        for (request, answer) in zip(requests, answers) {
+            switch (request, answer) {
+            case (.read(let name, _, _), .missing): add("keymiss", .missed, name.span)
+            case (.update(let update, _), .updated(let result)): changes.append((update, result))
+            case (.transaction(let transaction, _), .decided(let answers?)):
+                for case (.update(let update), .updated(let result)) in zip(transaction.steps, answers) {
+                    changes.append((update, result))
+                }
+            case (.read, _), (.boundedRead, _), (.orderedRead, _), (.update, _), (.transaction, _): break
             }
-        case (.read, _), (.boundedRead, _), (.orderedRead, _), (.update, _), (.transaction, _): break
         }
+        // `rename_from` comes first, whatever the order of the primaries.
+        if events != nil, changes.last?.update.value == .delete { changes.reverse() }
+        for (update, result) in changes { note(update, result, events) }
     }
 
     private func note(_ update: EntryUpdate, _ result: UpdateResult, _ events: CommandEvents?) {

@@ -67,7 +67,7 @@ final class LoneNode {
             case .answered(let answer): answer
             case .pending: effects.completed.last?.answer ?? .failed(.notReady)
             }
-        facilities.keyEvents.note(request, answer)
+        facilities.keyEvents.note([request], [answer])
         return answer
     }
 
