@@ -144,7 +144,7 @@ struct TraceDecoderTests {
         }
 
         #expect(requests == ["1500000000 a", "2500000000 b"])
-        #expect(["key", "lbn=key", "key=a,key=b"].allSatisfy { ColumnNames($0) == nil })
+        #expect(["key", "lbn=key", "key=a,key=b", "key=a,size=a"].allSatisfy { ColumnNames($0) == nil })
     }
 
     @Test("Numbers that may be a spreadsheet's dates are ambiguous until their unit is named")

@@ -38,6 +38,9 @@ struct PlanCommand {
                 "--columns takes pairs such as key=lbn,time_ms=ts, for each of key, time, operation, size, ttl, key_size and client at most once"
             )
         }
+        guard arguments["--columns"] == nil || format ?? .csv == .csv else {
+            throw .misuse("--columns needs the format csv")
+        }
         self.columns = columns
         requestsPerSecond = try arguments.number("--rate", in: 1...1_000_000_000) ?? 10_000
         (wantsJSON, pagePath) = (arguments.contains("--json"), arguments["--html"])

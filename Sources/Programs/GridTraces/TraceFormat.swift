@@ -52,7 +52,7 @@ enum TraceLayout {
             throw LineProblem("expected time, key, key size, value size, client, operation and TTL")
         } else if !given.pairs.isEmpty {
             throw LineProblem(
-                "no header has a key and every heading that --columns names; the first line is \(lines[0].quoted)"
+                "the header needs a key column and the headings \(given.pairs.map { ArraySlice($0.heading.utf8).quoted }.joined(separator: ", ")); it is \(lines[0].quoted)"
             )
         } else {
             throw LineProblem(

@@ -10,9 +10,10 @@ package struct ColumnNames: Sendable {
             let sides = pair.split(separator: "=", maxSplits: 1)
             guard sides.count == 2,
                 let (role, column) = TableColumns(headings: [ArraySlice(sides[0].utf8)]).columns.first,
-                !pairs.contains(where: { $0.role == role })
+                case let heading = TableColumns.name(of: ArraySlice(sides[1].utf8)),
+                !pairs.contains(where: { $0.role == role || $0.heading == heading })
             else { return nil }
-            pairs.append((role, column.unit, TableColumns.name(of: ArraySlice(sides[1].utf8))))
+            pairs.append((role, column.unit, heading))
         }
     }
 }
