@@ -41,7 +41,7 @@ extension Repository {
     private static let root = String(
         #filePath.dropLast("/Tests/HouseRulesTests/Engine/Repository.swift".count))
 
-    /// The text files below `root`, without those that `.gitignore` names and those that are not UTF-8.
+    /// The text files below `root`, without those that `.gitignore` names and those that are not UTF-8; a picture counts as empty.
     private static func contents(of root: String) -> [String: String] {
         let ignored = IgnoreList((try? String(contentsOfFile: root + "/.gitignore", encoding: .utf8)) ?? "")
         guard let walk = FileManager.default.enumerator(atPath: root) else { return [:] }
@@ -49,6 +49,8 @@ extension Repository {
         while let path = walk.nextObject() as? String {
             if ignored.contains(name: String(path.split(separator: "/").last ?? "")) {
                 walk.skipDescendants()
+            } else if path.hasSuffix(".png") {
+                contents[path] = ""
             } else if let data = FileManager.default.contents(atPath: root + "/" + path),
                 let text = String(data: data, encoding: .utf8)
             {
