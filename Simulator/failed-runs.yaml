@@ -280,3 +280,6 @@ runs:
   - scenario: Simulator/regressions/random-640394.json
     seed: 640394
     cause: a new owner took its slots for synced although a flapping link had let only probes through, and reported a miss
+  - scenario: Simulator/regressions/random-6.json
+    seed: 6
+    cause: a full connection to a joining member counted as failed, and whole collections saturated the member that passed the batches on

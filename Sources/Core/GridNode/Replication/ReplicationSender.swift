@@ -295,13 +295,17 @@ struct ReplicationSender: ~Copyable {
     }
 
     /// The member that the next batch of an outbox is handed to: its owner, or one that may reach it while this node does not.
-    private mutating func recipient(at index: Int, over rpc: borrowing PeerRPC, at now: Instant)
+    private mutating func recipient(at index: Int, over rpc: borrowing PeerRPC, at now: Moment)
         -> NodeAddress?
     {
         let outbox = flushes[index].outbox
-        let isReached = rpc.links.canSend(to: outbox.address, at: now)
-        if !isReached { flushes[index].detour.directWayFailed(at: now) }
-        guard flushes[index].detour.isTaken(at: now) else { return isReached ? outbox.address : nil }
+        // A full connection is waited for: a detour would load a third member, and carries no deltas.
+        if rpc.isUnreachable(outbox.address, at: now) {
+            flushes[index].detour.directWayFailed(at: now.instant)
+        }
+        guard flushes[index].detour.isTaken(at: now.instant) else {
+            return rpc.links.canSend(to: outbox.address, at: now.instant) ? outbox.address : nil
+        }
         let ownership = replica.ownership
         for offset in ownership.addresses.indices {
             // Each attempt begins with another member.
@@ -309,7 +313,7 @@ struct ReplicationSender: ~Copyable {
                 (Int(outbox.number) + flushes[index].detour.attempt + offset) % ownership.addresses.count
             let address = ownership.addresses[member]
             if UInt16(member) != ownership.localIndex, address != outbox.address,
-                rpc.links.canSend(to: address, at: now)
+                rpc.links.canSend(to: address, at: now.instant)
             {
                 return address
             }
@@ -326,7 +330,7 @@ struct ReplicationSender: ~Copyable {
             flushes[index].hintCount = 0
             return nil
         }
-        guard let address = recipient(at: index, over: rpc, at: now.instant) else { return false }
+        guard let address = recipient(at: index, over: rpc, at: now) else { return false }
         let isIndirect = address != outbox.address
         var batch = exchange(&spareBatch, with: WireWriter())
         defer {
