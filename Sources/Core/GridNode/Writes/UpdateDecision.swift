@@ -150,10 +150,10 @@ package struct UpdateDecision {
             result.edit = .number(sum)
             return .number(sum, version: apply(stamp), expiry: expiry)
         case .addDecimal(let difference):
-            var sum: DecimalNumber? = difference
+            var sum: DecimalNumber? = difference.number
             if let value {
                 guard let number = DecimalNumber(value) else { return leave(.notADecimal) }
-                sum = number.adding(difference)
+                sum = number.adding(difference.number)
             }
             guard let sum else { return leave(.decimalOverflow) }
             result.edit = .decimal(sum)

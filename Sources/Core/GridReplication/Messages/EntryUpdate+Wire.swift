@@ -37,7 +37,7 @@ extension WireWriter {
             writeCount(offset)
         case .addDecimal(let difference):
             write(UInt8(6))
-            write(difference)
+            write(difference.number)
         case .editBits: write(UInt8(7))
         case .operate(let isRead): write(UInt8(isRead ? 41 : 40))
         }
@@ -130,7 +130,7 @@ extension WireReader {
         case 3: return .add(Int64(bitPattern: try readUInt64()))
         case 4: return .append
         case 5: return .overwrite(offset: try readCount(of: "offset", maximum: Int(UInt32.max)))
-        case 6: return .addDecimal(try readDecimalNumber())
+        case 6: return .addDecimal(UpdateRule.Difference(try readDecimalNumber()))
         case 7: return .editBits
         case 40, 41: return .operate(isRead: tag == 41)
         default: throw .invalidValue(field: "update value", value: UInt64(tag))

@@ -1,18 +1,28 @@
 package import GridCollections
 
 /// An ``EntryUpdate`` without its key and its operand, the bytes that it brings along: those can stay where they were received.
+@usableFromInline
 package struct UpdateRule: Hashable, Sendable {
     /// What becomes of the value; see ``EntryUpdate/ValueChange`` and ``ValueEdit``.
+    @usableFromInline
     package enum Action: Hashable, Sendable {
         case store
         case keep
         case delete
         case add(Int64)
-        case addDecimal(DecimalNumber)
+        case addDecimal(Difference)
         case append
         case overwrite(offset: Int)
         case editBits
         case operate(isRead: Bool)
+    }
+
+    /// A type of this module, because an inlinable ``Action`` cannot hold one that is imported for the package only.
+    @usableFromInline
+    package struct Difference: Hashable, Sendable {
+        package let number: DecimalNumber
+
+        package init(_ number: DecimalNumber) { self.number = number }
     }
 
     /// What the update has to do with an ``EntryLabel``; the numbers are part of the protocol.
@@ -24,7 +34,7 @@ package struct UpdateRule: Hashable, Sendable {
         case leasing = 2
     }
 
-    package var action: Action
+    @usableFromInline package var action: Action
     package var condition: EntryUpdate.Condition
     package var expiry: EntryUpdate.ExpiryChange
     package var reportsPrevious: Bool
@@ -42,14 +52,14 @@ package struct UpdateRule: Hashable, Sendable {
     }
 
     /// Whether the operand becomes the value.
-    package var stores: Bool { if case .store = action { true } else { false } }
+    @inlinable package var stores: Bool { if case .store = action { true } else { false } }
 
-    package var operates: Bool { if case .operate = action { true } else { false } }
+    @inlinable package var operates: Bool { if case .operate = action { true } else { false } }
 
     package var editsBits: Bool { if case .editBits = action { true } else { false } }
 
     /// Whether it only reads a collection.
-    package var isRead: Bool { if case .operate(true) = action { true } else { false } }
+    @inlinable package var isRead: Bool { if case .operate(true) = action { true } else { false } }
 
     /// Whether it makes no sense unless the key holds a string, or nothing.
     package var needsString: Bool {
@@ -121,7 +131,7 @@ extension EntryUpdate {
             case .keep: .keep
             case .delete: .delete
             case .add(let difference): .edit(.add(difference))
-            case .addDecimal(let difference): .edit(.addDecimal(difference))
+            case .addDecimal(let difference): .edit(.addDecimal(difference.number))
             case .append: .edit(.append(operand))
             case .overwrite(let offset): .edit(.overwrite(operand, offset: offset))
             case .editBits: .edit(.editBits(operand))
@@ -140,7 +150,7 @@ extension EntryUpdate {
             case .keep: .keep
             case .delete: .delete
             case .edit(.add(let difference)): .add(difference)
-            case .edit(.addDecimal(let difference)): .addDecimal(difference)
+            case .edit(.addDecimal(let difference)): .addDecimal(UpdateRule.Difference(difference))
             case .edit(.append): .append
             case .edit(.overwrite(_, let offset)): .overwrite(offset: offset)
             case .edit(.editBits): .editBits

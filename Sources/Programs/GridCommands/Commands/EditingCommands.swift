@@ -31,7 +31,7 @@ extension CommandTable {
     static func incrementByDecimal(
         _ request: RESPRequest, _ client: borrowing ClientState
     ) -> KeyedCommand? {
-        DecimalNumber(request.span(at: 2)).map { edit(client, .addDecimal($0)) }
+        DecimalNumber(request.span(at: 2)).map { edit(client, .addDecimal(UpdateRule.Difference($0))) }
     }
 
     /// `INCRBYFLOAT` with an increment that is not finite, or no number; Redis tells what is wrong with the value first.
