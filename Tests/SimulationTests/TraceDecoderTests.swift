@@ -147,14 +147,20 @@ struct TraceDecoderTests {
         #expect(["key", "lbn=key", "key=a,key=b", "key=a,size=a"].allSatisfy { ColumnNames($0) == nil })
     }
 
-    @Test("Numbers that may be a spreadsheet's dates are ambiguous until their unit is named")
+    @Test(
+        "Numbers that may be a spreadsheet's dates are read as seconds with a note, until their unit is named"
+    )
     func serialDates() throws {
         let rows = ",key\n46384.5,a\n46384.75,b\n"
+        func warns(_ text: String) throws -> Bool {
+            try read(Array(text.utf8)).decoder.notes.contains { $0.contains("spreadsheet") }
+        }
 
-        #expect(try read(Array(("time" + rows).utf8)).decoder.ambiguity != nil)
-        #expect(try read(Array(("time_days" + rows).utf8)).decoder.ambiguity == nil)
+        #expect(try warns("time" + rows))
+        #expect(try read("time" + rows) == ["0 read a - -", "250 read b - -"])
+        #expect(try !warns("time_days" + rows))
         #expect(try read("time_days" + rows) == ["0 read a - -", "21600000 read b - -"])
-        #expect(try read(Array("time,key\n46384.5,a\n46500,b\n".utf8)).decoder.ambiguity == nil)
+        #expect(try !warns("time,key\n46384.5,a\n46500,b\n"))
     }
 
     @Test("Placeholders and a row of totals are reported")

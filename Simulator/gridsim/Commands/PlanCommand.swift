@@ -83,9 +83,6 @@ struct PlanCommand {
             }
             bar.show("reading: \(decoder.requestCount) requests", fraction: file.readFraction)
         }
-        if let ambiguity = decoder.ambiguity {
-            throw CommandProblem(message: "\(file.name): \(ambiguity), or give --columns time_days=HEADING")
-        }
         let traffic = sampler.finish(recordedPartsPerMillion: decoder.samplePartsPerMillion)
         guard traffic.requestCount > 0, let format = decoder.format else {
             throw CommandProblem(

@@ -69,16 +69,13 @@ package struct TraceDecoder {
         }
     }
 
-    /// What the trace leaves open that changes its whole meaning, with the remedy.
-    package var ambiguity: String? {
-        guard case .table(let reader, _) = layout, reader.mayHaveSerialDates else { return nil }
-        return "The times may be seconds or a spreadsheet's dates; name their column 'time_s' or 'time_days'"
-    }
-
     /// What was left out or taken for granted, a sentence each.
     package var notes: [String] {
-        var notes = remarks + (ambiguity.map { [$0 + "."] } ?? [])
+        var notes = remarks
         if case .table(let reader, _) = layout {
+            if reader.mayHaveSerialDates {
+                notes.append("The times may be a spreadsheet's dates; if so, name their column 'time_days'.")
+            }
             if !reader.columns.ignored.isEmpty {
                 notes.append(
                     "Ignored columns: \(reader.columns.ignored.prefix(8).map(\.quoted).joined(separator: ", "))."
