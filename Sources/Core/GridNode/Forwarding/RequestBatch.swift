@@ -130,7 +130,7 @@ struct RequestBatch: Sendable {
             fields.write(task.rawValue)
             fields.write(rule, operand: operand)
             if rule.hasOperand { operandByteCount = operand.count }
-            if case .editBits = rule.action { capabilities.insert(.bitFields) }
+            if rule.editsBits { capabilities.insert(.bitFields) }
             if rule.labelling != .none { capabilities.insert(.copyLeases) }
         case .script(let isReadOnly, _):
             task = isReadOnly ? .readOnlyScript : wantsCopy ? .scriptAndCopy : .script

@@ -183,10 +183,10 @@ package struct UpdateDecision {
         let (results, patch) = if let value { edit.apply(to: value) } else { edit.apply(to: Span()) }
         defer { result.edit = .fields(results) }
         guard let patch,
-            case .splice(let offset, let version, _) = splice(
+            case .splice(_, let offset, let version, _) = splice(
                 patch.count, at: range.lowerBound, of: live, byteCount: value?.count ?? 0, expiry, stamp)
         else { return .none }
-        return .patch(patch, offset: offset, version: version, expiry: expiry)
+        return .splice(patch, offset: offset, version: version, expiry: expiry)
     }
 
     private mutating func splice(

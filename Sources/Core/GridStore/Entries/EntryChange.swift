@@ -9,16 +9,16 @@ package enum EntryChange: Hashable, Sendable {
     case store(version: Version, expiry: WallTime?)
     /// The same because the key had none, which is how locks are taken.
     case claim(version: Version, expiry: WallTime?)
-    /// The same in place of a value that the writer has read: a label stays, as it does with the four edits that follow.
+    /// The same in place of a value that the writer has read: a label stays, as it does with the three edits that follow.
     case swap(version: Version, expiry: WallTime?)
     /// Store this value, which was made from the old one; it is not compressed, because others wait meanwhile.
     case rewrite([UInt8], version: Version, expiry: WallTime?)
     /// Store the decimal digits of this number.
     case number(Int64, version: Version, expiry: WallTime?)
-    /// Put the new value over that of the live entry from this offset on; zeros fill a gap. The result is not compressed.
-    case splice(offset: Int, version: Version, expiry: WallTime?)
-    /// The same with these bytes in place of the new value.
-    case patch([UInt8], offset: Int, version: Version, expiry: WallTime?)
+    /// Put these bytes, or without any the new value, over the live entry's value from this offset on.
+    ///
+    /// Zeros fill a gap. The result is not compressed.
+    case splice([UInt8] = [], offset: Int, version: Version, expiry: WallTime?)
     /// Keep the value of the live entry under a new version and expiry. Without a live entry nothing happens.
     case changeExpiry(version: Version, expiry: WallTime?)
     /// Write a tombstone.

@@ -103,10 +103,12 @@ package struct Admission {
         case .rewrite(let value, _, _): growth(of: key, to: value.count, over: held)
         // A counter that exists goes on counting.
         case .number: growth(of: key, to: 1, over: held)
-        case .patch(let bytes, let offset, _, _):
-            growth(of: key, to: max(offset + bytes.count, held?.uncompressedByteCount ?? 0), over: held)
-        case .splice(let offset, _, _):
-            growth(of: key, to: max(offset + byteCounts.raw, held?.uncompressedByteCount ?? 0), over: held)
+        case .splice(let bytes, let offset, _, _):
+            growth(
+                of: key,
+                to: max(
+                    offset + (bytes.isEmpty ? byteCounts.raw : bytes.count), held?.uncompressedByteCount ?? 0),
+                over: held)
         }
     }
 

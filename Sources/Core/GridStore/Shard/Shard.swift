@@ -150,12 +150,11 @@ struct Shard: ~Copyable {
             return try admit(
                 digits.span, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint,
                 at: now)
-        case .splice(let offset, let version, let expiry):
+        case .splice(let bytes, let offset, let version, let expiry):
             let metadata = EntryMetadata(version: version, expiry: expiry)
-            return try splice(newValue, at: offset, metadata, forKey: key, fingerprint, at: now)
-        case .patch(let bytes, let offset, let version, let expiry):
-            let metadata = EntryMetadata(version: version, expiry: expiry)
-            return try splice(bytes.span, at: offset, metadata, forKey: key, fingerprint, at: now)
+            return try splice(
+                bytes.isEmpty ? newValue : bytes.span, at: offset, metadata, forKey: key, fingerprint, at: now
+            )
         case .changeExpiry(let version, let expiry):
             return try changeExpiry(to: expiry, version: version, forKey: key, fingerprint, at: now)
         case .delete(let version):

@@ -47,12 +47,10 @@ struct EntryCopy: Sendable {
         case .number(let number, let version, let expiry):
             let digits = DecimalDigits(number)
             current = FoundEntry(value: [UInt8](copying: digits.span), version: version, expiry: expiry)
-        case .splice(let offset, let version, let expiry):
+        case .splice(let bytes, let offset, let version, let expiry):
             var value = current.take()?.value ?? []
-            value.splice(newValue.span, at: offset)
+            value.splice(bytes.isEmpty ? newValue.span : bytes.span, at: offset)
             current = FoundEntry(value: value, version: version, expiry: expiry)
-        case .patch(let bytes, let offset, let version, let expiry):
-            return apply(.splice(offset: offset, version: version, expiry: expiry), newValue: bytes)
         case .changeExpiry(let version, let expiry):
             current?.version = version
             current?.expiry = expiry
