@@ -30,6 +30,7 @@ struct BitCommandTests {
             ("BITCOUNT k 3 1", 0),
             ("BITPOS k 1", 1), ("BITPOS k 0 1", 8), ("BITPOS k 1 3 4 BIT", -1), ("BITPOS k 1 7 -1 BIT", 9),
             ("BITPOS full 0", 3), ("BITPOS none 0", 0), ("BITPOS none 1", -1), ("BITPOS k 1 9", -1),
+            ("BITPOS k 1 -7 -9", 1), ("BITPOS k 1 -2 -9", -1),
         ], [false, true])
     func reading(example: (command: String, answer: Int), isDirect: Bool) throws {
         let commands = ["SET k foobar", "BITFIELD full SET u3 0 7", example.command]

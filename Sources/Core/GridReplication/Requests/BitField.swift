@@ -18,7 +18,7 @@ package struct BitField: Hashable, Sendable {
     package var operation = Operation.get
     package var overflow = Overflow.wrap
     package var amount: Int64 = 0
-    fileprivate let offset: UInt32
+    package var offset: UInt32
     fileprivate let width: UInt8
     fileprivate let isSigned: Bool
 

@@ -42,7 +42,12 @@ enum BitCommands {
         guard bit == 0 || bit == 1 else { throw CommandError("ERR The bit argument must be 1 or 0.") }
         let question: BitQuery.Question =
             bit == 1 ? .firstOne : request.count > 4 ? .firstZero : .firstZeroOrEnd
-        return .read(then: .bits(try query(question, request, from: 3)))
+        var query = try query(question, request, from: 3)
+        // Unlike `BITCOUNT`, Redis clamps reversed negative ends first: if both lie before the value, it searches its start.
+        if query.range.start < 0, query.range.end < query.range.start {
+            query.range = ValuePart(start: query.range.start, end: 0)
+        }
+        return .read(then: .bits(query))
     }
 
     private static func query(_ question: BitQuery.Question, _ request: RESPRequest, from index: Int)
@@ -93,14 +98,14 @@ enum BitCommands {
             var field = try field(request, at: index + 1)
             if word != "GET" {
                 guard let amount = request.integer(at: index + 3) else { throw .notAnInteger }
-                guard request.isKeyword("BITFIELD", at: 0) else {
-                    throw CommandError("ERR BITFIELD_RO only supports the GET subcommand")
-                }
                 (field.operation, field.overflow, field.amount) = (
                     word == "SET" ? .set : .add, overflow, amount
                 )
             }
             fields.append(field)
+        }
+        guard request.isKeyword("BITFIELD", at: 0) || fields.allSatisfy({ $0.operation == .get }) else {
+            throw CommandError("ERR BITFIELD_RO only supports the GET subcommand")
         }
         return edit(fields, client, then: .edited)
     }
@@ -112,13 +117,13 @@ enum BitCommands {
         let start =
             place.hasPrefix("#")
             ? UInt32(place.dropFirst()).map { Int64($0) * Int64(width) } : request.integer(at: index + 1)
-        guard isSigned || type.hasPrefix("u"),
-            let field = BitField(width: width, isSigned: isSigned, at: try offset(start))
+        guard isSigned || type.hasPrefix("u"), var field = BitField(width: width, isSigned: isSigned, at: 0)
         else {
             throw CommandError(
                 "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is."
             )
         }
+        field.offset = try offset(start)
         return field
     }
 

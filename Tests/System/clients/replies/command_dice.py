@@ -61,7 +61,7 @@ class CommandDice:
             "value": lambda: dice.choice(VALUES),
             "index": lambda: dice.choice([0, 0, 1, 2, 3, 5, 100, -1, -1, -2, -3, -100]),
             "count": lambda: dice.choice([0, 1, 1, 2, 3, 20]),
-            "bit": lambda: Kept(dice.choice([0, 1, 7, 8, 13, 100, 3000])),
+            "bit": lambda: dice.choice([0, 1, 7, 8, 13, 100, 3000]),
             "field": lambda: dice.choice(["u1", "u4", "i5", "u8", "i16", "u63", "i64"]),
             # Redis saturates the least 64-bit number to a field's maximum.
             "amount": lambda: dice.choice([0, 1, 1, -1, 5, -20, 300, 2**62, -(2**62)]),
