@@ -97,7 +97,7 @@ final class CommandSpecification: Sendable {
 
     /// Whether the command changes what the connection is to those after it.
     var changesConnection: Bool {
-        topics.contains(.connection) && (flags.contains(.notInScripts) && name != "wait" || name == "select")
+        topics.contains(.connection) && (flags.isSuperset(of: .ofConnection) || name == "select")
     }
 
     var publishes: Bool { name == "publish" || name == "spublish" }

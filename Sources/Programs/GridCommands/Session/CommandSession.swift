@@ -236,8 +236,7 @@ package struct CommandSession: ~Copyable {
         }
         (client.isSilent, client.binaryFrame) = (false, parser.binary.frame)
         if parser.request.refusal == nil,
-            parser.request.isHTTP
-                || client.configuration.dialect == .memcached && parser.request.isHTTPRequestLine
+            parser.request.isHTTP(isMemcached: client.configuration.dialect == .memcached)
         {
             phase = .aborted
             return .abort
