@@ -1,9 +1,10 @@
-"""Upgrades a loaded cluster of the last release to the current build, node by node and under load.
+"""Upgrades a loaded cluster of each release to the current build, node by node and under load.
 
 Values, expiries and deletions must stay, flushes included; no link may be closed as damaged; and once all
 nodes are upgraded, changes through different nodes must be ordered.
 """
 
+import argparse
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -96,11 +97,7 @@ class Upgrade:
         ]
 
 
-def check() -> list[str]:
-    parser = program.options(__doc__, 20_000, "changes before the upgrade begins")
-    baseline.add_option(parser)
-    options = parser.parse_args()
-    old_binaries = options.baseline or baseline.build()
+def upgrade_from(old_binaries: Path, options: argparse.Namespace) -> list[str]:
     with Cluster(copies=NODE_COUNT, flags=["--http-drain-delay", "100ms"]) as cluster:
         cluster.start(old_binaries, NODE_COUNT)
         first, second, third = cluster.nodes
@@ -127,7 +124,15 @@ def check() -> list[str]:
     failures = upgrade.ledger.failures
     if failures:
         upgrade.findings.append(f"{len(failures)} changes failed; the first: {failures[0]}")
-    return upgrade.findings + damaged[:5]
+    return [f"from {old_binaries}: {finding}" for finding in upgrade.findings + damaged[:5]]
+
+
+def check() -> list[str]:
+    parser = program.options(__doc__, 20_000, "changes before the upgrade begins")
+    baseline.add_option(parser)
+    options = parser.parse_args()
+    releases = [options.baseline] if options.baseline else map(baseline.build, baseline.COMMITS)
+    return [finding for binaries in releases for finding in upgrade_from(binaries, options)]
 
 
 if __name__ == "__main__":
