@@ -49,12 +49,14 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let bitFields = Capabilities(rawValue: 262_144)
     /// Messages to shard channels.
     package static let shardChannels = Capabilities(rawValue: 524_288)
+    /// Deltas of several pieces.
+    package static let scatteredDeltas = Capabilities(rawValue: 1_048_576)
 
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .requestBatches, .deltas,
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
-        .zones, .bitFields, .shardChannels,
+        .zones, .bitFields, .shardChannels, .scatteredDeltas,
     ]
 }

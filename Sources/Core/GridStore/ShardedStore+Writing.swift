@@ -181,7 +181,7 @@ extension ShardedStore {
                     return decide(metadata, value)
                 }
                 try Admission(of: self).check(
-                    change, byteCounts: (newValue.count, stored.count), forKey: key, over: held)
+                    change, storedByteCount: stored.count, forKey: key, over: held)
                 return try shard.make(
                     change, overLabel: isLive && held?.isLabelled == true, ofKey: key, fingerprint, newValue,
                     storedAs: stored, encoding, at: now)

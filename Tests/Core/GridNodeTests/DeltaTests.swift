@@ -62,6 +62,98 @@ struct DeltaTests {
         #expect(byteCount < 1_000)
     }
 
+    /// Turns the even digits at these offsets into odd ones.
+    private func settingBits(at offsets: [Int]) -> CacheRequest {
+        let fields = offsets.compactMap { offset in
+            var field = BitField(width: 1, isSigned: false, at: UInt32(8 * offset + 7))
+            field?.operation = .set
+            field?.amount = 1
+            return field
+        }
+        return editing(.editBits(BitEdit(fields).operand))
+    }
+
+    private func value(withBitsAt offsets: [Int]) -> String {
+        var expected = bytes(value)
+        for offset in offsets { expected[offset] |= 1 }
+        return String(decoding: expected, as: UTF8.self)
+    }
+
+    @Test("Bits that lie far apart travel without the bytes between them", arguments: 0..<3, [false, true])
+    func scattered(entry: Int, isOneCommand: Bool) {
+        let offsets = [199_990, 0, 100_000, 100_002, 50_000]
+        var byteCount = 0
+        cluster.wire.onWritten = { byteCount += $1.count }
+
+        for part in isOneCommand ? [offsets] : offsets.map({ [$0] }) {
+            cluster.wait(for: settingBits(at: part), at: entry)
+        }
+        if entry == 1 { #expect(cluster.held(key, at: 1) == value(withBitsAt: offsets)) }
+        cluster.wire.advance(by: .seconds(1))
+
+        #expect([0, 1].allSatisfy { cluster.held(key, at: $0) == value(withBitsAt: offsets) })
+        #expect(byteCount < 3_000)
+    }
+
+    @Test("An entry node that lacks another node's edit waits for it, and does not fetch the value")
+    func concurrent() {
+        var byteCount = 0
+        cluster.wire.onWritten = { byteCount += $1.count }
+
+        for (entry, offset) in [(2, 0), (2, 10), (1, 150_000)] {
+            cluster.wait(for: settingBits(at: [offset]), at: entry)
+        }
+
+        #expect(cluster.held(key, at: 1) == value(withBitsAt: [0, 10, 150_000]))
+        #expect(byteCount < 3_000)
+    }
+
+    private func delta(after offsets: [Int], isScattered: Bool) throws -> ValueDelta? {
+        let store = cluster.replicas[0].store
+        let held = store.metadata(forKey: key.span, in: KeySlot(of: key.span))
+        let base = try #require(held).version
+        for offset in offsets { cluster.wait(for: editing(.overwrite(bytes("x"), offset: offset)), at: 0) }
+        return ValueDelta(
+            ofKey: key.span, store.fingerprint(of: key.span), since: base, isScattered: isScattered, in: store
+        )
+    }
+
+    @Test("A member of 0.2.0 gets one piece, or the whole value if that piece is more than half of it")
+    func onePiece() throws {
+        #expect(
+            try delta(after: [120, 100], isScattered: false)?.pieces == [
+                ValuePiece(bytes("x1234567890123456789x"), at: 100)
+            ])
+        #expect(try delta(after: [0, 150_000], isScattered: false) == nil)
+    }
+
+    @Test("There is no delta once the journal has lost an edit")
+    func lostEdit() throws {
+        _ = cluster.write(String(value.prefix(2_000)), key, .all, at: 0)
+
+        #expect(
+            try delta(after: Array(repeating: 7, count: 20), isScattered: true)?.pieces == [
+                ValuePiece(bytes("x"), at: 7)
+            ])
+        #expect(try delta(after: Array(repeating: 7, count: 500), isScattered: true) == nil)
+    }
+
+    @Test("A delta is read as it was written, and not when it is cut", arguments: [[], [5], [5, 70_000]])
+    func wire(offsets: [Int]) throws {
+        let delta = try #require(try delta(after: offsets, isScattered: true))
+        var writer = WireWriter()
+        writer.write(delta)
+        let written = writer.takeBytes()
+        func read(_ bytes: [UInt8]) -> ValueDelta? {
+            var reader = WireReader(bytes.span)
+            return try? reader.readDelta()
+        }
+
+        #expect(delta.pieces.map(\.offset) == offsets)
+        #expect(read(written) == delta)
+        #expect(written.indices.allSatisfy { read(Array(written[..<$0])) == nil })
+    }
+
     @Test(
         "An owner that holds another version, or none, gets the whole value", arguments: [false, true],
         [0, 1])

@@ -49,7 +49,8 @@ struct EvictionPolicyTests {
 
         #expect(throws: StoreError.outOfMemory) { try store.put(large, keys[0], version(2)) }
         #expect(throws: StoreError.outOfMemory) {
-            try store.change(keys[0], .splice(offset: 70_000, version: version(2), expiry: nil), [1])
+            try store.change(
+                keys[0], .splice([ValuePiece([1], at: 70_000)], version: version(2), expiry: nil), [])
         }
         #expect(throws: StoreError.outOfMemory) {
             try store.operate(.adding([large], to: .list), list, version(2))

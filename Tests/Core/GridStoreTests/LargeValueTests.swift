@@ -61,7 +61,7 @@ struct LargeValueTests {
                 forKey: key.span, store.fingerprint(of: key.span), at: start, newValue: operand.span,
                 compresses: false
             ) { _, _ in
-                .splice(offset: offset, version: version(UInt64(2 + number)), expiry: nil)
+                .splice([ValuePiece(operand, at: offset)], version: version(UInt64(2 + number)), expiry: nil)
             }
             expected += Array(repeating: 0, count: number % 2) + operand
             store.checkInvariants()

@@ -133,11 +133,10 @@ struct RequestBatchReplies {
             let stored = try reader.readStoredBytes()
             return !merges
                 || adoption.merge(
-                    nil, metadata, copy == .asSent ? operand : stored, forKey: key, in: slot, at: wall)
+                    metadata, copy == .asSent ? operand : stored, forKey: key, in: slot, at: wall)
         case .delta:
-            return try reader.readDelta {
-                !merges || adoption.merge($0, $1, $2, forKey: key, in: slot, at: wall)
-            }
+            let delta = try reader.readDelta()
+            return !merges || DeltaMerger(replica: adoption.replica).merge(delta, forKey: key, at: wall)
         }
     }
 }

@@ -159,7 +159,7 @@ struct RequestBatchServer: ~Copyable {
     /// Writes how a request was decided, and with a `version` the entry that it has made.
     @inline(__always)
     private mutating func write(
-        _ answer: CacheAnswer, copying version: Version?, _ delta: ValueDelta?, ofKey key: Span<UInt8>,
+        _ answer: CacheAnswer, copying version: Version?, _ delta: PriorVersion?, ofKey key: Span<UInt8>,
         in slot: KeySlot,
         isOperand: Bool = false
     ) {
@@ -177,7 +177,7 @@ struct RequestBatchServer: ~Copyable {
         case .whole: replies.write(RequestBatch.Copy.whole.rawValue)
         case .delta(let delta):
             replies.write(RequestBatch.Copy.delta.rawValue)
-            return replies.write(delta, of: metadata, stored: stored)
+            return replies.write(delta)
         }
         replies.writeStoredForm(metadata: metadata, stored: stored)
     }

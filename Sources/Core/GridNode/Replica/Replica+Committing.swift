@@ -19,7 +19,7 @@ extension Replica {
         package let carried: StoredForm?
         /// The outboxes that bring the news to members with a copy, and whose flusher must be woken.
         let wokenByNews: [Outbox]
-        var delta: ValueDelta?
+        var delta: PriorVersion?
     }
 
     /// Stamps a blind write of concern `local`, and stores it if this node owns the key; otherwise the outboxes will carry it.

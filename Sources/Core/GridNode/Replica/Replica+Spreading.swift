@@ -24,7 +24,7 @@ extension Replica {
     /// Puts a write that was stored here into the outboxes of all other owners.
     @inline(never)
     func replicate(
-        _ version: Version, _ delta: ValueDelta?, ofKey key: Span<UInt8>, in slot: KeySlot,
+        _ version: Version, _ delta: PriorVersion?, ofKey key: Span<UInt8>, in slot: KeySlot,
         waking woken: inout [Outbox]
     ) throws(OperationFailure) {
         var write = acceptedWrite(ofKey: key, version: version, in: slot, carried: nil)

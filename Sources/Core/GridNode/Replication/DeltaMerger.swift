@@ -9,25 +9,23 @@ struct DeltaMerger {
     let replica: Replica
 
     /// Returns whether this node now holds that version or a later one; if not, it needs the whole value.
-    func merge(
-        _ delta: ValueDelta, _ metadata: EntryMetadata, _ bytes: Span<UInt8>, forKey key: Span<UInt8>,
-        at wall: WallTime
-    ) -> Bool {
+    func merge(_ delta: ValueDelta, forKey key: Span<UInt8>, at wall: WallTime) -> Bool {
+        let metadata = delta.metadata
         let (version, fingerprint) = (metadata.version, replica.fingerprint(of: key))
         guard !metadata.isTombstone, replica.observe(version.timestamp, at: wall) else { return false }
         var isSuperseded = false
         // What the store refuses here it refuses again as a whole value, and then it is counted.
         let outcome = try? replica.store.update(
-            forKey: key, fingerprint, at: wall, newValue: bytes, readsValue: false, compresses: false
+            forKey: key, fingerprint, at: wall, newValue: Span(), readsValue: false, compresses: false
         ) { held, value in
             guard let held else { return .none }
             isSuperseded = held.version >= version
-            guard value != nil, !isSuperseded, delta.leads(from: held.version, to: version) else {
+            guard value != nil, !isSuperseded, delta.leads(from: held.version) else {
                 return .none
             }
-            return bytes.isEmpty
+            return delta.pieces.isEmpty
                 ? .changeExpiry(version: version, expiry: metadata.expiry)
-                : .splice(offset: delta.range.lowerBound, version: version, expiry: metadata.expiry)
+                : .splice(delta.pieces, version: version, expiry: metadata.expiry)
         }
         guard isSuperseded || outcome == .applied else { return false }
         replica.counters.count(isSuperseded ? .superseded : .applied)

@@ -98,7 +98,7 @@ struct Relay {
     }
 
     /// The same for a change of a large entry, which is taken from the store when it is sent.
-    func passOn(_ key: Span<UInt8>, _ version: Version, as delta: ValueDelta, isNews: Bool) -> [Outbox] {
+    func passOn(_ key: Span<UInt8>, _ version: Version, as delta: PriorVersion, isNews: Bool) -> [Outbox] {
         let slot = KeySlot(of: key)
         return recipients(in: slot, isNews: isNews).filter {
             $0.enqueue(key, in: slot, version: version, delta: delta, isRepetition: true) == .wakesFlusher

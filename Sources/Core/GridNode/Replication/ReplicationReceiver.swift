@@ -92,13 +92,14 @@ struct ReplicationReceiver: ~Copyable {
             if outcome.rawValue > receipt.rawValue { receipt = outcome }
             if metadata.version.timestamp.wall < lateBound, replica.isSettled(slot) { late.append(slot) }
             if _slowPath(crossesZones), case .merged = outcome,
-                metadata.isCollection || stored.count >= ValueDelta.minimumReferencedByteCount
+                metadata.isCollection || stored.count >= PriorVersion.minimumReferencedByteCount
             {
                 for outbox in relay.neighbors(expecting: metadata.version, in: slot) {
                     if slotStart == nil { slotStart = WireReader.firstSlotEntry(inBatch: entries) }
                     guard let slotStart, position < slotStart else { break }
                     let isPatch = metadata.isCollection && CollectionExtent.isPatch(stored)
-                    let delta: ValueDelta? = isPatch ? held.map { .ofCollection(since: $0) } : nil
+                    let delta: PriorVersion? =
+                        isPatch ? held.map { PriorVersion($0, isOfCollection: true) } : nil
                     let admission = outbox.enqueue(
                         key, in: slot, version: metadata.version, delta: delta, isRepetition: true)
                     if admission == .wakesFlusher { relayed.append(outbox) }
@@ -118,8 +119,8 @@ struct ReplicationReceiver: ~Copyable {
             else { return relayed += relay.passOn(key, metadata, stored, isNews: isNews) }
             // The owners mostly have a large entry already, so they are offered no more than what has changed here.
             let base = isPatch || !isNews ? held ?? metadata.version : metadata.version
-            let delta: ValueDelta =
-                metadata.isCollection ? .ofCollection(since: base) : .offering(metadata.version)
+            let delta = PriorVersion(
+                metadata.isCollection ? base : metadata.version, isOfCollection: metadata.isCollection)
             relayed += relay.passOn(key, metadata.version, as: delta, isNews: isNews)
         }
         if !missing.isEmpty {
@@ -202,33 +203,32 @@ struct ReplicationReceiver: ~Copyable {
         for _ in 0..<(try reader.readCount(of: "deltas", maximum: WireReader.maximumBatchCount)) {
             let key = try reader.readCountedBytes("key", maximum: StoreConfiguration.maximumKeyByteCount)
             let slot = KeySlot(of: key)
-            try reader.readDelta { delta, metadata, bytes in
-                guard isWelcome else { return }
-                let version = metadata.version
-                if crossesZones, delta == .offering(version), relay.hasGateway(in: slot) {
-                    guard !AwaitedReferences.needsNothing(version, ofKey: key, in: slot, replica.store) else {
-                        return
-                    }
-                    return references.append(
+            let delta = try reader.readDelta()
+            guard isWelcome else { continue }
+            let (version, base) = (delta.metadata.version, PriorVersion(delta.base, isOfCollection: false))
+            if crossesZones, delta.isOffering, relay.hasGateway(in: slot) {
+                if !AwaitedReferences.needsNothing(version, ofKey: key, in: slot, replica.store) {
+                    references.append(
                         AwaitedReferences.Reference(key: [UInt8](copying: key), version: version))
                 }
-                relay.noteArrival(of: metadata.version, in: slot, at: replica)
-                let isRelayed = relay.isNeeded(for: slot) && !relay.comesFromOwner(of: slot)
-                let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
-                guard DeltaMerger(replica: replica).merge(delta, metadata, bytes, forKey: key, at: wall)
-                else {
-                    return missing.append(Self.refusal(of: key, at: replica))
-                }
-                if crossesZones, delta.range.count >= ValueDelta.minimumReferencedByteCount {
-                    woken += relay.neighbors(expecting: version, in: slot).filter {
-                        $0.enqueue(key, in: slot, version: version, delta: delta, isRepetition: true)
-                            == .wakesFlusher
-                    }
-                }
-                guard isRelayed, held.map({ $0 < metadata.version }) ?? true else { return }
-                if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
-                woken += relay.passOn(key, metadata.version, as: delta, isNews: true)
+                continue
             }
+            relay.noteArrival(of: version, in: slot, at: replica)
+            let isRelayed = relay.isNeeded(for: slot) && !relay.comesFromOwner(of: slot)
+            let held = isRelayed ? replica.store.metadata(forKey: key, in: slot)?.version : nil
+            guard DeltaMerger(replica: replica).merge(delta, forKey: key, at: wall) else {
+                missing.append(Self.refusal(of: key, at: replica))
+                continue
+            }
+            if crossesZones, delta.pieces.byteCount >= PriorVersion.minimumReferencedByteCount {
+                woken += relay.neighbors(expecting: version, in: slot).filter {
+                    $0.enqueue(key, in: slot, version: version, delta: base, isRepetition: true)
+                        == .wakesFlusher
+                }
+            }
+            guard isRelayed, held.map({ $0 < version }) ?? true else { continue }
+            if !replica.owns(slot) { replica.slots.noteStray(in: slot) }
+            woken += relay.passOn(key, version, as: base, isNews: true)
         }
         return missing
     }

@@ -345,7 +345,7 @@ struct ReplicationSender: ~Copyable {
             request.rawValue, from: replica.store, byteLimit: configuration.batchByteLimit,
             slotByteLimit: maySendSlots(at: index, in: window, at: now.instant)
                 ? flushes[index].window.byteLimit(atMost: configuration.batchByteLimit) : 0,
-            allowsDeltas: !isIndirect && rpc.links.capabilities(at: address)?.contains(.deltas) == true,
+            deltas: isIndirect ? [] : rpc.links.capabilities(at: address) ?? [],
             allowsLabels: rpc.member(behind: outbox, in: replica.ownership, supports: .labels),
             allowsDelay: !isIndirect
                 && DelayedAcknowledgements.arePossible(

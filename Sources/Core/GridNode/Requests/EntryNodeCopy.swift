@@ -8,6 +8,7 @@ enum EntryNodeCopy {
     /// Only the metadata: the value is the operand of the request.
     case asSent
     case whole
+    /// It has at most one piece, as members of 0.2.0 require; otherwise the entry node is offered the version, and waits for replication.
     case delta(ValueDelta)
 
     /// Calls `body` once, with the entry as it is now.
@@ -16,20 +17,21 @@ enum EntryNodeCopy {
     /// what the write replaced.
     @inline(__always)
     static func visit(
-        _ version: Version, _ delta: ValueDelta?, ofKey key: Span<UInt8>, in slot: KeySlot, isOperand: Bool,
+        _ version: Version, _ delta: PriorVersion?, ofKey key: Span<UInt8>, in slot: KeySlot, isOperand: Bool,
         takesDeltas: Bool = true, room: Int = .max, from store: ShardedStore,
         _ body: (EntryNodeCopy, EntryMetadata, _ stored: Span<UInt8>) -> Void
     ) {
+        if let delta, !delta.isOfCollection, takesDeltas,
+            let form = difference(ofKey: key, in: slot, since: delta.version, room: room, from: store)
+        {
+            return body(.delta(form), form.metadata, Span())
+        }
         var isVisited = false
         store.visitStoredEntry(forKey: key, in: slot, extent: delta.extent) { metadata, stored in
             let isCurrent = metadata.version == version
             isVisited = true
             if isCurrent, isOperand, case .raw = metadata.encoding, !metadata.isTombstone {
                 body(.asSent, metadata, Span())
-            } else if isCurrent, takesDeltas, let delta,
-                delta.canBeTaken(from: metadata, storedByteCount: stored.count)
-            {
-                body(.delta(delta), metadata, stored)
             } else if stored.count <= room {
                 body(.whole, metadata, stored)
             } else {
@@ -37,5 +39,15 @@ enum EntryNodeCopy {
             }
         }
         if !isVisited { body(.whole, .tombstone(version: version.predecessor), Span()) }
+    }
+
+    @inline(never)
+    private static func difference(
+        ofKey key: Span<UInt8>, in slot: KeySlot, since base: Version, room: Int, from store: ShardedStore
+    ) -> ValueDelta? {
+        let fingerprint = store.fingerprint(of: key, in: slot)
+        return ValueDelta(ofKey: key, fingerprint, since: base, isScattered: true, in: store).map {
+            $0.pieces.count > 1 || $0.pieces.byteCount > room ? ValueDelta(offering: $0.metadata) : $0
+        }
     }
 }

@@ -21,16 +21,12 @@ struct AnswerAdoption {
             for: key, at: wall)
     }
 
-    /// Merges an ``EntryNodeCopy``; returns `false` when it needs a base that is not held here.
+    /// Merges an ``EntryNodeCopy`` that is no delta; returns `false` when it is a patch whose base is not held here.
     func merge(
-        _ delta: ValueDelta?, _ metadata: EntryMetadata, _ stored: Span<UInt8>, forKey key: Span<UInt8>,
-        in slot: KeySlot, at wall: WallTime
+        _ metadata: EntryMetadata, _ stored: Span<UInt8>, forKey key: Span<UInt8>, in slot: KeySlot,
+        at wall: WallTime
     ) -> Bool {
-        guard let delta else {
-            return replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: wall)
-                != .lacksBase
-        }
-        return DeltaMerger(replica: replica).merge(delta, metadata, stored, forKey: key, at: wall)
+        replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: wall) != .lacksBase
     }
 
     /// Whether a read has to be repeated, because this node would report a miss that the primary's next answer could contradict.
@@ -47,7 +43,7 @@ struct AnswerAdoption {
     /// An ordered read has found `form`: what follows must not see less.
     func keep(_ form: StoredForm, ofKey key: Span<UInt8>, in slot: KeySlot, at wall: WallTime) {
         if replica.owns(slot) {
-            _ = merge(nil, form.metadata, form.bytes.span, forKey: key, in: slot, at: wall)
+            _ = merge(form.metadata, form.bytes.span, forKey: key, in: slot, at: wall)
         }
     }
 
@@ -152,6 +148,21 @@ struct AnswerAdoption {
         return .found(FoundEntry(value: [], version: held.version, expiry: held.expiry))
     }
 
+    /// Whether this node's copy includes what `answer` reports; `nil` unless the decision has one key, which holds a large string here.
+    func holdsLargeString(of decision: Decision, asNewAs answer: CacheAnswer) -> Bool? {
+        let key = decision.key
+        guard decision.keys.allSatisfy({ $0 == key }),
+            let version = (0..<decision.stepCount).compactMap(answer.version).max()
+        else { return nil }
+        var isAsNew: Bool?
+        replica.store.visitStoredEntry(forKey: key.span, in: KeySlot(of: key.span), extent: .outline) {
+            held, stored in
+            guard !held.isCollection, stored.count > CollectionExtent.briefByteCount else { return }
+            isAsNew = held.version >= version
+        }
+        return isAsNew
+    }
+
     /// Merges the copies that are patches or deltas; returns `false` when one does not follow what is held here.
     func mergeDifferences(among copies: [OrderedCopy], of order: borrowing Order, at wall: WallTime) -> Bool {
         for copy in copies where (copy.delta != nil || copy.metadata.isCollection) && replica.owns(order.slot)
@@ -164,10 +175,13 @@ struct AnswerAdoption {
     /// Returns `false` when the copy needs a base that is not held here.
     private func merge(_ copy: OrderedCopy, of order: borrowing Order, at wall: WallTime) -> Bool {
         guard let update = order.decision.update(atStep: copy.step) else { return true }
+        if let delta = copy.delta {
+            return DeltaMerger(replica: replica).merge(delta, forKey: update.key.span, at: wall)
+        }
         let sent: [UInt8]? = if case .store(let value) = update.value { value } else { nil }
         guard let stored = copy.bytes ?? sent else { return true }
         return merge(
-            copy.delta, copy.metadata, stored.span, forKey: update.key.span, in: order.slot, at: wall)
+            copy.metadata, stored.span, forKey: update.key.span, in: order.slot, at: wall)
     }
 }
 

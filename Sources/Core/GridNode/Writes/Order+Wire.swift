@@ -105,8 +105,11 @@ extension WireWriter {
                 let stored = copy.bytes ?? []
                 writeCount(copy.step)
                 write(copy.delta != nil ? OrderTag.deltaCopy : copy.bytes == nil ? 0 : 1)
-                if let delta = copy.delta { write(headOf: delta) }
-                writeStoredForm(metadata: copy.metadata, stored: stored.span)
+                if let delta = copy.delta {
+                    write(delta)
+                } else {
+                    writeStoredForm(metadata: copy.metadata, stored: stored.span)
+                }
             }
         case .read(let form, let marks, let absentSince?, _):
             write(OrderTag.watched)
@@ -189,9 +192,8 @@ extension WireReader {
     private mutating func readCopy(ofStep step: Int) throws(WireError) -> OrderedCopy {
         let tag = try readUInt8()
         guard tag != OrderTag.deltaCopy else {
-            return try readDelta {
-                OrderedCopy(step: step, metadata: $1, bytes: [UInt8](copying: $2), delta: $0)
-            }
+            let delta = try readDelta()
+            return OrderedCopy(step: step, metadata: delta.metadata, bytes: nil, delta: delta)
         }
         let form = try readStoredForm()
         return OrderedCopy(step: step, metadata: form.metadata, bytes: tag == 1 ? form.bytes : nil)

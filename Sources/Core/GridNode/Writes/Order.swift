@@ -96,7 +96,7 @@ struct OrderedCopy: Hashable, Sendable {
     let metadata: EntryMetadata
     /// The value as stored; `nil` when it is the one that the step brought along.
     let bytes: [UInt8]?
-    /// Where the bytes belong, if they are only those that differ from an earlier version.
+    /// In place of the bytes.
     var delta: ValueDelta?
 }
 

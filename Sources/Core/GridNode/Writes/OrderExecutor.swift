@@ -198,10 +198,8 @@ struct OrderExecutor: Sendable {
                     room -= stored.count
                     copy = OrderedCopy(step: made.step, metadata: metadata, bytes: [UInt8](copying: stored))
                 case .delta(let delta):
-                    copy = OrderedCopy(
-                        step: made.step,
-                        metadata: EntryMetadata(version: metadata.version, expiry: metadata.expiry),
-                        bytes: [UInt8](copying: stored.extracting(delta.range)), delta: delta)
+                    room -= delta.pieces.byteCount
+                    copy = OrderedCopy(step: made.step, metadata: metadata, bytes: nil, delta: delta)
                 }
             }
             return copy
@@ -228,7 +226,9 @@ struct OrderExecutor: Sendable {
         return .made(Applied(answer: .updated(decision.result), writes: writes ?? []))
     }
 
-    private func write(of key: [UInt8], in slot: KeySlot, _ version: Version, _ delta: ValueDelta?, step: Int)
+    private func write(
+        of key: [UInt8], in slot: KeySlot, _ version: Version, _ delta: PriorVersion?, step: Int
+    )
         -> DecidedWrite
     {
         var write = replica.acceptedWrite(ofKey: key.span, version: version, in: slot, carried: nil)

@@ -7,7 +7,7 @@ import GridVersioning
 
 /// Decides the requirements of a ``SlotTransaction`` and then its steps, against the entries that a replica holds.
 struct TransactionCourse {
-    typealias Write = (step: Int, version: Version, effect: ChangeEffect, delta: ValueDelta?)
+    typealias Write = (step: Int, version: Version, effect: ChangeEffect, delta: PriorVersion?)
 
     private let transaction: SlotTransaction
     private let absences: WatchedAbsences
@@ -109,11 +109,7 @@ struct TransactionCourse {
             absences.noteChange(ofKey: key.span, in: KeySlot(of: key.span))
         }
         if let version = decision.written {
-            written.append(
-                (
-                    step, version, decision.effect,
-                    decision.delta?.isOfCollection == true ? decision.delta : nil
-                ))
+            written.append((step, version, decision.effect, decision.delta))
         }
         answers[step] = .updated(decision.result)
         toldByteCount += answers[step].valueByteCount

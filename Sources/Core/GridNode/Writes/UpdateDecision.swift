@@ -13,8 +13,8 @@ package struct UpdateDecision {
     package private(set) var result = UpdateResult()
     /// The version that was stored, also when the caller is told that nothing was deleted.
     private(set) var written: Version?
-    /// How that version differs from the one before, if that is little.
-    private(set) var delta: ValueDelta?
+    /// The version before that, if the other owners need only the difference.
+    private(set) var delta: PriorVersion?
     private(set) var effect = ChangeEffect.unseen
     private var isRemoval = false
 
@@ -100,7 +100,7 @@ package struct UpdateDecision {
         }
         if case .operate(isRead: true) = rule.action { return CollectionChange(version: nil, expiry: expiry) }
         if let held, isContinued, isLive || held.isTombstone, !PlantedDefect.wholeCollection.isPlanted {
-            delta = .ofCollection(since: held.version)
+            delta = PriorVersion(held.version, isOfCollection: true)
         }
         return CollectionChange(version: stamp(), expiry: expiry)
     }
@@ -136,8 +136,8 @@ package struct UpdateDecision {
             guard let live else { return .none }
             delta =
                 live.isCollection
-                ? .ofCollection(since: live.version)
-                : ValueDelta(base: live.version, range: 0..<0, byteCount: byteCount)
+                ? PriorVersion(live.version, isOfCollection: true)
+                : PriorVersion(live.version, byteCount: byteCount)
             return .changeExpiry(version: apply(stamp), expiry: expiry)
         case .delete:
             return .delete(version: apply(stamp))
@@ -161,10 +161,15 @@ package struct UpdateDecision {
         case .operate:
             preconditionFailure("an operation on a collection is decided like a change of a string")
         case .append:
-            return splice(operand.count, at: byteCount, of: live, byteCount: byteCount, expiry, stamp)
+            return splice(
+                [ValuePiece([UInt8](copying: operand), at: byteCount)], of: live, byteCount: byteCount,
+                expiry, stamp)
         case .overwrite(let offset):
             guard !operand.isEmpty else { return leave(.number(Int64(byteCount))) }
-            return splice(operand.count, at: offset, of: live, byteCount: byteCount, expiry, stamp)
+            guard offset <= .max - operand.count else { return leave(.tooLong(byteCount: .max)) }
+            return splice(
+                [ValuePiece([UInt8](copying: operand), at: offset)], of: live, byteCount: byteCount, expiry,
+                stamp)
         case .editBits:
             return editBits(BitEdit(operand: operand), of: live, value, expiry, stamp)
         }
@@ -176,31 +181,22 @@ package struct UpdateDecision {
         _ stamp: () -> Version
     ) -> EntryChange {
         guard let edit else { return leave(.collection(CollectionResult(.unknownOperation))) }
-        let range = edit.writtenRange
-        guard range.upperBound <= maximumValueByteCount else {
-            return leave(.tooLong(byteCount: range.upperBound))
-        }
-        let (results, patch) = if let value { edit.apply(to: value) } else { edit.apply(to: Span()) }
+        let end = edit.writtenEnd
+        guard end <= maximumValueByteCount else { return leave(.tooLong(byteCount: end)) }
+        let (results, pieces) = if let value { edit.apply(to: value) } else { edit.apply(to: Span()) }
         defer { result.edit = .fields(results) }
-        guard let patch,
-            case .splice(_, let offset, let version, _) = splice(
-                patch.count, at: range.lowerBound, of: live, byteCount: value?.count ?? 0, expiry, stamp)
-        else { return .none }
-        return .splice(patch, offset: offset, version: version, expiry: expiry)
+        return pieces.isEmpty ? .none : splice(pieces, of: live, byteCount: value?.count ?? 0, expiry, stamp)
     }
 
     private mutating func splice(
-        _ count: Int, at offset: Int, of live: EntryMetadata?, byteCount: Int, _ expiry: WallTime?,
+        _ pieces: [ValuePiece], of live: EntryMetadata?, byteCount: Int, _ expiry: WallTime?,
         _ stamp: () -> Version
     ) -> EntryChange {
-        let (end, overflows) = offset.addingReportingOverflow(count)
-        let total = max(byteCount, overflows ? .max : end)
+        let total = max(byteCount, pieces.end)
         guard total <= maximumValueByteCount else { return leave(.tooLong(byteCount: total)) }
         result.edit = .number(Int64(total))
-        delta = live.flatMap {
-            ValueDelta(base: $0.version, range: min(offset, byteCount)..<end, byteCount: total)
-        }
-        return .splice(offset: offset, version: apply(stamp), expiry: expiry)
+        delta = live.flatMap { PriorVersion($0.version, byteCount: total) }
+        return .splice(pieces, version: apply(stamp), expiry: expiry)
     }
 
     /// An edit changes nothing.

@@ -67,7 +67,7 @@ struct WitnessPoll: ~Copyable {
     private var polls = GenerationalTable<Poll>()
     private var timetable = Timetable<Key>()
     private var fetches: [Key] = []
-    /// How the orders go on that wait for a fetch.
+    /// How the orders go on that wait for a fetch, or for replication.
     private var postponed = Timetable<OrderStep>()
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {
@@ -84,6 +84,17 @@ struct WitnessPoll: ~Copyable {
         _ order: Order, because reason: Reason, source: NodeID? = nil, isFetch: Bool = false,
         over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
+        if case .copying(let answer) = reason, let source, !isFetch,
+            let hasArrived = AnswerAdoption(replica: replica).holdsLargeString(
+                of: order.decision, asNewAs: answer)
+        {
+            guard !hasArrived else { return .answer(order, .decided(answer)) }
+            // Replication brings the changes in between, which cost far less than the value.
+            if now.instant < min(order.beganAt + configuration.patience, order.endsAt) {
+                postponed.add(.fetchCopies(order, answer, from: source), at: now.instant + Self.pause)
+                return nil
+            }
+        }
         if !fetches.isEmpty, now.instant < order.endsAt, isFetching(anyOf: order.decision.keys) {
             var step = OrderStep.route(order)
             if case .copying(let answer) = reason, let source {

@@ -15,9 +15,9 @@ package struct RefusedDelta: Hashable, Sendable {
     }
 
     /// What to send in place of `refused`: the changes since the receiver's version if that is merely behind, or `nil` for the whole entry.
-    package func catchUp(after refused: ValueDelta?) -> ValueDelta? {
-        guard let refused, refused.isOfCollection, let held, held < refused.base else { return nil }
-        return .ofCollection(since: held)
+    package func catchUp(after refused: PriorVersion?) -> PriorVersion? {
+        guard let refused, let held, held < refused.version else { return nil }
+        return PriorVersion(held, isOfCollection: refused.isOfCollection)
     }
 }
 

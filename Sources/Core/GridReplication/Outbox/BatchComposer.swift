@@ -37,6 +37,7 @@ struct BatchComposer {
     private var byteLimit: Int
     private let slotByteLimit: Int
     private let allowsDeltas: Bool
+    private let allowsScatteredDeltas: Bool
     private let allowsLabels: Bool
     private let referencedSlots: SlotSet?
     private var deltas = WireWriter()
@@ -52,12 +53,15 @@ struct BatchComposer {
     private static let entriesPerScanStep = 1
 
     init(
-        byteLimit: Int, slotByteLimit: Int, allowsDeltas: Bool, allowsLabels: Bool, referencedSlots: SlotSet?,
+        byteLimit: Int, slotByteLimit: Int, deltas capabilities: Capabilities, allowsLabels: Bool,
+        referencedSlots: SlotSet?,
         behind written: consuming WireWriter
     ) {
         start = written.count
         entries = written
-        self.allowsDeltas = allowsDeltas
+        (allowsDeltas, allowsScatteredDeltas) = (
+            capabilities.contains(.deltas), capabilities.contains(.scatteredDeltas)
+        )
         self.allowsLabels = allowsLabels
         self.referencedSlots = allowsDeltas ? referencedSlots : nil
         self.byteLimit = start + min(byteLimit, .max - start)
@@ -100,26 +104,17 @@ struct BatchComposer {
         isEmpty = false
         stepCount += 1
         content.keyCount += 1
-        let delta = allowsDeltas ? change.delta : nil
-        let isHeld = store.visitStoredEntry(forKey: key, fingerprint, readAt: nil, extent: delta.extent) {
+        let base = allowsDeltas ? change.delta : nil
+        if let base, !base.isOfCollection,
+            addDelta(of: change, key, fingerprint, since: base.version, from: store)
+        {
+            return
+        }
+        let isHeld = store.visitStoredEntry(forKey: key, fingerprint, readAt: nil, extent: base.extent) {
             metadata, stored in
-            var delta = delta
-            if let taken = delta,
-                metadata.version != change.version
-                    || !taken.canBeTaken(from: metadata, storedByteCount: stored.count)
+            if _fastPath(referencedSlots == nil)
+                || !refer(to: change, ofKey: key, metadata, byteCount: stored.count)
             {
-                delta = nil
-            }
-            if _slowPath(referencedSlots != nil), !change.isRepetition, let version = change.version,
-                metadata.version.origin == version.origin,
-                isReferenced(change.slot, byteCount: delta?.range.count ?? stored.count)
-            {
-                byteLimit -= delta?.range.count ?? stored.count
-                delta = .offering(metadata.version)
-            }
-            if let delta {
-                write(key, delta, metadata, stored)
-            } else {
                 write(key, metadata, stored)
                 entryCount += 1
             }
@@ -133,6 +128,35 @@ struct BatchComposer {
         entryCount += 1
     }
 
+    /// Returns `false` when the whole value has to be sent.
+    @inline(never)
+    private mutating func addDelta(
+        of change: KeyChange, _ key: Span<UInt8>, _ fingerprint: KeyFingerprint, since base: Version,
+        from store: ShardedStore
+    ) -> Bool {
+        guard
+            let delta = ValueDelta(
+                ofKey: key, fingerprint, since: base, isScattered: allowsScatteredDeltas, in: store)
+        else { return false }
+        if !refer(to: change, ofKey: key, delta.metadata, byteCount: delta.pieces.byteCount) {
+            write(key, delta)
+        }
+        if !change.isRepetition { noteChange(delta.metadata.version) }
+        return true
+    }
+
+    /// Only offers the version if the owner gets the bytes of the change from its zone's gateway; returns whether it does.
+    private mutating func refer(
+        to change: KeyChange, ofKey key: Span<UInt8>, _ metadata: EntryMetadata, byteCount: Int
+    ) -> Bool {
+        guard !change.isRepetition, metadata.version.origin == change.version?.origin,
+            isReferenced(change.slot, byteCount: byteCount)
+        else { return false }
+        byteLimit -= byteCount
+        write(key, ValueDelta(offering: metadata))
+        return true
+    }
+
     /// Adds the entries of `item`; what does not fit of a slot is left in ``scan``.
     mutating func add(_ item: OutboxItem, from store: ShardedStore) {
         isEmpty = false
@@ -141,7 +165,7 @@ struct BatchComposer {
         case .carried(let key, let slot, let form, let isRepetition):
             if !isRepetition, isReferenced(slot, byteCount: form.bytes.count) {
                 byteLimit -= form.bytes.count
-                write(key.span, .offering(form.metadata.version), form.metadata, Span())
+                write(key.span, ValueDelta(offering: form.metadata))
             } else {
                 write(key.span, form.metadata, form.bytes.span)
                 entryCount += 1
@@ -169,16 +193,14 @@ struct BatchComposer {
         entries.writeEntry(key: key, metadata: plain, stored: plain.isTombstone ? Span() : stored)
     }
 
-    private mutating func write(
-        _ key: Span<UInt8>, _ delta: ValueDelta, _ metadata: EntryMetadata, _ stored: Span<UInt8>
-    ) {
+    private mutating func write(_ key: Span<UInt8>, _ delta: ValueDelta) {
         deltas.writeCountedBytes(key)
-        deltas.write(delta, of: metadata, stored: stored)
+        deltas.write(delta)
         content.deltaCount += 1
     }
 
     private func isReferenced(_ slot: KeySlot, byteCount: Int) -> Bool {
-        byteCount >= ValueDelta.minimumReferencedByteCount && referencedSlots?.contains(slot) == true
+        byteCount >= PriorVersion.minimumReferencedByteCount && referencedSlots?.contains(slot) == true
     }
 
     private mutating func noteChange(_ version: Version) {

@@ -8,22 +8,16 @@ struct KeyChange: Sendable {
     let slot: KeySlot
     /// The latest version that was stored for it, if that is known.
     var version: Version?
-    /// How that version differs from one that the owner was sent before, if that is little.
-    var delta: ValueDelta?
+    /// A version that the owner was sent before, if it needs only the difference.
+    var delta: PriorVersion?
     /// Whether the owner only gets all of it again, so that its age says nothing about how far the owner lags behind.
     var isRepetition = false
     /// Its place in the order of everything that was ever put into the outbox.
     var number: UInt64 = 0
 
     mutating func formJoin(_ other: KeyChange) {
-        if let own = delta, let added = other.delta, own.isOfCollection, added.isOfCollection {
-            delta = own.base < added.base ? own : added
-        } else if delta?.isOfCollection == true || other.delta?.isOfCollection == true {
-            delta = nil
-        } else if let first = delta, let next = other.delta, next.base == version {
-            delta = first.followed(by: next)
-        } else if let next = delta, let first = other.delta, next.base == other.version {
-            delta = first.followed(by: next)
+        if let own = delta, let added = other.delta, own.isOfCollection == added.isOfCollection {
+            delta = own.version < added.version ? own : added
         } else {
             delta = nil
         }

@@ -64,9 +64,10 @@ package final class Outbox: Sendable {
 
     /// Remembers that the entry of `key`, which this node holds, has changed, or in a repetition that the owner may lack it.
     ///
-    /// If the entry of `version` is evicted before it is sent, the owner is told to drop what is older. A `delta` is sent once, in place of the value; a retry sends all of it.
+    /// If the entry of `version` is evicted before it is sent, the owner is told to drop what is older. With a `delta` only the
+    /// changes since then are sent; a retry sends the whole entry.
     package func enqueue(
-        _ key: Span<UInt8>, in slot: KeySlot, version: Version? = nil, delta: ValueDelta? = nil,
+        _ key: Span<UInt8>, in slot: KeySlot, version: Version? = nil, delta: PriorVersion? = nil,
         isRepetition: Bool = false
     ) -> Admission {
         state.withLock {
@@ -230,11 +231,11 @@ package final class Outbox: Sendable {
     /// - Returns: what is in the batch, or `nil` when there was nothing to send; nothing is written then.
     package func writeBatch(
         _ batch: UInt64, from store: ShardedStore, byteLimit: Int, slotByteLimit: Int? = nil,
-        allowsDeltas: Bool = false, allowsLabels: Bool = true, allowsDelay: Bool = false,
+        deltas capabilities: Capabilities = [], allowsLabels: Bool = true, allowsDelay: Bool = false,
         referencedSlots: SlotSet? = nil, into writer: inout WireWriter, settled: (SlotSet) -> SlotSet
     ) -> BatchContent? {
         var composer = BatchComposer(
-            byteLimit: byteLimit, slotByteLimit: slotByteLimit ?? byteLimit, allowsDeltas: allowsDeltas,
+            byteLimit: byteLimit, slotByteLimit: slotByteLimit ?? byteLimit, deltas: capabilities,
             allowsLabels: allowsLabels, referencedSlots: referencedSlots,
             behind: exchange(&writer, with: WireWriter()))
         var group = state.withLock { exchange(&$0.spareGroup, with: KeyLog.Group()) }

@@ -476,8 +476,10 @@ struct OutboxState: Sendable {
 
     /// Whether a flight may give the owner the version that the delta of `change` begins with.
     private func bringsBase(of change: KeyChange, forKey key: [UInt8], _ flight: Flight) -> Bool {
-        guard let base = change.delta?.base else { return false }
-        return position(of: key) { flight.keys.contains($0) && log[$0].delta.map { $0.base < base } ?? true }
+        guard let base = change.delta?.version else { return false }
+        return position(of: key) {
+            flight.keys.contains($0) && log[$0].delta.map { $0.version < base } ?? true
+        }
             != nil
             || flight.items.contains {
                 if case .slot(let sent, _) = $0 { sent.slot == change.slot } else { false }

@@ -1,4 +1,4 @@
-private import GridCollections
+package import GridStore
 private import GridWire
 
 /// One operation on an integer that is stored at any bit of a value, most significant bit first.
@@ -90,29 +90,26 @@ package struct BitEdit: Hashable, Sendable {
         return writer.takeBytes()
     }
 
-    /// The bytes from the first that it writes to the last; the value grows to include them.
-    package var writtenRange: Range<Int> {
-        let written = fields.filter { $0.operation != .get }.map(\.bits)
-        guard let start = written.map(\.lowerBound).min(), let end = written.map(\.upperBound).max() else {
-            return 0..<0
-        }
-        return start / 8..<(end + 7) / 8
+    /// The length to which it makes a shorter value grow; 0 if it only reads.
+    package var writtenEnd: Int { writtenRanges.map(\.upperBound).max() ?? 0 }
+
+    private var writtenRanges: [Range<Int>] {
+        fields.filter { $0.operation != .get }.map { $0.bits.lowerBound / 8..<($0.bits.upperBound + 7) / 8 }
     }
 
-    /// What each operation returns, and the new bytes of the ``writtenRange`` unless the value stays as it is.
-    package func apply(to value: Span<UInt8>) -> (results: [Int64?], patch: [UInt8]?) {
-        let range = writtenRange
-        var patch = [UInt8](copying: value.extracting(range.clamped(to: value.indices)))
-        var isChanged = patch.count < range.count
-        patch += repeatElement(0, count: range.count - patch.count)
+    /// What each operation returns, and the new bytes of the written fields; no pieces if the value stays as it is.
+    package func apply(to value: Span<UInt8>) -> (results: [Int64?], pieces: [ValuePiece]) {
+        var pieces = ValuePiece.covering(writtenRanges, of: value)
+        var isChanged = pieces.end > value.count
         var results: [Int64?] = []
         for field in fields {
             var raw: Int64 = 0
             for bit in field.bits {
                 let index = bit / 8
-                let byte =
-                    range.contains(index)
-                    ? patch[index - range.lowerBound] : index < value.count ? value[index] : 0
+                var byte = index < value.count ? value[index] : 0
+                if let (piece, place) = Self.place(of: index, in: pieces) {
+                    byte = pieces[piece].bytes[place]
+                }
                 raw = raw << 1 | Int64(byte >> (7 - bit % 8) & 1)
             }
             let old = field.truncating(raw)
@@ -120,10 +117,23 @@ package struct BitEdit: Hashable, Sendable {
             results.append(field.operation == .add || new == nil ? new : old)
             guard let new, new != old else { continue }
             isChanged = true
-            for (place, bit) in field.bits.reversed().enumerated() where (new ^ old) >> place & 1 == 1 {
-                patch[bit / 8 - range.lowerBound] ^= 0x80 >> (bit % 8)
+            for (shift, bit) in field.bits.reversed().enumerated() where (new ^ old) >> shift & 1 == 1 {
+                guard let (piece, place) = Self.place(of: bit / 8, in: pieces) else { continue }
+                pieces[piece].bytes[place] ^= 0x80 >> (bit % 8)
             }
         }
-        return (results, isChanged ? patch : nil)
+        return (results, isChanged ? pieces : [])
+    }
+
+    /// Which of the ascending pieces holds the byte at `index` of the value, and where.
+    private static func place(of index: Int, in pieces: [ValuePiece]) -> (piece: Int, place: Int)? {
+        var (low, high) = (0, pieces.count)
+        while low < high {
+            let middle = (low + high) / 2
+            let range = pieces[middle].range
+            if range.contains(index) { return (middle, index - range.lowerBound) }
+            if index < range.lowerBound { high = middle } else { low = middle + 1 }
+        }
+        return nil
     }
 }

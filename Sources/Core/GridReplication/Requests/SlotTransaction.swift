@@ -50,7 +50,7 @@ package struct SlotTransaction: Hashable, Sendable {
             return switch update.value {
             case .keep, .delete: false
             case .edit(.operate(let bytes, _)): CollectionOperation.mayAdd(bytes.span)
-            case .edit(.editBits(let bytes)): BitEdit(operand: bytes.span)?.writtenRange.isEmpty == false
+            case .edit(.editBits(let bytes)): BitEdit(operand: bytes.span)?.writtenEnd ?? 0 > 0
             case .store, .edit(.append), .edit(.overwrite), .edit(.add), .edit(.addDecimal): true
             }
         }

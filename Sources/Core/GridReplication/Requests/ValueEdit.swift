@@ -46,7 +46,7 @@ package enum ValueEdit: Hashable, Sendable {
     package var offset: Int {
         switch self {
         case .overwrite(_, let offset): offset
-        case .editBits(let operand): BitEdit(operand: operand.span)?.writtenRange.upperBound ?? 0
+        case .editBits(let operand): BitEdit(operand: operand.span)?.writtenEnd ?? 0
         case .add, .addDecimal, .append, .operate: 0
         }
     }

@@ -9,7 +9,7 @@ package struct CollectionEntries {
 
     package init(of store: ShardedStore) { self.store = store }
 
-    /// With other members, large collections keep their latest changes, to be sent to them.
+    /// With other members, large strings and collections keep their latest changes, to be sent to them.
     package func note(hasPeers: Bool) { store.shared.collections.note(hasPeers: hasPeers) }
 
     /// Whether removing a member that is not there leaves a record.

@@ -15,10 +15,8 @@ package enum EntryChange: Hashable, Sendable {
     case rewrite([UInt8], version: Version, expiry: WallTime?)
     /// Store the decimal digits of this number.
     case number(Int64, version: Version, expiry: WallTime?)
-    /// Put these bytes, or without any the new value, over the live entry's value from this offset on.
-    ///
-    /// Zeros fill a gap. The result is not compressed.
-    case splice([UInt8] = [], offset: Int, version: Version, expiry: WallTime?)
+    /// Put these pieces over the value of the live entry. The result is not compressed.
+    case splice([ValuePiece], version: Version, expiry: WallTime?)
     /// Keep the value of the live entry under a new version and expiry. Without a live entry nothing happens.
     case changeExpiry(version: Version, expiry: WallTime?)
     /// Write a tombstone.

@@ -87,28 +87,24 @@ package struct Admission {
     /// Requires room for a user's change, whose new value has so many bytes as it is and as it is stored.
     @inline(__always)
     func check(
-        _ change: EntryChange, byteCounts: (raw: Int, stored: Int), forKey key: Span<UInt8>, over held: Entry?
+        _ change: EntryChange, storedByteCount: Int, forKey key: Span<UInt8>, over held: Entry?
     ) throws(StoreError) {
         guard _slowPath(isSelective) else { return }
-        try require(growth(of: key, by: change, byteCounts, over: held), for: key)
+        try require(growth(of: key, by: change, storedByteCount, over: held), for: key)
     }
 
     @inline(never)
     private func growth(
-        of key: Span<UInt8>, by change: EntryChange, _ byteCounts: (raw: Int, stored: Int), over held: Entry?
+        of key: Span<UInt8>, by change: EntryChange, _ storedByteCount: Int, over held: Entry?
     ) -> Int {
         switch change {
         case .none, .changeExpiry, .delete: 0
-        case .store, .claim, .swap, .operate: growth(of: key, to: byteCounts.stored, over: held)
+        case .store, .claim, .swap, .operate: growth(of: key, to: storedByteCount, over: held)
         case .rewrite(let value, _, _): growth(of: key, to: value.count, over: held)
         // A counter that exists goes on counting.
         case .number: growth(of: key, to: 1, over: held)
-        case .splice(let bytes, let offset, _, _):
-            growth(
-                of: key,
-                to: max(
-                    offset + (bytes.isEmpty ? byteCounts.raw : bytes.count), held?.uncompressedByteCount ?? 0),
-                over: held)
+        case .splice(let pieces, _, _):
+            growth(of: key, to: max(pieces.end, held?.uncompressedByteCount ?? 0), over: held)
         }
     }
 

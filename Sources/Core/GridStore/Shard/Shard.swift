@@ -12,6 +12,7 @@ struct Shard: ~Copyable {
 
     /// The store calls it directly for what needs neither the join nor room.
     var table: EntryTable
+    private(set) var journal = EditJournal()
     private var evictor = Evictor()
     private var expiry = ExpirySweep()
     private var invalidations = InvalidationSweep()
@@ -150,11 +151,9 @@ struct Shard: ~Copyable {
             return try admit(
                 digits.span, EntryMetadata(version: version, expiry: expiry), forKey: key, fingerprint,
                 at: now)
-        case .splice(let bytes, let offset, let version, let expiry):
+        case .splice(let pieces, let version, let expiry):
             let metadata = EntryMetadata(version: version, expiry: expiry)
-            return try splice(
-                bytes.isEmpty ? newValue : bytes.span, at: offset, metadata, forKey: key, fingerprint, at: now
-            )
+            return try splice(pieces, metadata, forKey: key, fingerprint, at: now)
         case .changeExpiry(let version, let expiry):
             return try changeExpiry(to: expiry, version: version, forKey: key, fingerprint, at: now)
         case .delete(let version):
@@ -191,19 +190,22 @@ struct Shard: ~Copyable {
         return location
     }
 
-    /// Puts `bytes` over the live value of `key`, or over an empty one.
+    /// Puts `pieces` over the live value of `key`, or over an empty one.
     ///
     /// A large value that outgrows its place gets an eighth to spare, so that a series of appends copies each byte a few times only.
     private mutating func splice(
-        _ bytes: Span<UInt8>, at offset: Int, _ metadata: EntryMetadata, forKey key: Span<UInt8>,
+        _ pieces: [ValuePiece], _ metadata: EntryMetadata, forKey key: Span<UInt8>,
         _ fingerprint: KeyFingerprint, at now: WallTime
     ) throws(StoreError) -> MergeOutcome {
         let location = liveLocation(of: key, fingerprint, at: now)
         if let location, location.entry.version >= metadata.version { return .superseded }
-        let valueByteCount = max(location?.entry.uncompressedByteCount ?? 0, offset + bytes.count)
+        let valueByteCount = max(location?.entry.uncompressedByteCount ?? 0, pieces.end)
         guard valueByteCount <= table.settings.maximumValueByteCount else {
             throw .valueTooLarge(
                 byteCount: valueByteCount, maximumByteCount: table.settings.maximumValueByteCount)
+        }
+        if let held = location?.entry {
+            noteEdit(pieces, of: held, fingerprint, metadata.version, byteCount: valueByteCount)
         }
         let byteCount = Entry.byteCount(
             keyByteCount: key.count, storedByteCount: valueByteCount, encoding: .raw)
@@ -213,17 +215,27 @@ struct Shard: ~Copyable {
         if let location, isLarge, location.entry.isRawValue,
             byteCount <= table.arena.placeByteCount(of: location.reference)
         {
-            table.changeInPlace(location, fingerprint, to: metadata) { $0.splice(bytes, at: offset) }
+            table.changeInPlace(location, fingerprint, to: metadata) { entry in
+                for piece in pieces { entry.splice(piece.bytes.span, at: piece.offset) }
+            }
             return .applied
         }
         var value = location?.entry.valueCopy(table.settings.dictionary) ?? []
-        value.splice(bytes, at: offset)
+        pieces.splice(into: &value)
         guard let location, isLarge, canHold(byteCount: byteCount + byteCount / 8) else {
             return try admit(value.span, metadata, forKey: key, fingerprint, at: now)
         }
         try makeRoomAndWrite(
             value.span, metadata, sparing: byteCount / 8, over: location, forKey: key, fingerprint, at: now)
         return .applied
+    }
+
+    @inline(__always)
+    private mutating func noteEdit(
+        _ pieces: [ValuePiece], of held: Entry, _ key: KeyFingerprint, _ version: Version, byteCount: Int
+    ) {
+        guard byteCount >= ValueDelta.minimumByteCount, table.shared.collections.keepsJournals else { return }
+        journal.note(pieces, ofKey: key, from: held.version, to: version, byteCount: byteCount)
     }
 
     /// Stores the live value of `key` without compression, if there can be room for that.
@@ -260,6 +272,7 @@ struct Shard: ~Copyable {
         case .equal: return .alreadyHeld
         case .greater: break
         }
+        noteEdit([], of: held, fingerprint, version, byteCount: held.uncompressedByteCount)
         let byteCount = held.byteCount
         // Room for a copy could only be made by evicting, perhaps this very entry.
         guard byteCount <= min(table.hugeEntryByteCount, Entry.largeByteCount),
@@ -408,6 +421,7 @@ struct Shard: ~Copyable {
             budget: budget, at: now, result: &result, &evictor, &table)
         if hasMore { return true }
         (expiry, self.removals) = (ExpirySweep(), RemovalSweep())
+        journal.forgetOld(at: now)
         table.releaseMemory()
         return false
     }

@@ -67,7 +67,7 @@ package struct LabelledEntries {
                 let held = store.heldEntry(key, fingerprint)
                 let change = change(of: held, showsLabel: seesKept, readsValue: true, at: now, decide)
                 try Admission(of: store).check(
-                    change, byteCounts: (value.count, stored.count), forKey: key, over: held)
+                    change, storedByteCount: stored.count, forKey: key, over: held)
                 _ = try shard.make(
                     change, ofKey: key, fingerprint, value, storedAs: stored, encoding, at: now)
             }

@@ -26,9 +26,9 @@ struct RevisedEntry {
             (value, version, expiry) = (bytes, new, end)
         case .number(let number, let new, let end):
             (value, version, expiry) = (Array(String(number).utf8), new, end)
-        case .splice(let bytes, let offset, let new, let end):
+        case .splice(let pieces, let new, let end):
             (value, version, expiry) = (held.valueCopy(dictionary), new, end)
-            value.splice(bytes.isEmpty ? newValue : bytes.span, at: offset)
+            pieces.splice(into: &value)
         }
         // The label is read before anything moves.
         guard var label = EntryLabel(beginning: unsafe held.storedBytes.span) else { return nil }

@@ -47,9 +47,9 @@ struct EntryCopy: Sendable {
         case .number(let number, let version, let expiry):
             let digits = DecimalDigits(number)
             current = FoundEntry(value: [UInt8](copying: digits.span), version: version, expiry: expiry)
-        case .splice(let bytes, let offset, let version, let expiry):
+        case .splice(let pieces, let version, let expiry):
             var value = current.take()?.value ?? []
-            value.splice(bytes.isEmpty ? newValue.span : bytes.span, at: offset)
+            pieces.splice(into: &value)
             current = FoundEntry(value: value, version: version, expiry: expiry)
         case .changeExpiry(let version, let expiry):
             current?.version = version

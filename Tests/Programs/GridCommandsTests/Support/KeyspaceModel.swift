@@ -171,13 +171,12 @@ extension ValueEdit {
             let edit = BitEdit(operand: operand.span) ?? BitEdit([])
             var old: [UInt8] = []
             if let value { old = [UInt8](copying: value) }
-            let range = edit.writtenRange
-            guard range.upperBound <= maximumByteCount else {
-                return (nil, .tooLong(byteCount: range.upperBound))
+            guard edit.writtenEnd <= maximumByteCount else {
+                return (nil, .tooLong(byteCount: edit.writtenEnd))
             }
-            let (results, patch) = edit.apply(to: old.span)
-            guard let patch else { return (nil, .fields(results)) }
-            return (Self.put(patch, at: range.lowerBound, of: value, maximumByteCount).0, .fields(results))
+            let (results, pieces) = edit.apply(to: old.span)
+            pieces.splice(into: &old)
+            return (pieces.isEmpty ? nil : old, .fields(results))
         case .operate:
             // The model holds only strings.
             return (nil, value == nil ? .collection(CollectionResult()) : .wrongKind)

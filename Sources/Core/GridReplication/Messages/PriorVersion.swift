@@ -1,0 +1,30 @@
+package import GridStore
+package import GridVersioning
+
+/// The version that a large string or a collection had before a change: the other owners are sent only what has changed since.
+package struct PriorVersion: Hashable, Sendable {
+    /// From this length on the bytes of a change reach a zone once; its other owners are only offered the version.
+    package static var minimumReferencedByteCount: Int { 32 }
+
+    package let version: Version
+    /// Whether the changes are sent as a patch, and not as a ``ValueDelta``.
+    package let isOfCollection: Bool
+
+    package init(_ version: Version, isOfCollection: Bool) {
+        (self.version, self.isOfCollection) = (version, isOfCollection)
+    }
+
+    /// `nil` for a string that is now too short for a delta.
+    package init?(_ version: Version, byteCount: Int) {
+        guard byteCount >= ValueDelta.minimumByteCount else { return nil }
+        self.init(version, isOfCollection: false)
+    }
+}
+
+extension PriorVersion? {
+    /// How much of a collection is sent for this change.
+    package var extent: CollectionExtent {
+        guard let self, self.isOfCollection else { return .whole }
+        return .changes(since: self.version)
+    }
+}
