@@ -13,6 +13,7 @@ from Tests.System.clients.conformance.servers import (
     PORT,
     Server,
     cluster,
+    isolated_workers,
     output,
     redis_with,
     single_node,
@@ -39,12 +40,12 @@ def passed_of_redis(unit: str, server: Server) -> set[str]:
     helper += [word for name in ENDLESS for word in ["--skiptest", name]]
     with server.running():
         report = output(helper, "server")
-    Path("report.txt").write_text(report)
+    Path(f"report-{Path(unit).name}.txt").write_text(report)
     return set(re.findall(r"^\[ok\]: (.*) \(\d+ ms\)$", report, re.MULTILINE))
 
 
 def passed_of_client(protocol: int, server: Server) -> set[str]:
-    report = Path("report.xml").absolute()
+    report = Path(f"report-{protocol}.xml").absolute()
     report.unlink(missing_ok=True)
     pytest = [sys.executable, "-m", "pytest", "--tb=no", "--timeout=4", f"--protocol={protocol}"]
     pytest += [f"--junitxml={report}", f"--redis-mod-url=redis://localhost:{PORT}"]
@@ -76,17 +77,20 @@ def main() -> None:
     arguments = parser.parse_args()
     redis = redis_with(single_node(arguments.gridcached).commands())
     known = set(Path(__file__).with_name("differences").read_text().splitlines())
-    surprises = []
-    for name, passed, servers in suites(arguments.gridcached):
-        if not re.search(arguments.only, name):
-            continue
-        expected = passed(redis)
+
+    def check(name: str, passed: Suite, servers: dict[str, Server]) -> list[str]:
+        expected, surprises = passed(redis), []
         if not expected:
             sys.exit(f"{name}: Redis passes nothing")
         for place, server in servers.items():
             failed = expected - passed(server)
             print(f"{name}, {place}: {len(expected) - len(failed)} of {len(expected)}", flush=True)
             surprises += [f"{name}, {place}: {test}" for test in sorted(failed - known)]
+        return surprises
+
+    with isolated_workers() as workers:
+        chosen = [suite for suite in suites(arguments.gridcached) if re.search(arguments.only, suite[0])]
+        surprises = [line for lines in workers.map(lambda suite: check(*suite), chosen) for line in lines]
     if surprises:
         sys.exit("only Redis passes:\n" + "\n".join(surprises))
 

@@ -8,7 +8,7 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
-from Tests.System.clients.conformance.servers import MEMBER_COUNT, Server, cluster
+from Tests.System.clients.conformance.servers import MEMBER_COUNT, Server, cluster, isolated_workers
 from Tests.System.rig import program
 
 PORT = 11211
@@ -45,7 +45,7 @@ def run(unit: str, server: Server) -> tuple[int, list[str]]:
             )
         except subprocess.TimeoutExpired as timeout:
             return 0, [f"{unit} is stuck after {(timeout.stdout or b'')[-80:]!r}"]
-    Path("report.txt").write_text(result.stdout + result.stderr)
+    Path(f"report-{unit}.txt").write_text(result.stdout + result.stderr)
     outcomes = re.findall(r"^(not )?ok (\d+)", result.stdout, re.MULTILINE)
     failures = [f"{unit} {number}" for has_failed, number in outcomes if has_failed]
     if f"1..{len(outcomes)}" not in result.stdout.splitlines():
@@ -59,12 +59,19 @@ def main() -> None:
     parser.add_argument("--member", type=int, choices=range(MEMBER_COUNT), help="default: each in turn")
     parser.add_argument("gridcached", nargs=argparse.REMAINDER, help="the program, and further flags for it")
     arguments = parser.parse_args()
-    known, surprises = known_differences(), []
-    for unit in (each for each in UNITS if re.search(arguments.only, each)):
+    known = known_differences()
+
+    def check(unit: str) -> list[str]:
+        surprises = []
         for entry in range(MEMBER_COUNT) if arguments.member is None else [arguments.member]:
             count, failures = run(unit, through(arguments.gridcached, entry))
             print(f"{unit}, through member {entry}: {count - len(failures)} of {count}", flush=True)
             surprises += [f"through member {entry}: {each}" for each in failures if each not in known]
+        return surprises
+
+    with isolated_workers() as workers:
+        units = [each for each in UNITS if re.search(arguments.only, each)]
+        surprises = [line for lines in workers.map(check, units) for line in lines]
     if surprises:
         sys.exit("failed:\n" + "\n".join(surprises))
 

@@ -1,16 +1,31 @@
 """The servers that the suites run against; the tests connect to port 6379 of loopback."""
 
 import contextlib
+import ctypes
 import os
 import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+
+from Tests.System.rig.network import CLONE_NEWNET
 
 PORT = 6379
 SLOT_COUNT = 16384
 MEMBER_COUNT = 4
 COPY_COUNT = 2
+
+
+def isolated_workers() -> ThreadPoolExecutor:
+    """The suites mostly wait, so several run at once. Each thread has its own network, and so its own ports."""
+
+    def isolate() -> None:
+        if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
+            raise OSError(ctypes.get_errno(), "cannot make a network namespace")
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+    return ThreadPoolExecutor(max_workers=4, initializer=isolate)
 
 
 def output(command: Sequence[str], folder: str | None = None) -> str:
