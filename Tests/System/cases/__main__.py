@@ -4,7 +4,7 @@ import argparse
 import time
 from pathlib import Path
 
-from Tests.System.cases import churn, commands, eviction, large_collections, membership, scripts
+from Tests.System.cases import bitmaps, churn, commands, eviction, large_collections, membership, scripts
 from Tests.System.cases.stage import Stage
 from Tests.System.faults.cases import TRANSPORTS
 from Tests.System.rig import program
@@ -32,6 +32,7 @@ CASES = {
         eviction.locks_among_lookalikes,
         eviction.tag_indexes,
         large_collections.large_collections,
+        bitmaps.bloom_filter,
         membership.expired_events,
         membership.one_way_cut,
         membership.leave_together,
@@ -42,7 +43,7 @@ CASES = {
 
 def parse_options() -> argparse.Namespace:
     parser = program.bare_parser(__doc__)
-    parser.epilog = "cases:\n" + "\n".join(f"  {name:<27}{case.__doc__}" for name, case in CASES.items())
+    parser.epilog = "cases:\n" + "\n".join(f"  {name:<26} {case.__doc__}" for name, case in CASES.items())
     add = parser.add_argument
     add("cases", nargs="*", metavar="CASE", help="the cases to run (default: all)")
     add("--binaries", type=Path, required=True, help="the folder of the gridcached to check")
