@@ -18,7 +18,7 @@ COPY_COUNT = 2
 
 
 def isolated_workers() -> ThreadPoolExecutor:
-    """The suites mostly wait, so several run at once. Each thread has its own network, and so its own ports."""
+    """The suites mostly wait, so several run at once, each thread in a network of its own."""
 
     def isolate() -> None:
         if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
