@@ -69,19 +69,30 @@ struct SaveCoordinator: Sendable {
         let mayLack = round.answered.contains {
             $0.standing?.mayLack == true || $0.standing?.base?.needsRefill == true
         }
-        let manifest = try await attempt { [self] () throws(SnapshotError) in
+        // Each is repeated by itself: a busy store seldom answers the reads for all members in a row.
+        var (shares, ancestors) = ([SnapshotManifest](), [Snapshot]())
+        for (position, member) in hosts.enumerated() {
+            shares.append(
+                try await attempt { [shelf] () throws(SnapshotError) in
+                    try shelf.share(id, of: member, at: position)
+                })
+        }
+        guard shares.flatMap(\.groups).reduce(SlotSet(), { $0.union($1.slots) }) == .all else {
+            throw SnapshotError(.refused, "the members did not agree on their slots")
+        }
+        for parent in parents {
+            let found = try await attempt { [shelf] () throws(SnapshotError) in try shelf.snapshot(parent) }
+            if let found { ancestors.append(found) }
+        }
+        let manifest = try await attempt { [self, shares, ancestors] () throws(SnapshotError) in
             var snapshot = Snapshot(manifest: SnapshotManifest(id: id, clusterName: board.cluster))
             (snapshot.manifest.isFinal, snapshot.manifest.memberCount) = (isFinal, hosts.count)
             // They are read last, so that they cover what was flushed or invalidated during the save.
             snapshot.manifest.takeFences(of: host.replica)
-            snapshot.manifest.end = host.replica.clock.stamp(at: host.now.wall)
-            try shelf.addShares(of: hosts, to: &snapshot.manifest)
+            snapshot.manifest.end = shares.map(\.end).reduce(host.replica.clock.stamp(at: host.now.wall), max)
+            snapshot.manifest.groups = shares.flatMap(\.groups)
             if let (base, changed) = inherited { snapshot.inherit(from: base, changed: changed) }
-            for parent in parents {
-                if let parent = try shelf.snapshot(parent) {
-                    snapshot.descend(from: parent, mayLack: mayLack)
-                }
-            }
+            for parent in ancestors { snapshot.descend(from: parent, mayLack: mayLack) }
             try shelf.publish(snapshot)
             return snapshot.manifest
         }

@@ -140,23 +140,17 @@ package struct SnapshotShelf: Sendable {
         try store.read(Folder.shares.name("\(id)-\(member)"), in: 0..<1) != nil
     }
 
-    /// Adds the shares of the members to `manifest`.
-    func addShares(of members: [NodeID], to manifest: inout SnapshotManifest) throws(SnapshotError) {
-        for (position, member) in members.enumerated() {
-            guard try hasShare(manifest.id, of: position) else {
-                throw SnapshotError(
-                    .refused,
-                    "what \(member.name) has saved is not in \(store); the snapshot URL of all members must lead to one shared folder or bucket"
-                )
-            }
-            let share = try self.manifest(
-                manifest.id, named: Folder.shares.name("\(manifest.id)-\(position)"), as: .share)
-            manifest.groups += share.groups
-            manifest.end = max(manifest.end, share.end)
+    /// What `member` has written, which is at `position` among the hosts.
+    func share(_ id: SnapshotID, of member: NodeID, at position: Int) throws(SnapshotError)
+        -> SnapshotManifest
+    {
+        guard try hasShare(id, of: position) else {
+            throw SnapshotError(
+                .refused,
+                "what \(member.name) has saved is not in \(store); the snapshot URL of all members must lead to one shared folder or bucket"
+            )
         }
-        guard manifest.groups.reduce(SlotSet(), { $0.union($1.slots) }) == .all else {
-            throw SnapshotError(.refused, "the members did not agree on their slots")
-        }
+        return try manifest(id, named: Folder.shares.name("\(id)-\(position)"), as: .share)
     }
 
     /// Makes a snapshot exist, provided that its own parts still do.
