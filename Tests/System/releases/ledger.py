@@ -77,6 +77,7 @@ class Ledger:
         key, node = self._next_key(), self._dice.choice(self._cluster.nodes)
         # A key whose change is not acknowledged stays out of the ledger.
         command, record = random_change(self._dice, key, self.records.pop(key, Record()))
+        leaving = "".join(f" while {each.name} leaves" for each in self._cluster.nodes if each.is_leaving)
         try:
             reply = pool.resp(node).call(*command)
         except OSError as failure:
@@ -85,7 +86,7 @@ class Ledger:
                 self.failures.append(f"{command[0]!s} at {node.name}: {failure!r}")
             return
         if isinstance(reply, ErrorReply):
-            self.failures.append(f"{command[0]!s} at {node.name}: {reply.message}")
+            self.failures.append(f"{command[0]!s} at {node.name}{leaving}: {reply.message}")
             return
         self.records[key] = record
         self.acknowledged_count += 1
