@@ -104,8 +104,10 @@ extension CommandSession {
         while index < requests.count {
             let (first, command) = (index, requests[index].command)
             let start = tally.startOfPlainCall(of: table.place(of: command), at: now)
+            // There is a fingerprint for each request.
             while index < requests.count, requests[index].command == command,
-                answer(requests[index], in: bytes, fingerprints[index], by: replica, at: now)
+                answer(
+                    requests[index], in: bytes, unsafe fingerprints[unchecked: index], by: replica, at: now)
             {
                 index += 1
             }
