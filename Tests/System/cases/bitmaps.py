@@ -1,21 +1,17 @@
 """The case of a large bitmap that all nodes write at once."""
 
+import os
 import random
 import time
 from collections.abc import Sequence
-from pathlib import Path
 
 from Tests.System.cases.stage import Stage
 from Tests.System.cases.traffic import Traffic
+from Tests.System.rig.meter import sent_bytes
 from Tests.System.rig.resp import Reply, RESPClient
 
 BIT_COUNT, BITS_PER_ITEM, SECONDS = 32_000_000, 7, 3
 MAXIMUM_BYTES_PER_BIT = 2000
-
-
-def _loopback_bytes() -> int:
-    line = next(line for line in Path("/proc/net/dev").read_text().splitlines() if "lo:" in line)
-    return int(line.split(":")[1].split()[0])
 
 
 def bloom_filter(stage: Stage) -> None:
@@ -29,11 +25,11 @@ def bloom_filter(stage: Stage) -> None:
         offsets.update(bits)
         return client.pipeline([("SETBIT", "filter", bit, 1) for bit in bits])
 
-    before = _loopback_bytes()
+    before = sent_bytes(os.getpid())
     with Traffic(cluster.nodes * 2, add, stage.dice, pause=0) as traffic:
         time.sleep(SECONDS)
     time.sleep(1)
-    each = (_loopback_bytes() - before) // max(1, traffic.count)
+    each = (sent_bytes(os.getpid()) - before) // max(1, traffic.count)
     stage.report(str(traffic), holds=not traffic.failures)
     stage.report(
         f"{each} bytes for each bit, those of the clients included", holds=each <= MAXIMUM_BYTES_PER_BIT

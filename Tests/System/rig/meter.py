@@ -1,4 +1,4 @@
-"""What running processes cost: instructions or CPU time, and resident memory."""
+"""What running processes cost: instructions or CPU time, resident memory and network traffic."""
 
 import os
 import shutil
@@ -34,6 +34,12 @@ def best_meter() -> Meter:
 def resident_mebibytes(process_id: int) -> float:
     pages = int(Path(f"/proc/{process_id}/statm").read_text().split()[1])
     return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
+
+
+def sent_bytes(process_id: int) -> int:
+    """What has been sent on all interfaces of the process's network namespace, loopback included."""
+    interfaces = Path(f"/proc/{process_id}/net/dev").read_text().splitlines()[2:]
+    return sum(int(line.split(":")[1].split()[8]) for line in interfaces)
 
 
 def _count(report: str) -> float | None:

@@ -15,6 +15,7 @@ from pathlib import Path
 
 from Tests.System.rig import program
 from Tests.System.rig.cluster import SLOT_COUNT, SMALL_MEMORY, Cluster
+from Tests.System.rig.meter import sent_bytes
 from Tests.System.rig.network import Network, Sandbox
 from Tests.System.rig.node import Node, wait_for
 from Tests.System.rig.resp import CheckError, Command, ErrorReply, Reply, RESPClient
@@ -41,8 +42,7 @@ class Stage:
 
     def peer_bytes(self) -> int:
         """What all nodes have sent on all their interfaces, replies to clients included."""
-        tables = (Path(f"/proc/{node.process.pid}/net/dev").read_text() for node in self.cluster.nodes)
-        return sum(int(line.split(":")[1].split()[8]) for text in tables for line in text.splitlines()[2:])
+        return sum(sent_bytes(node.process.pid) for node in self.cluster.nodes)
 
 
 def require(what: str, found: object, expected: object) -> None:
