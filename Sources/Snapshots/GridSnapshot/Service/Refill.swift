@@ -90,8 +90,10 @@ struct Refill {
         ] {
             try await board.publishChanges(since: base)
             guard try await reach(step, under: custody, base) else { return false }
-            let changed = try await board.insist(throughOutages: true) { () throws(SnapshotError) in
-                try ChangeRecords(shelf: shelf, base: base.id).read(of: custody.hosts, after: base.id)
+            let changed = try await ChangeRecords(shelf: shelf, base: base.id).read(
+                of: custody.hosts, after: base.id
+            ) {
+                read throws(SnapshotError) in try await board.insist(throughOutages: true, read)
             }
             guard let changed else { throw Self.failure(of: base, "a member has crashed") }
             try await restore.refill(slots, except: changed, under: custody)

@@ -111,9 +111,8 @@ struct SaveCoordinator: Sendable {
         guard let base = round.base, base.needsRefill || hosts.count < base.memberCount else { return nil }
         let (shelf, hosts, end) = (shelf, hosts, host.now.instant + Self.recordTime)
         while true {
-            let changed = try await attempt { () throws(SnapshotError) in
-                try ChangeRecords(shelf: shelf, base: base.id).read(of: hosts, after: id)
-            }
+            let changed = try await ChangeRecords(shelf: shelf, base: base.id).read(
+                of: hosts, after: id, by: attempt)
             if let changed {
                 return try await attempt { () throws(SnapshotError) in
                     try shelf.snapshot(base.id).map { ($0, changed) }

@@ -5,7 +5,11 @@ private import GridWire
 
 /// The keys that have changed since a base snapshot, as each member has recorded them in `changes/BASE-MEMBER`.
 struct ChangeRecords: Sendable {
-    private struct Record {
+    /// Reads one record, and repeats that if it has to: a busy store seldom answers the reads for all members in a row.
+    typealias Attempt = (@escaping @Sendable () throws(SnapshotError) -> Record?) async throws(SnapshotError)
+        -> Record?
+
+    struct Record {
         /// Later than every snapshot that the member had begun; the maximum once the member has left.
         let time: SnapshotID
         /// The members that it has seen owning slots.
@@ -32,10 +36,13 @@ struct ChangeRecords: Sendable {
     /// All changes, or `nil` if some may be unknown.
     ///
     /// That takes a record of each of the present `hosts` from after `time`, and a final one of every other member that has owned slots.
-    func read(of hosts: [NodeID], after time: SnapshotID) throws(SnapshotError) -> KeyFilter? {
+    func read(of hosts: [NodeID], after time: SnapshotID, by attempt: Attempt) async throws(SnapshotError)
+        -> KeyFilter?
+    {
         var (members, changed, index) = (hosts.map(Self.hash), KeyFilter(), 0)
         while index < members.count {
-            guard let record = try record(of: members[index]),
+            let member = members[index]
+            guard let record = try await attempt({ () throws(SnapshotError) in try self.record(of: member) }),
                 index < hosts.count ? record.time > time : record.time.rawValue == .max
             else { return nil }
             changed.formUnion(record.changed)

@@ -41,7 +41,10 @@ package struct SnapshotShelf: Sendable {
     }
 
     package func manifest(_ id: SnapshotID) throws(SnapshotError) -> SnapshotManifest {
-        try manifest(id, named: Folder.manifests.name(id), as: .manifest)
+        guard let manifest = try manifest(id, named: Folder.manifests.name(id), as: .manifest) else {
+            throw SnapshotError(.damaged, "there is no snapshot \(id) in \(store)")
+        }
+        return manifest
     }
 
     /// The latest snapshot with a sound manifest of a cluster that `isWanted`; `skip` hears of later, damaged ones.
@@ -144,13 +147,13 @@ package struct SnapshotShelf: Sendable {
     func share(_ id: SnapshotID, of member: NodeID, at position: Int) throws(SnapshotError)
         -> SnapshotManifest
     {
-        guard try hasShare(id, of: position) else {
+        guard let share = try manifest(id, named: Folder.shares.name("\(id)-\(position)"), as: .share) else {
             throw SnapshotError(
                 .refused,
                 "what \(member.name) has saved is not in \(store); the snapshot URL of all members must lead to one shared folder or bucket"
             )
         }
-        return try manifest(id, named: Folder.shares.name("\(id)-\(position)"), as: .share)
+        return share
     }
 
     /// Makes a snapshot exist, provided that its own parts still do.
@@ -182,11 +185,9 @@ package struct SnapshotShelf: Sendable {
     }
 
     private func manifest(_ id: SnapshotID, named name: String, as kind: Envelope) throws(SnapshotError)
-        -> SnapshotManifest
+        -> SnapshotManifest?
     {
-        guard let bytes = try store.read(name, in: nil) else {
-            throw SnapshotError(.damaged, "there is no snapshot \(id) in \(store)")
-        }
+        guard let bytes = try store.read(name, in: nil) else { return nil }
         let manifest = try SnapshotManifest(bytes, named: name, as: kind)
         guard manifest.id == id else { throw .damaged(name, "it is that of snapshot \(manifest.id)") }
         return manifest
