@@ -48,17 +48,14 @@ struct DeltaTests {
     }
 
     @Test("Setting a bit sends the change and not the value, through any node", arguments: 0..<3)
-    func bit(entry: Int) throws {
-        var field = try #require(BitField(width: 1, isSigned: false, at: 8 * 100_000 + 7))
-        (field.operation, field.amount) = (.set, 1)
+    func bit(entry: Int) {
         var byteCount = 0
         cluster.wire.onWritten = { byteCount += $1.count }
 
-        cluster.wait(for: editing(.editBits(BitEdit([field]).operand)), at: entry)
+        cluster.wait(for: settingBits(at: [100_000]), at: entry)
         cluster.wire.advance(by: .seconds(1))
 
-        let expected = String(value.prefix(100_000)) + "1" + value.dropFirst(100_001)
-        #expect([0, 1].allSatisfy { cluster.held(key, at: $0) == expected })
+        #expect([0, 1].allSatisfy { cluster.held(key, at: $0) == value(withBitsAt: [100_000]) })
         #expect(byteCount < 1_000)
     }
 
@@ -108,11 +105,14 @@ struct DeltaTests {
         #expect(byteCount < 3_000)
     }
 
-    private func delta(after offsets: [Int], isScattered: Bool) throws -> ValueDelta? {
+    private func delta(after offsets: [Int], isScattered: Bool, waiting wait: Duration = .zero) throws
+        -> ValueDelta?
+    {
         let store = cluster.replicas[0].store
         let held = store.metadata(forKey: key.span, in: KeySlot(of: key.span))
         let base = try #require(held).version
         for offset in offsets { cluster.wait(for: editing(.overwrite(bytes("x"), offset: offset)), at: 0) }
+        _ = store.sweep(budget: 1_000_000, at: cluster.wire.moment(of: 0).wall + wait)
         return ValueDelta(
             ofKey: key.span, store.fingerprint(of: key.span), since: base, isScattered: isScattered, in: store
         )
@@ -136,6 +136,15 @@ struct DeltaTests {
                 ValuePiece(bytes("x"), at: 7)
             ])
         #expect(try delta(after: Array(repeating: 7, count: 500), isScattered: true) == nil)
+    }
+
+    @Test("An edit that has waited for seconds is still a delta, but is not remembered for ever")
+    func waitingEdit() throws {
+        #expect(
+            try delta(after: [7], isScattered: true, waiting: .seconds(4))?.pieces == [
+                ValuePiece(bytes("x"), at: 7)
+            ])
+        #expect(try delta(after: [8], isScattered: true, waiting: .seconds(6)) == nil)
     }
 
     @Test("A delta is read as it was written, and not when it is cut", arguments: [[], [5], [5, 70_000]])

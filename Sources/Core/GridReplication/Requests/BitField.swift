@@ -99,7 +99,7 @@ package struct BitEdit: Hashable, Sendable {
 
     /// What each operation returns, and the new bytes of the written fields; no pieces if the value stays as it is.
     package func apply(to value: Span<UInt8>) -> (results: [Int64?], pieces: [ValuePiece]) {
-        var pieces = ValuePiece.covering(writtenRanges, of: value)
+        var pieces = ValuePiece.copying(ValuePiece.joining(writtenRanges), of: value)
         var isChanged = pieces.end > value.count
         var results: [Int64?] = []
         for field in fields {

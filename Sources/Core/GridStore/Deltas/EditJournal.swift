@@ -15,7 +15,8 @@ struct EditJournal {
     }
 
     private static var recordCounts: ClosedRange<Int> { 64...16_384 }
-    private static var retention: Duration { .seconds(1) }
+    /// Longer than an edit waits behind batches that a slow link has yet to confirm.
+    private static var retention: Duration { .seconds(5) }
 
     private var records: [Record] = []
 
@@ -60,6 +61,7 @@ struct EditJournal {
     }
 
     mutating func forgetOld(at now: WallTime) {
-        if !records.isEmpty { records = records.filter { now < $0.version.timestamp.wall + Self.retention } }
+        func isOld(_ record: Record) -> Bool { record.version.timestamp.wall + Self.retention <= now }
+        if records.contains(where: isOld) { records = records.filter { !isOld($0) } }
     }
 }

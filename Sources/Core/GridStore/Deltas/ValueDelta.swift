@@ -40,12 +40,12 @@ package struct ValueDelta: Hashable, Sendable {
                 let edits = shard.journal.edits(ofKey: fingerprint, from: base, to: entry.version),
                 edits.ranges.isEmpty || entry.isRawValue
             else { return }
+            let ranges = ValuePiece.joining(edits.ranges, gap: isScattered ? Self.pieceOverhead : .max)
+            guard ranges.reduce(0, { $0 + $1.count + Self.pieceOverhead }) <= entry.uncompressedByteCount / 2
+            else { return }
             // The lock keeps the bytes in place.
             let stored = unsafe entry.storedBytes
-            let pieces = ValuePiece.covering(
-                edits.ranges, of: unsafe stored.span, gap: isScattered ? Self.pieceOverhead : .max)
-            guard pieces.byteCount + pieces.count * Self.pieceOverhead <= entry.uncompressedByteCount / 2
-            else { return }
+            let pieces = ValuePiece.copying(ranges, of: unsafe stored.span)
             delta = ValueDelta(
                 base: edits.base,
                 metadata: EntryMetadata(version: entry.version, expiry: entry.metadata.expiry), pieces: pieces

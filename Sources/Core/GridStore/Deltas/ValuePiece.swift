@@ -9,9 +9,8 @@ package struct ValuePiece: Hashable, Sendable {
 
     package var range: Range<Int> { offset..<offset + bytes.count }
 
-    /// The pieces of `value`, padded with zeros, that cover `ranges`: ascending, and more than `gap` bytes apart.
-    package static func covering(_ ranges: [Range<Int>], of value: Span<UInt8>, gap: Int = 0) -> [ValuePiece]
-    {
+    /// Ranges that cover `ranges`: ascending, and more than `gap` bytes apart.
+    package static func joining(_ ranges: [Range<Int>], gap: Int = 0) -> [Range<Int>] {
         var joined: [Range<Int>] = []
         for range in ranges.sorted(by: { $0.lowerBound < $1.lowerBound }) {
             if let last = joined.last, range.lowerBound - last.upperBound <= gap {
@@ -20,8 +19,13 @@ package struct ValuePiece: Hashable, Sendable {
                 joined.append(range)
             }
         }
+        return joined
+    }
+
+    /// The pieces of `value` in `ranges`, padded with zeros.
+    package static func copying(_ ranges: [Range<Int>], of value: Span<UInt8>) -> [ValuePiece] {
         var pieces: [ValuePiece] = []
-        for range in joined {
+        for range in ranges {
             var bytes = [UInt8](copying: value.extracting(range.clamped(to: value.indices)))
             bytes += repeatElement(0, count: range.count - bytes.count)
             pieces.append(ValuePiece(bytes, at: range.lowerBound))
