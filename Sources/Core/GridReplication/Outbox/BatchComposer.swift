@@ -111,14 +111,7 @@ struct BatchComposer {
             return
         }
         let isHeld = store.visitStoredEntry(forKey: key, fingerprint, readAt: nil, extent: base.extent) {
-            metadata, stored in
-            if _fastPath(referencedSlots == nil)
-                || !refer(to: change, ofKey: key, metadata, byteCount: stored.count)
-            {
-                write(key, metadata, stored)
-                entryCount += 1
-            }
-            if !change.isRepetition { noteChange(metadata.version) }
+            addWhole(change, ofKey: key, $0, $1)
         }
         guard !isHeld else { return }
         content.remarks.gaps.insert(change.slot)
@@ -126,6 +119,19 @@ struct BatchComposer {
         // The change is gone from here, and the owner must not go on serving what it replaced.
         entries.writeEntry(key: key, metadata: .tombstone(version: version.predecessor), stored: Span())
         entryCount += 1
+    }
+
+    @inline(__always)
+    private mutating func addWhole(
+        _ change: KeyChange, ofKey key: Span<UInt8>, _ metadata: EntryMetadata, _ stored: Span<UInt8>
+    ) {
+        if _fastPath(referencedSlots == nil)
+            || !refer(to: change, ofKey: key, metadata, byteCount: stored.count)
+        {
+            write(key, metadata, stored)
+            entryCount += 1
+        }
+        if !change.isRepetition { noteChange(metadata.version) }
     }
 
     /// Returns `false` when the whole value has to be sent.
@@ -150,7 +156,8 @@ struct BatchComposer {
         to change: KeyChange, ofKey key: Span<UInt8>, _ metadata: EntryMetadata, byteCount: Int
     ) -> Bool {
         guard !change.isRepetition, metadata.version.origin == change.version?.origin,
-            isReferenced(change.slot, byteCount: byteCount)
+            byteCount >= PriorVersion.minimumReferencedByteCount,
+            referencedSlots?.contains(change.slot) == true
         else { return false }
         byteLimit -= byteCount
         write(key, ValueDelta(offering: metadata))
@@ -163,14 +170,8 @@ struct BatchComposer {
         stepCount += 1
         switch item {
         case .carried(let key, let slot, let form, let isRepetition):
-            if !isRepetition, isReferenced(slot, byteCount: form.bytes.count) {
-                byteLimit -= form.bytes.count
-                write(key.span, ValueDelta(offering: form.metadata))
-            } else {
-                write(key.span, form.metadata, form.bytes.span)
-                entryCount += 1
-            }
-            if !isRepetition { noteChange(form.metadata.version) }
+            let change = KeyChange(slot: slot, version: form.metadata.version, isRepetition: isRepetition)
+            addWhole(change, ofKey: key.span, form.metadata, form.bytes.span)
             content.keyCount += 1
         case .slot(let delivery, let cursor):
             let start = entries.count
@@ -197,10 +198,6 @@ struct BatchComposer {
         deltas.writeCountedBytes(key)
         deltas.write(delta)
         content.deltaCount += 1
-    }
-
-    private func isReferenced(_ slot: KeySlot, byteCount: Int) -> Bool {
-        byteCount >= PriorVersion.minimumReferencedByteCount && referencedSlots?.contains(slot) == true
     }
 
     private mutating func noteChange(_ version: Version) {

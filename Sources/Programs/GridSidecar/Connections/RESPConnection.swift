@@ -261,9 +261,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         for (request, part, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
             administration.trackedKeys.note(request, at: now)
             plane.perform(request, part: part) { [self] answer in
-                let keyEvents = administration.facilities.keyEvents
-                if keyEvents.watchesRequests { keyEvents.note([request], [answer]) }
-                track(request, answer)
+                note([request], [answer])
                 receive(answer, for: ticket)
             }
         }
@@ -286,9 +284,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         RequestGroup.perform(requests, part: session.awaitedPart, on: plane, of: node, at: now) {
             [self] answers in
             // Others are told of a change even if its client has gone.
-            let keyEvents = administration.facilities.keyEvents
-            if keyEvents.watchesRequests { keyEvents.note(requests, answers, as: events) }
-            for (request, answer) in zip(requests, answers) { track(request, answer) }
+            note(requests, answers, as: events)
             guard !isClosed else { return }
             guard !answers.contains(where: \.isOfShutdown) else { return end() }
             session.resume(with: answers)
@@ -296,9 +292,13 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         }
     }
 
-    private func track(_ request: CacheRequest, _ answer: CacheAnswer) {
-        administration.trackedKeys.note(request, answer)
-        tracking?.note(request, answer, under: session.tracking)
+    private func note(_ requests: [CacheRequest], _ answers: [CacheAnswer], as events: CommandEvents? = nil) {
+        let keyEvents = administration.facilities.keyEvents
+        if keyEvents.watchesRequests { keyEvents.note(requests, answers, as: events) }
+        for (request, answer) in zip(requests, answers) {
+            administration.trackedKeys.note(request, answer)
+            tracking?.note(request, answer, under: session.tracking)
+        }
     }
 
     private func block(for awaited: Awaited, until end: WallTime?) {
