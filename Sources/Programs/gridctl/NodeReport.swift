@@ -100,11 +100,15 @@ enum NodeReport {
         return "safe to stop \(name): \(members) other members keep \(copies) replicas of each key"
     }
 
-    static func hotKeys(of statistics: DocumentNode) -> String {
-        var table = TextTable("Reads", "Key")
-        for key in statistics["hot_keys"].items {
+    static func hotKeys(of statistics: DocumentNode, limit: Int = .max) -> String {
+        var table = TextTable("Reads", "Key", "Sampled")
+        for key in statistics["hot_keys"].items.prefix(limit) {
+            // Nodes before 0.3.0 do not report the sample.
+            let size = key["sample_size"].count
             table.append(
-                percent(key["share_per_thousand"].count, of: 1_000), key["key"].text.quotedForMessage)
+                percent(key["share_per_thousand"].count, of: 1_000),
+                key["key"].text.quotedForMessage,
+                size > 0 ? "\(key["sampled_reads"].count) of \(size)" : "-")
         }
         return table.text()
     }

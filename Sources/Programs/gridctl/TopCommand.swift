@@ -76,15 +76,9 @@ struct TopCommand {
             let rate = former.flatMap { numbers.rate(of: name, since: $0) }
             rates.append(title, rate.map(String.init) ?? "-")
         }
-        var keys = TextTable("Reads", "Key")
-        for key in numbers.statistics["hot_keys"].items.prefix(hotKeyCount) {
-            keys.append(
-                NodeReport.percent(key["share_per_thousand"].count, of: 1_000),
-                key["key"].text.quotedForMessage)
-        }
         return [
             NodeReport.status(of: cluster, numbers.statistics, hasColours: hasColours), rates.text(),
-            keys.text(),
+            NodeReport.hotKeys(of: numbers.statistics, limit: hotKeyCount),
         ].joined(separator: "\n\n")
     }
 }

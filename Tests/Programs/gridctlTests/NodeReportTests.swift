@@ -109,6 +109,24 @@ struct NodeReportTests {
                 == "not safe to stop 'a': 'b' is leaving\nnot safe to stop 'a': more")
     }
 
+    @Test("Hot keys are listed with their sample, if the node reports it")
+    func hotKeys() throws {
+        let statistics = try read(
+            """
+            {"hot_keys": [
+              {"key": "a", "share_per_thousand": 516, "sampled_reads": 16, "sample_size": 31},
+              {"key": "b", "share_per_thousand": 90}, {"key": "c", "share_per_thousand": 10}
+            ]}
+            """)
+
+        #expect(
+            NodeReport.hotKeys(of: statistics, limit: 2) == """
+                 Reads  Key   Sampled
+                51.6 %  'a'  16 of 31
+                 9.0 %  'b'         -
+                """)
+    }
+
     @Test("What happened between two pictures is told for each second, unless the node has restarted")
     func rates() throws {
         func numbers(_ milliseconds: Int, _ hits: Int) throws -> TopCommand.Numbers {
