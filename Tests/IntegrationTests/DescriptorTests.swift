@@ -25,6 +25,7 @@ extension GridcachedTests {
 
             let oneTooMany = try await node.connect()
             #expect(try oneTooMany.receive() == .error("ERR max number of clients reached"))
+            withExtendedLifetime(clients) {}
         }
 
         @Test("The limit is raised further when the cluster grows")
