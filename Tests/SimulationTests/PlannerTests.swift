@@ -50,16 +50,30 @@ struct PlannerTests {
         }
     }
 
-    @Test("With one copy, the keys of a killed node miss until it is declared dead")
+    @Test("With one copy, the keys of a silent zone miss until it is declared dead")
     func loss() {
         let shape = shape(nodes: 2, copies: 1, mebibytes: 8)
         let traffic = traffic(count: 4_000) { read($0 % 200) }
         let reads = Replay(traffic, warmUp: 0.5).run(
-            shape, through: IncidentCourse(.nodeLoss, of: shape, shares: [1, 0])
+            shape, through: IncidentCourse(.zoneLoss, of: shape, shares: [1, 0])
         ).originReads
 
         #expect((70...130).contains(reads[0]) && reads[1] == reads[0] && reads[2] == reads[0])
         #expect(reads[4...].allSatisfy { $0 == 0 })
+    }
+
+    @Test(
+        "Refused connections reveal a killed node within a second, if two others can confirm them",
+        arguments: [(2, 3), (3, 2), (12, 2)])
+    func kill(nodes: Int, secondsWithMisses: Int) {
+        let shape = shape(nodes: nodes, copies: 1, mebibytes: 8)
+        let traffic = traffic(count: 4_000) { read($0 % 200) }
+        let reads = Replay(traffic, warmUp: 0.5).run(
+            shape, through: IncidentCourse(.nodeLoss, of: shape, shares: (0..<nodes).map(Double.init))
+        ).originReads
+
+        // Each key is read once a second, so the refills go on for a second after the slots have moved.
+        #expect(reads.lastIndex { $0 > 0 } == secondsWithMisses - 1)
     }
 
     private func traffic(count: Int, capacity: Int = 100_000, request: (Int) -> TraceRequest) -> Traffic {

@@ -22,8 +22,8 @@ enum Incident: String, CaseIterable, Sendable {
 
     var definition: String {
         switch self {
-        case .nodeLoss: "The busiest node is killed and stays away."
-        case .zoneLoss: "All nodes of the busiest zone are killed and stay away."
+        case .nodeLoss: "The process of the busiest node is killed and stays away."
+        case .zoneLoss: "All machines of the busiest zone stop answering and stay away."
         case .rollingDeploy:
             "One node after the other hands off, is down for \(IncidentCourse.downtime.components.seconds) s, and joins empty."
         case .coldStart: "All nodes start empty; the time without any node is not counted."
@@ -55,14 +55,18 @@ struct IncidentCourse {
         let (nodes, membership) = (0..<shape.nodeCount, shape.settings.membership)
         func load(_ zone: [Int]) -> Double { zone.reduce(0) { $0 + shares[$1] } }
         let zones = nodes.map { node in nodes.filter { shape.zone(of: $0) == shape.zone(of: node) } }
-        let detection: [Step] = [
-            .wait(membership.probeInterval + membership.suspicionTimeout), .place(leaving: nil),
-            .awaitHandoff,
-        ]
+        // A refused connection starts a probe at once; silence is only noticed by the next regular one.
+        func loss(of lost: [Int], refuses: Bool) -> [Step] {
+            var accusers = AccuserSet()
+            for node in nodes where !lost.contains(node) { accusers.insert(node, wasRefused: refuses) }
+            let suspicion = membership.suspicionTimeout(liveMemberCount: nodes.count, accusers: accusers)
+            let detection = refuses ? suspicion : membership.probeInterval + suspicion
+            return lost.map(Step.stop) + [.wait(detection), .place(leaving: nil), .awaitHandoff]
+        }
         let steps: [Step] =
             switch incident {
-            case .nodeLoss: [.stop(nodes.max { shares[$0] < shares[$1] } ?? 0)] + detection
-            case .zoneLoss: (zones.max { load($0) < load($1) } ?? []).map(Step.stop) + detection
+            case .nodeLoss: loss(of: [nodes.max { shares[$0] < shares[$1] } ?? 0], refuses: true)
+            case .zoneLoss: loss(of: zones.max { load($0) < load($1) } ?? [], refuses: false)
             case .rollingDeploy:
                 nodes.flatMap { node -> [Step] in
                     [.place(leaving: node), .awaitHandoff, .stop(node), .wait(Self.downtime)]

@@ -28,7 +28,7 @@ BATCH_LENGTH = 25
 VALUE = random.Random(0).randbytes(20_000)
 TOLERANCE_IN_POINTS = 1.0
 SAMPLED_TOLERANCE_IN_POINTS = 2.0
-PEAK_TOLERANCE = 0.2
+PEAK_TOLERANCE = 0.1
 
 
 @dataclass(frozen=True)
