@@ -10,15 +10,35 @@
 #include <netinet/tcp.h>
 #include <unistd.h>
 
+// RECEIVE and SEND return how many bytes were moved, or the negated error number.
+//
 // In the C library a thread can be cancelled within recv and send, at the price of two atomic operations for each call.
 // No thread of ours ever is.
 #ifdef __linux__
 #include <sys/syscall.h>
-#define RECEIVE(descriptor, bytes, count) syscall(SYS_recvfrom, (long)descriptor, bytes, count, 0L, NULL, NULL)
-#define SEND(descriptor, bytes, count) syscall(SYS_sendto, (long)descriptor, bytes, count, 0L, NULL, 0L)
+#define RECEIVE(descriptor, bytes, count) transfer(SYS_recvfrom, descriptor, bytes, count)
+#define SEND(descriptor, bytes, count) transfer(SYS_sendto, descriptor, bytes, count)
+
+// Calls recvfrom or sendto without flags or an address.
+static inline long transfer(long call, long descriptor, const void *bytes, size_t count) {
+#ifdef __x86_64__
+    // Going through syscall(2) takes about 20 instructions more, twice for each request.
+    register long flags __asm__("r10") = 0, address __asm__("r8") = 0, address_length __asm__("r9") = 0;
+    __asm__ volatile("syscall"
+                     : "+a"(call)
+                     : "D"(descriptor), "S"(bytes), "d"(count), "r"(flags), "r"(address), "r"(address_length)
+                     : "rcx", "r11", "memory");
+    return call;
 #else
-#define RECEIVE(descriptor, bytes, count) recv(descriptor, bytes, count, 0)
-#define SEND(descriptor, bytes, count) send(descriptor, bytes, count, 0)
+    const long result = syscall(call, descriptor, bytes, count, 0L, NULL, NULL);
+    return result < 0 ? -errno : result;
+#endif
+}
+#else
+#define RECEIVE(descriptor, bytes, count) count_or_error(recv(descriptor, bytes, count, 0))
+#define SEND(descriptor, bytes, count) count_or_error(send(descriptor, bytes, count, 0))
+
+static inline long count_or_error(ssize_t result) { return result < 0 ? -errno : result; }
 #endif
 
 int cgrid_stream_socket_type(void) { return SOCK_STREAM; }
@@ -117,15 +137,16 @@ int cgrid_descriptor_duplicate(int descriptor) {
 
 void cgrid_descriptor_close(int descriptor) { (void)close(descriptor); }
 
-// Why the latest call moved no bytes; what passes by itself is like having to wait.
-static int transfer_error(void) { return errno == EINTR || errno == ENOBUFS ? -EAGAIN : -errno; }
+// An error that passes by itself is like having to wait.
+static int transfer_result(long result) {
+    if (__builtin_expect(result >= 0, 1)) return (int)result;
+    return result == -EINTR || result == -ENOBUFS ? -EAGAIN : (int)result;
+}
 
 int cgrid_socket_receive(int descriptor, void *bytes, size_t capacity) {
-    const ssize_t received = RECEIVE(descriptor, bytes, capacity);
-    return received >= 0 ? (int)received : transfer_error();
+    return transfer_result(RECEIVE(descriptor, bytes, capacity));
 }
 
 int cgrid_socket_send(int descriptor, const void *bytes, size_t count) {
-    const ssize_t sent = SEND(descriptor, bytes, count);
-    return sent >= 0 ? (int)sent : transfer_error();
+    return transfer_result(SEND(descriptor, bytes, count));
 }
