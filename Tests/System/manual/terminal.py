@@ -32,9 +32,11 @@ class Terminal:
 
     def wait_for(self, *texts: str) -> None:
         """Waits until the command, which must keep running, has printed all of `texts`."""
-        while self._process.poll() is None and time.monotonic() < self._deadline:
+        while self._process.poll() is None:
             if all(text in self.output for text in texts):
                 return
+            if time.monotonic() >= self._deadline:
+                break
             time.sleep(0.05)
         raise self._error(f"did not print {list(texts)} and keep running")
 
