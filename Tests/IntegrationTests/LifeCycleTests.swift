@@ -41,8 +41,13 @@ extension GridcachedTests {
         func simultaneousStart() async throws {
             let ports = try (0..<3).map { _ in try FreePort.find() }
             let seeds = ports.map { "127.0.0.1:\($0)" }
-            let nodes = try ports.enumerated().map { index, port in
-                try ServerProcess.node("node-\(index)", at: "127.0.0.1:\(port)", seeds: seeds)
+            // Default timeouts: with short ones a busy machine gets a node suspected, which then rightly syncs again.
+            let nodes = try seeds.enumerated().map { index, address in
+                try ServerProcess([
+                    "--local-node-id", "node-\(index)", "--local-address", address,
+                    "--seed-addrs", seeds.joined(separator: ","), "--virtual-nodes", "16",
+                    "--resp-bind-addr", "127.0.0.1:0", "--http-bind-addr", "127.0.0.1:0",
+                ])
             }
             for node in nodes { try await node.waitFor("node.ready") }
 
