@@ -42,6 +42,7 @@ extension CollectionBody {
             offset &+= record.byteCount
         }
         let isPaged = records.count > RecordRun.pageByteCount
+        guard isPaged || kind == .list || !Self.repeatsMember(inPage: records) else { return nil }
         guard let sources = isPaged ? Self.ordered(records, count: liveCount + removals.count, of: kind) : []
         else { return nil }
         // A ranking takes as much again, and growing would copy everything.
@@ -61,6 +62,23 @@ extension CollectionBody {
             var offset = offset
             memory.write(records.part(from: Int(source.offset), count: Int(source.byteCount)), at: &offset)
         }
+    }
+
+    /// Whether a member has two of the sound records of one page; a filter of 1,024 bits spares nearly all comparisons.
+    private static func repeatsMember(inPage records: ByteView) -> Bool {
+        var (seen, offset) = (SIMD16<UInt64>.zero, 0)
+        while let record = ElementRecord(in: records, at: offset) {
+            let hash = ElementRecord.hash(of: record.member)
+            let (word, bit) = (Int(hash >> 6 & 15), UInt64(1) << (hash & 63))
+            var earlier = seen[word] & bit == 0 ? offset : 0
+            while earlier < offset, let other = ElementRecord(in: records, at: earlier) {
+                if other.member.equals(record.member) { return true }
+                earlier += other.byteCount
+            }
+            seen[word] |= bit
+            offset += record.byteCount
+        }
+        return false
     }
 
     /// Sound records in the order of their pages; `nil` when a member has two.
