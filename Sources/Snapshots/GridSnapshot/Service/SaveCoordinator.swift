@@ -127,7 +127,7 @@ struct SaveCoordinator: Sendable {
         do {
             let held = try await host.attempt { [shelf, board] () throws(SnapshotError) in
                 // Where removals are denied, there are too many manifests to read in vain.
-                try shelf.store.remove(SnapshotShelf.Folder.shares.name("\(id)-0"))
+                try shelf.store.remove(SnapshotShelf.shareName(id, of: 0))
                 var retention = try Retention(of: board.cluster, on: shelf)
                 try retention.apply(after: id, board.configuration, sparing: base)
                 return retention.held(besides: id)

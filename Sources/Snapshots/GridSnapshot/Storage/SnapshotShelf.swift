@@ -136,18 +136,22 @@ package struct SnapshotShelf: Sendable {
     }
 
     func write(share: SnapshotManifest, of member: Int) throws(SnapshotError) {
-        try put(share.sealed(as: .share), to: Folder.shares.name("\(share.id)-\(member)"))
+        try put(share.sealed(as: .share), to: Self.shareName(share.id, of: member))
+    }
+
+    static func shareName(_ id: SnapshotID, of member: Int) -> String {
+        Folder.shares.name("\(id)-\(member)")
     }
 
     func hasShare(_ id: SnapshotID, of member: Int) throws(SnapshotError) -> Bool {
-        try store.read(Folder.shares.name("\(id)-\(member)"), in: 0..<1) != nil
+        try store.read(Self.shareName(id, of: member), in: 0..<1) != nil
     }
 
     /// What `member` has written, which is at `position` among the hosts.
     func share(_ id: SnapshotID, of member: NodeID, at position: Int) throws(SnapshotError)
         -> SnapshotManifest
     {
-        guard let share = try manifest(id, named: Folder.shares.name("\(id)-\(position)"), as: .share) else {
+        guard let share = try manifest(id, named: Self.shareName(id, of: position), as: .share) else {
             throw SnapshotError(
                 .refused,
                 "what \(member.name) has saved is not in \(store); the snapshot URL of all members must lead to one shared folder or bucket"
