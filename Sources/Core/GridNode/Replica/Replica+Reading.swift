@@ -23,7 +23,6 @@ extension Replica {
     package func fingerprint(of key: Span<UInt8>) -> KeyFingerprint { store.fingerprint(of: key) }
 
     /// The same if this node owns the key.
-    @inline(__always)
     package func fingerprint(ofOwned key: Span<UInt8>) -> KeyFingerprint? {
         let fingerprint = store.fingerprint(of: key)
         return owns(fingerprint.slot) ? fingerprint : nil

@@ -15,7 +15,7 @@ struct EditJournal {
     }
 
     private static var recordCounts: ClosedRange<Int> { 64...16_384 }
-    /// Longer than an edit waits behind batches that a slow link has yet to confirm.
+    /// An edit that waits longer for a slow link is sent as the whole value.
     private static var retention: Duration { .seconds(5) }
 
     private var records: [Record] = []
@@ -62,6 +62,7 @@ struct EditJournal {
 
     mutating func forgetOld(at now: WallTime) {
         func isOld(_ record: Record) -> Bool { record.version.timestamp.wall + Self.retention <= now }
+        // Unlike `removeAll(where:)`, a new array gives the memory back.
         if records.contains(where: isOld) { records = records.filter { !isOld($0) } }
     }
 }
