@@ -21,4 +21,22 @@ struct CollectionFormTests {
             #expect(isAccepted == (kind == .list || member == count), "member \(member)")
         }
     }
+
+    @Test(
+        "A copy that is edited in place keeps a valid flat form, and leaves its original unchanged",
+        arguments: CollectionKind.allCases, [3, 60, 1_000])
+    func editInPlace(kind: CollectionKind, count: Int) throws {
+        let flat = flatForm(kind, 0..<count)
+        let original = try #require(CollectionCopy(kind, flat: flat))
+        let (before, member) = (original.flatForm, [Array("1".utf8)])
+        var copy = original
+
+        _ = copy.carryOut(CollectionOperation.adding(member, to: kind, number: 7).bytes, limit: 1 << 20)
+        _ = copy.carryOut(CollectionOperation.removing(member, from: kind).bytes, limit: 1 << 20)
+
+        var reread = try #require(CollectionCopy(kind, flat: copy.flatForm))
+        let counted = reread.carryOut(CollectionOperation(.count, of: kind).bytes, limit: 1 << 20).result
+        #expect(Int(counted.number) == (kind == .list ? count : count - 1))
+        #expect(original.flatForm == before)
+    }
 }

@@ -34,13 +34,7 @@ package struct CollectionCopy: Sendable {
         var (effects, replacement) = ([UInt8](), [UInt8]?.none)
         // The array is not used otherwise while the collection is worked on in it.
         let result = unsafe stored.withUnsafeMutableBytes { bytes in
-            let view = unsafe ByteView(bytes.baseAddress, count: bytes.count)
-            let isPaged = CollectionForm(of: view) == .paged
-            guard
-                let body = unsafe isPaged
-                    ? CollectionBody(kind, paged: ImageMemory(borrowing: bytes))
-                    : CollectionBody(kind, flat: view)
-            else { preconditionFailure("the copy of a collection is damaged") }
+            let body = unsafe CollectionBody.stored(kind, in: bytes)
             var editor = CollectionEditor(body, stamp: 1, notesEffects: true)
             let result = ByteView.lend(operand.span) { operand in
                 guard let run = OperationRun(operand, limit: limit, mayDiverge: mayDiverge) else {

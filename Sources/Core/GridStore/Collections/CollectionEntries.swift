@@ -175,10 +175,7 @@ extension Entry {
         guard let kind = collectionKind else { return nil }
         // The lock keeps the bytes in place, and everybody else away from them.
         let bytes = unsafe UnsafeMutableRawBufferPointer(mutating: UnsafeRawBufferPointer(storedBytes))
-        let view = unsafe ByteView(bytes.baseAddress, count: bytes.count)
-        let memory = unsafe ImageMemory(borrowing: bytes)
-        return CollectionForm(of: view) == .paged
-            ? CollectionBody(kind, paged: memory) : CollectionBody(kind, flat: memory)
+        return unsafe CollectionBody.stored(kind, in: bytes)
     }
 
     /// Calls `body` with a collection as it travels; its shard must be locked.

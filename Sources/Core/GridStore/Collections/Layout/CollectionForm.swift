@@ -23,6 +23,17 @@ enum CollectionForm: UInt8, BitwiseCopyable {
 }
 
 extension CollectionBody {
+    /// Opens what ``withStoredForm(hasJournal:limit:_:)`` wrote, without validating it again.
+    ///
+    /// The collection is changed in `bytes`, so the caller must keep them in place and have exclusive access.
+    @inline(__always)
+    static func stored(_ kind: CollectionKind, in bytes: UnsafeMutableRawBufferPointer) -> CollectionBody {
+        let view = unsafe ByteView(bytes.baseAddress, count: bytes.count)
+        let memory = unsafe ImageMemory(borrowing: bytes)
+        return CollectionForm(of: view) == .paged
+            ? CollectionBody(kind, paged: memory) : CollectionBody(kind, flat: memory)
+    }
+
     /// Reads the flat form; `nil` when the bytes are not that.
     init?(_ kind: CollectionKind, flat bytes: ByteView) {
         let form = CollectionForm(of: bytes)
