@@ -261,7 +261,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         for (request, part, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
             administration.trackedKeys.note(request, at: now)
             plane.perform(request, part: part) { [self] answer in
-                note([request], [answer])
+                note(CollectionOfOne(request), CollectionOfOne(answer))
                 receive(answer, for: ticket)
             }
         }
@@ -292,9 +292,12 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         }
     }
 
-    private func note(_ requests: [CacheRequest], _ answers: [CacheAnswer], as events: CommandEvents? = nil) {
+    private func note(
+        _ requests: some Collection<CacheRequest>, _ answers: some Collection<CacheAnswer>,
+        as events: CommandEvents? = nil
+    ) {
         let keyEvents = administration.facilities.keyEvents
-        if keyEvents.watchesRequests { keyEvents.note(requests, answers, as: events) }
+        if keyEvents.watchesRequests { keyEvents.note(Array(requests), Array(answers), as: events) }
         for (request, answer) in zip(requests, answers) {
             administration.trackedKeys.note(request, answer)
             tracking?.note(request, answer, under: session.tracking)
