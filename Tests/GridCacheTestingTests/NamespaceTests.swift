@@ -26,7 +26,8 @@ struct NamespaceTests {
         let cluster = try TestCluster.ofFour { $0.writeConcern = .all }
         let owners = cluster.owners(of: "n:k")
         let cache = cluster[owners[0]].cache
-        let hasty = cache.namespace("n", of: Int.self, options: NamespaceOptions(writeConcern: .local))
+        let options = NamespaceOptions(timeout: .seconds(5), writeConcern: .local)
+        let hasty = cache.namespace("n", of: Int.self, options: options)
         // A primary asks the other owners before its first write.
         try await hasty.set("k", to: 0)
         cluster[owners[1]].pause(for: .seconds(10))

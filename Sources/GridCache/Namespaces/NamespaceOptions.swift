@@ -35,11 +35,6 @@ public struct NamespaceOptions: Hashable, Sendable {
     /// Makes the default options.
     public init() {}
 
-    /// Makes the default options with another ``writeConcern``.
-    public init(writeConcern: WriteConcern?) {
-        self.writeConcern = writeConcern
-    }
-
     /// Makes options that differ from the defaults in what is given; each parameter is the property of its name.
     public init(
         slidesExpiry: Bool = false, negativeTimeToLive: Duration? = nil,
@@ -48,7 +43,8 @@ public struct NamespaceOptions: Hashable, Sendable {
         timeout: Duration = NamespaceOptions().timeout, softTimeout: Duration? = nil,
         leaseDuration: Duration = NamespaceOptions().leaseDuration,
         failureBackoff: Duration = NamespaceOptions().failureBackoff, maximumConcurrentLoadCount: Int? = nil,
-        decodedValues: DecodedValueSharing = NamespaceOptions().decodedValues
+        decodedValues: DecodedValueSharing = NamespaceOptions().decodedValues,
+        writeConcern: WriteConcern? = nil
     ) {
         self.slidesExpiry = slidesExpiry
         self.negativeTimeToLive = negativeTimeToLive
@@ -61,6 +57,7 @@ public struct NamespaceOptions: Hashable, Sendable {
         self.failureBackoff = failureBackoff
         self.maximumConcurrentLoadCount = maximumConcurrentLoadCount
         self.decodedValues = decodedValues
+        self.writeConcern = writeConcern
     }
 
     /// After how many failed loads in a row those who wait for a key fail, and its backoff begins.
