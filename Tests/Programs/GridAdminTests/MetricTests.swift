@@ -77,6 +77,17 @@ struct MetricTests {
         #expect(counts.allSatisfy { !$0.hasSuffix(" 0") })
     }
 
+    @Test("Overflows of a replication queue are counted by peer")
+    func overflows() async throws {
+        var snapshot = try await Self.snapshot()
+        snapshot.cache.peers[1].overflowCount = 7
+
+        let text = MetricsText.text(of: snapshot)
+
+        let peer = snapshot.cache.peers[1].memberName
+        #expect(text.contains("gridcache_replication_queue_overflows_total{peer=\"\(peer)\"} 7\n"))
+    }
+
     @Test("Traffic is counted by zone, whatever its name")
     func zones() async throws {
         let cluster = try TestCluster(zones: ["east", #"we"st"#])

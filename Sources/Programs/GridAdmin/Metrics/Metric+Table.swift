@@ -180,6 +180,10 @@ extension Metric {
             "Changes, and slots to hand off or compare, queued for a peer."
         ) { $0.cache.peers.map { ($0.memberName, .count($0.waitingCount)) } },
         Metric(
+            .counter, "gridcache_replication_queue_overflows_total", by: "peer",
+            "Changes that did not fit into the queue for a peer, so that their slots are compared instead."
+        ) { $0.cache.peers.map { ($0.memberName, .count($0.overflowCount)) } },
+        Metric(
             .histogram, "gridcache_replication_lag_seconds", by: "peer",
             "Time from accepting a change on this node to its acknowledgement by a peer."
         ) { $0.cache.peers.map { ($0.memberName, .histogram(Histogram($0))) } },
