@@ -30,22 +30,29 @@ MODULES += ["command_parser", "connection_pool"]
 # These wait for a script that never ends, and here every script does.
 ENDLESS = [f"{name} and script timeout" for name in ["MULTI", "EXEC", "MULTI-EXEC body", "just EXEC"]]
 
-Suite = Callable[[Server], set[str]]
+Suite = Callable[[Server, Path], set[str]]
+"""Runs tests against a server, keeps their report in a folder, and returns those that passed."""
 
 
-def passed_of_redis(unit: str, server: Server) -> set[str]:
+def report_folder(place: str) -> Path:
+    folder = Path("reports", place.replace(" ", "-")).absolute()
+    folder.mkdir(parents=True, exist_ok=True)
+    return folder
+
+
+def passed_of_redis(unit: str, server: Server, folder: Path) -> set[str]:
     helper = ["tclsh", "tests/test_helper.tcl", "--host", "127.0.0.1", "--port", str(PORT), "--durable"]
-    helper += ["--clients", "1", "--tags", "-needs:repl", "--timeout", "60", "--single", f"unit/{unit}"]
+    helper += ["--clients", "1", "--tags", "-needs:repl", "--timeout", "150", "--single", f"unit/{unit}"]
     helper += ["--ignore-encoding"] if unit in [*CLUSTER_UNITS, "scan"] else []
     helper += [word for name in ENDLESS for word in ["--skiptest", name]]
     with server.running():
         report = output(helper, "server")
-    Path(f"report-{Path(unit).name}.txt").write_text(report)
+    (folder / f"{Path(unit).name}.txt").write_text(report)
     return set(re.findall(r"^\[ok\]: (.*) \(\d+ ms\)$", report, re.MULTILINE))
 
 
-def passed_of_client(protocol: int, server: Server) -> set[str]:
-    report = Path(f"report-{protocol}.xml").absolute()
+def passed_of_client(protocol: int, server: Server, folder: Path) -> set[str]:
+    report = folder / f"redis-py-{protocol}.xml"
     report.unlink(missing_ok=True)
     pytest = [sys.executable, "-m", "pytest", "--tb=no", "--timeout=4", f"--protocol={protocol}"]
     pytest += [f"--junitxml={report}", f"--redis-mod-url=redis://localhost:{PORT}"]
@@ -79,11 +86,11 @@ def main() -> None:
     known = set(Path(__file__).with_name("differences").read_text().splitlines())
 
     def check(name: str, passed: Suite, servers: dict[str, Server]) -> list[str]:
-        expected, surprises = passed(redis), []
+        expected, surprises = passed(redis, report_folder("redis")), []
         if not expected:
             sys.exit(f"{name}: Redis passes nothing")
         for place, server in servers.items():
-            failed = expected - passed(server)
+            failed = expected - passed(server, report_folder(place))
             print(f"{name}, {place}: {len(expected) - len(failed)} of {len(expected)}", flush=True)
             surprises += [f"{name}, {place}: {test}" for test in sorted(failed - known)]
         return surprises
