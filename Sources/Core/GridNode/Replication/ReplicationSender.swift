@@ -17,7 +17,7 @@ struct ReplicationSender: ~Copyable {
         let outbox: Outbox
         var repair: RepairScheduler
         /// The batches that are not confirmed, the oldest first, and when the oldest was last confirmed.
-        var inFlight: [PeerRequest.Key] = []
+        var inFlight: [(batch: PeerRequest.Key, byteCount: Int)] = []
         var advancedAt = Instant.zero
         /// How many of the next keys are hints: they waited while the owner could not be reached.
         var hintCount = 0
@@ -40,8 +40,12 @@ struct ReplicationSender: ~Copyable {
 
         var inFlightCount: Int { inFlight.count }
 
+        var inFlightByteCount: Int { inFlight.reduce(0) { $0 + $1.byteCount } }
+
         mutating func ended(_ batch: PeerRequest.Key) {
-            if let position = inFlight.firstIndex(of: batch) { inFlight.remove(at: position) }
+            if let position = inFlight.firstIndex(where: { $0.batch == batch }) {
+                inFlight.remove(at: position)
+            }
             window.ended(batch)
             delayed.remove(batch)
         }
@@ -49,6 +53,8 @@ struct ReplicationSender: ~Copyable {
 
     /// How long gateways are not relied on for an owner that has refused a change.
     private static let directTime = Duration.seconds(3)
+    /// How often the buffer of a connection is checked while a large entry in it holds up further batches.
+    private static let drainCheckInterval = Duration.milliseconds(1)
 
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
@@ -130,7 +136,7 @@ struct ReplicationSender: ~Copyable {
                 flushes[index].patience.confirmed(after: roundTrip)
                 flushes[index].window.confirmed(after: roundTrip, at: now.instant)
             }
-            if flushes[index].inFlight.first == batch { flushes[index].advancedAt = now.instant }
+            if flushes[index].inFlight.first?.batch == batch { flushes[index].advancedAt = now.instant }
             flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
             flushes[index].ended(batch)
             // Otherwise every confirmation would send the one or two changes that came during its round trip.
@@ -262,6 +268,10 @@ struct ReplicationSender: ~Copyable {
             }
             flushes[index].sentAt = now.instant
         }
+        // A large entry is still in the connection's buffer, and no event tells when it has left.
+        if flushes[index].inFlightCount < configuration.maximumBatchesInFlight {
+            schedule(index, after: Self.drainCheckInterval, at: now)
+        }
     }
 
     @inline(__always)
@@ -269,12 +279,13 @@ struct ReplicationSender: ~Copyable {
         LinkWindow(configuration, roundTrip: rpc.proximity.roundTrip(to: outbox.address))
     }
 
+    /// Requests wait behind the batches in a connection, so beyond a few batches of ordinary size, more are sent only while it drains.
     private func hasRoom(at index: Int, in window: LinkWindow, over rpc: borrowing PeerRPC) -> Bool {
         let (count, least) = (flushes[index].inFlightCount, configuration.maximumBatchesInFlight)
-        return count < least
-            || count < window.batchCount
-                && rpc.links.waitingByteCount(to: flushes[index].outbox.address) < least
-                    * configuration.batchByteLimit
+        let limit = configuration.batchByteLimit
+        if count < least, flushes[index].inFlightByteCount < window.batchCount * limit { return true }
+        return count < window.batchCount
+            && rpc.links.waitingByteCount(to: flushes[index].outbox.address) < least * limit
     }
 
     /// The slots in which the owner is sent only the versions of changes; `nil` for none.
@@ -381,7 +392,7 @@ struct ReplicationSender: ~Copyable {
             outbox.retry(request.rawValue)
             return false
         }
-        flushes[index].inFlight.append(request)
+        flushes[index].inFlight.append((request, batch.count))
         if content.remarks.allowsDelay { flushes[index].delayed.insert(request) }
         if content.remarks.slotByteCount > 0 {
             flushes[index].window.sentSlots(
