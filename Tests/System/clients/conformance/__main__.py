@@ -16,6 +16,7 @@ from Tests.System.clients.conformance.servers import (
     isolated_workers,
     output,
     redis_with,
+    report_folder,
     single_node,
 )
 from Tests.System.rig import program
@@ -32,12 +33,6 @@ ENDLESS = [f"{name} and script timeout" for name in ["MULTI", "EXEC", "MULTI-EXE
 
 Suite = Callable[[Server, Path], set[str]]
 """Runs tests against a server, keeps their report in a folder, and returns those that passed."""
-
-
-def report_folder(place: str) -> Path:
-    folder = Path("reports", place.replace(" ", "-")).absolute()
-    folder.mkdir(parents=True, exist_ok=True)
-    return folder
 
 
 def passed_of_redis(unit: str, server: Server, folder: Path) -> set[str]:

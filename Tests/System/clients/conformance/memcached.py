@@ -8,7 +8,13 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
-from Tests.System.clients.conformance.servers import MEMBER_COUNT, Server, cluster, isolated_workers
+from Tests.System.clients.conformance.servers import (
+    MEMBER_COUNT,
+    Server,
+    cluster,
+    isolated_workers,
+    report_folder,
+)
 from Tests.System.rig import program
 
 PORT = 11211
@@ -30,7 +36,7 @@ def through(gridcached: list[str], entry: int) -> Server:
     return replace(members, processes=processes)
 
 
-def run(unit: str, server: Server) -> tuple[int, list[str]]:
+def run(unit: str, server: Server, folder: Path) -> tuple[int, list[str]]:
     """How many tests the unit has, and which of them fail, by their numbers."""
     environment = {**os.environ, "T_MEMD_USE_DAEMON": f"127.0.0.1:{PORT}"}
     with server.running():
@@ -45,7 +51,7 @@ def run(unit: str, server: Server) -> tuple[int, list[str]]:
             )
         except subprocess.TimeoutExpired as timeout:
             return 0, [f"{unit} is stuck after {(timeout.stdout or b'')[-80:]!r}"]
-    Path(f"report-{unit}.txt").write_text(result.stdout + result.stderr)
+    (folder / f"{unit}.txt").write_text(result.stdout + result.stderr)
     outcomes = re.findall(r"^(not )?ok (\d+)", result.stdout, re.MULTILINE)
     failures = [f"{unit} {number}" for has_failed, number in outcomes if has_failed]
     if f"1..{len(outcomes)}" not in result.stdout.splitlines():
@@ -64,7 +70,8 @@ def main() -> None:
     def check(unit: str) -> list[str]:
         surprises = []
         for entry in range(MEMBER_COUNT) if arguments.member is None else [arguments.member]:
-            count, failures = run(unit, through(arguments.gridcached, entry))
+            folder = report_folder(f"member {entry}")
+            count, failures = run(unit, through(arguments.gridcached, entry), folder)
             print(f"{unit}, through member {entry}: {count - len(failures)} of {count}", flush=True)
             surprises += [f"through member {entry}: {each}" for each in failures if each not in known]
         return surprises

@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from pathlib import Path
 
 from Tests.System.rig.network import CLONE_NEWNET
 
@@ -102,3 +103,9 @@ def cluster(gridcached: Sequence[str], entry: int) -> Server:
         )
 
     return Server([member(gridcached, number, port) + flags for number, port in enumerate(ports)], is_settled)
+
+
+def report_folder(place: str) -> Path:
+    folder = Path("reports", place.replace(" ", "-")).absolute()
+    folder.mkdir(parents=True, exist_ok=True)
+    return folder
