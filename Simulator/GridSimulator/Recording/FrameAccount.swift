@@ -41,6 +41,8 @@ enum FrameAccount {
         case HandshakeKind.refusal: "refusal"
         case HandshakeKind.ping: "keepalive"
         case HandshakeKind.pong: "keepalive reply"
+        case HandshakeKind.fragment: "fragment"
+        case HandshakeKind.fragmentAcknowledgement: "fragment ack"
         case membershipKind: membership(Array(payload.dropFirst(prefixByteCount)))
         case lineageKind: "lineage"
         case DataKind.requestBatch: "requests"

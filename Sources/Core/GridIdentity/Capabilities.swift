@@ -32,6 +32,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let snapshots = Capabilities(rawValue: 512)
     /// Hashes, sets, sorted sets and lists, and locks for transactions over several primaries.
     package static let collections = Capabilities(rawValue: 1_024)
+    /// Large messages in fragments.
+    package static let fragments = Capabilities(rawValue: 2_048)
     /// Labels with the marks of memcached items.
     package static let itemMarks = Capabilities(rawValue: 4_096)
     /// The selection of keyspace notifications as a setting that members share.
@@ -57,6 +59,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .requestBatches, .deltas,
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
-        .zones, .bitFields, .shardChannels, .scatteredDeltas,
+        .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments,
     ]
 }

@@ -13,6 +13,10 @@ package enum HandshakeKind {
     package static let ping: UInt8 = 4
     /// The answer to a ping, without payload.
     package static let pong: UInt8 = 5
+    /// From either side: the next bytes of a second stream of frames, which carries large bulk messages.
+    package static let fragment: UInt8 = 6
+    /// Without payload: another 64 KiB of that stream have arrived.
+    package static let fragmentAcknowledgement: UInt8 = 7
 
     /// Kinds below this belong to the connection itself.
     package static let firstUpperKind: UInt8 = 16

@@ -22,11 +22,13 @@ struct Link: Sendable {
     enum Purpose {
         /// To tell or to ask the peer something.
         case message
+        /// The same, if other messages may overtake it.
+        case bulk
         /// To answer what the peer asked.
         case answer
         /// The same, if the answer may wait for other output.
         case delayedAnswer
-        /// To ask whether the peer is there. One at most is under way, so it may wait behind everything else.
+        /// To ask whether the peer is there, or to acknowledge fragments. Few are under way, so they are never refused.
         case signOfLife
     }
 
@@ -44,6 +46,11 @@ struct Link: Sendable {
     var capabilities: Capabilities = []
     /// Absent while received bytes are being read.
     var decoder: FrameDecoder?
+    /// Finds the frames in the fragments; absent before the first fragment, and while one is being read.
+    var fragmentDecoder: FrameDecoder?
+    /// How many bytes of fragments have arrived and are not acknowledged.
+    var receivedFragmentByteCount = 0
+    var bulk = BulkQueue()
     /// What was sent since the last flush.
     var output = WireWriter()
     /// Whether the next flush writes it.
@@ -123,13 +130,14 @@ struct Link: Sendable {
     func limit(of purpose: Purpose, _ configuration: LinkConfiguration) -> Int {
         switch purpose {
         case .message where phase.isEstablished: configuration.maximumOutputByteCount
-        case .message: configuration.maximumQueuedByteCount
+        case .bulk where phase.isEstablished: configuration.maximumOutputByteCount - bulk.byteCount
+        case .message, .bulk: configuration.maximumQueuedByteCount
         case .answer, .delayedAnswer: configuration.maximumAnswerByteCount
         case .signOfLife: .max
         }
     }
 
-    /// How many bytes wait until the peer, or the way to it, takes them.
+    /// How many bytes wait until the peer, or the way to it, takes them, without those in the bulk queue.
     var waitingByteCount: Int { output.count + unsentByteCount }
 }
 

@@ -50,7 +50,7 @@ package struct LinkTable: ~Copyable, Sendable {
 
     /// How many bytes wait until the other end of a connection takes them.
     package func waitingByteCount(of link: LinkID) -> Int {
-        links.read(link.key) { $0.waitingByteCount } ?? 0
+        links.read(link.key) { $0.waitingByteCount + $0.bulk.byteCount } ?? 0
     }
 
     // MARK: Sending
@@ -62,11 +62,14 @@ package struct LinkTable: ~Copyable, Sendable {
     ///
     /// A message that does not fit into a datagram is framed again for the stream, so `payload` may be called twice.
     ///
+    /// A `bulkWindow` makes it a bulk message. These keep their order, but others may overtake them: large ones are sent in
+    /// fragments, of which so many bytes may be unacknowledged.
+    ///
     /// - Returns: the connection, or `nil` when the member cannot be reached now: connecting failed a moment ago,
     ///   or too much waits for the connection already.
     package mutating func send(
-        kind: UInt8, to address: NodeAddress, expectsAnswer: Bool = true, at now: Instant,
-        into effects: inout [LinkEffect], _ payload: (inout WireWriter) -> Void
+        kind: UInt8, to address: NodeAddress, expectsAnswer: Bool = true, bulkWindow: Int? = nil,
+        at now: Instant, into effects: inout [LinkEffect], _ payload: (inout WireWriter) -> Void
     ) -> LinkID? {
         guard let link = usableLink(to: address) ?? open(address, at: now, into: &effects) else { return nil }
         let start = expectsAnswer ? now : nil
@@ -74,14 +77,16 @@ package struct LinkTable: ~Copyable, Sendable {
         {
             return link
         }
-        return append(kind: kind, on: link, .message, unansweredSince: start, payload) ? link : nil
+        let purpose: Link.Purpose = bulkWindow == nil ? .message : .bulk
+        return append(kind: kind, on: link, purpose, bulkWindow: bulkWindow, unansweredSince: start, payload)
+            ? link : nil
     }
 
     /// Whether a message to `address` would be taken now.
-    package func canSend(to address: NodeAddress, at now: Instant) -> Bool {
+    package func canSend(to address: NodeAddress, isBulk: Bool = false, at now: Instant) -> Bool {
         guard let usable = usableLink(to: address) else { return routes.mayAttempt(address, at: now) }
-        let configuration = configuration
-        return links.read(usable.key) { $0.waitingByteCount < $0.limit(of: .message, configuration) } ?? false
+        let (configuration, purpose) = (configuration, isBulk ? Link.Purpose.bulk : .message)
+        return links.read(usable.key) { $0.waitingByteCount < $0.limit(of: purpose, configuration) } ?? false
     }
 
     /// Sends an answer on the connection that brought the question; returns `false` when it is gone or too much
@@ -113,15 +118,19 @@ package struct LinkTable: ~Copyable, Sendable {
     /// What waits may exceed the limit by this one message. So the largest message can be sent, and small ones
     /// cannot keep it waiting for ever.
     mutating func append(
-        kind: UInt8, on id: LinkID, _ purpose: Link.Purpose, unansweredSince now: Instant?,
-        _ payload: (inout WireWriter) -> Void
+        kind: UInt8, on id: LinkID, _ purpose: Link.Purpose, bulkWindow: Int? = nil,
+        unansweredSince now: Instant?, _ payload: (inout WireWriter) -> Void
     ) -> Bool {
         enum Result { case refused, taken(becameDue: Bool, needsWatching: Bool) }
-        let configuration = configuration
+        let (configuration, own) = (configuration, local.capabilities)
         let result = links.update(id.key) { link -> Result in
             guard link.waitingByteCount < link.limit(of: purpose, configuration) else { return .refused }
             let becameDue = purpose != .delayedAnswer && !exchange(&link.isDue, with: true)
+            let start = link.output.count
             link.output.writeFrame(kind: kind, payload)
+            if let bulkWindow, link.capabilities.intersection(own).contains(.fragments) {
+                link.bulk.divert(from: &link.output, at: start, window: bulkWindow)
+            }
             if let now { link.noteMessage(at: now) }
             return .taken(becameDue: becameDue, needsWatching: now != nil && !link.isWatched)
         }
@@ -158,6 +167,7 @@ package struct LinkTable: ~Copyable, Sendable {
         for link in unflushed {
             let bytes = links.update(link.key) { link in
                 link.isDue = false
+                if !link.bulk.isEmpty { link.bulk.writeFragments(into: &link.output) }
                 return link.phase.isEstablished && link.output.count > 0 ? link.output.lendBytes() : []
             }
             if let bytes, !bytes.isEmpty { write(bytes, on: link, into: &effects) }
@@ -290,6 +300,7 @@ package struct LinkTable: ~Copyable, Sendable {
         var decoder: FrameDecoder?
         _ = links.update(link.key) { link in
             link.noteSignOfLife()
+            link.bulk.noteOtherTraffic(byteCount: bytes.count)
             decoder = link.decoder.take()
         }
         decoder?.append(bytes)
@@ -301,14 +312,43 @@ package struct LinkTable: ~Copyable, Sendable {
     {
         let isInFrame = decoder.bufferedByteCount > 0
         var returned = Optional(decoder)
-        let isDue = links.update(link.key) {
+        let due = links.update(link.key) {
             $0.decoder = returned.take()
-            return $0.noteProgress(isInFrame: isInFrame, at: now)
+            return (pong: $0.noteProgress(isInFrame: isInFrame, at: now), fragments: !$0.bulk.isEmpty)
         }
-        if isDue == true { pong(on: link) }
+        if due?.pong == true { pong(on: link) }
+        if due?.fragments == true { unflushed.append(link) }
     }
 
-    /// Handles a frame whose kind is below ``HandshakeKind/firstUpperKind``.
+    /// Acknowledges a fragment, and lends out the decoder for fragments with its payload added.
+    ///
+    /// The caller takes frames from the decoder and returns it with ``finishFragment(_:on:)``.
+    package mutating func beginFragment(_ payload: Span<UInt8>, on link: LinkID) -> FrameDecoder {
+        var decoder = FrameDecoder(maximumPayloadByteCount: configuration.maximumPayloadByteCount)
+        let byteCount = payload.count
+        let acknowledgementCount = links.update(link.key) { link in
+            if let kept = link.fragmentDecoder.take() { decoder = kept }
+            // These bytes were counted on arrival, but two queues must not widen each other's windows.
+            link.bulk.noteOtherTraffic(byteCount: -byteCount)
+            let total = link.receivedFragmentByteCount + byteCount
+            link.receivedFragmentByteCount = total % BulkQueue.fragmentByteCount
+            return total / BulkQueue.fragmentByteCount
+        }
+        for _ in 0..<(acknowledgementCount ?? 0) {
+            let kind = HandshakeKind.fragmentAcknowledgement
+            _ = append(kind: kind, on: link, .signOfLife, unansweredSince: nil) { _ in }
+        }
+        decoder.append(payload)
+        return decoder
+    }
+
+    /// Ends what ``beginFragment(_:on:)`` began.
+    package mutating func finishFragment(_ decoder: consuming FrameDecoder, on link: LinkID) {
+        var returned = Optional(decoder)
+        _ = links.update(link.key) { $0.fragmentDecoder = returned.take() }
+    }
+
+    /// Handles any other frame whose kind is below ``HandshakeKind/firstUpperKind``.
     ///
     /// - Returns: the loss of the link, when the peer turned this node down or broke the handshake.
     package mutating func receiveHandshake(
@@ -337,6 +377,9 @@ package struct LinkTable: ~Copyable, Sendable {
             pong(on: link)
             return nil
         case HandshakeKind.pong where isEstablished(link):
+            return nil
+        case HandshakeKind.fragmentAcknowledgement where isEstablished(link):
+            _ = links.update(link.key) { $0.bulk.noteAcknowledgement() }
             return nil
         default:
             return lose(link, reason: .damaged, at: now, into: &effects)

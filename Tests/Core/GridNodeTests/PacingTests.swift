@@ -144,8 +144,7 @@ struct PacingTests {
         var byteCount = 0
         cluster.wire.onWritten = { [wire = cluster.wire] in
             byteCount += $1.count
-            // The connection takes the entry, but its confirmation does not arrive.
-            if byteCount > 1 << 20 { wire.stations[0].isDeaf = true }
+            if byteCount > 1 << 20 { wire.stations[1].isDeaf = true }
         }
         let outbox = try #require(cluster.replicas[0].ownership.outboxes[1])
         _ = outbox.enqueue(.all, for: .handOver)
@@ -158,7 +157,7 @@ struct PacingTests {
         #expect(outbox.statistics.waitingKeyCount == 0 && byteCount >> 20 == 1)
 
         cluster.wire.onWritten = { _, _ in }
-        cluster.wire.undeafen(0)
+        cluster.wire.undeafen(1)
         cluster.wire.advance(by: .seconds(1))
         #expect(cluster.replicas[1].store.liveEntryCount == 7)
     }

@@ -1,4 +1,5 @@
 package import GridDeterminism
+import GridIdentity
 package import GridLink
 package import GridWire
 
@@ -113,8 +114,28 @@ extension LinkOwner where Self: ~Copyable {
             }
             return try receiveMessage(kind: kind, payload, on: link, at: now, into: &effects)
         }
+        if kind == HandshakeKind.fragment, links.capabilities(of: link).contains(.fragments) {
+            return try receiveFragment(payload, on: link, at: now, into: &effects)
+        }
         let lost = links.receiveHandshake(
             kind: kind, payload: payload, on: link, at: now.instant, into: &effects.links)
         if let lost { linkWasLost(lost, at: now, into: &effects) }
+    }
+
+    @inline(never)
+    private mutating func receiveFragment(
+        _ fragment: Span<UInt8>, on link: LinkID, at now: Moment, into effects: inout Effects
+    ) throws(WireError) {
+        var decoder = links.beginFragment(fragment, on: link)
+        while links.contains(link) {
+            let isHandled: Void? = try decoder.withNextFrame { (kind, payload) throws(WireError) in
+                guard kind >= HandshakeKind.firstUpperKind else {
+                    throw .invalidValue(field: "kind of a fragmented frame", value: UInt64(kind))
+                }
+                try receiveMessage(kind: kind, payload, on: link, at: now, into: &effects)
+            }
+            if isHandled == nil { break }
+        }
+        links.finishFragment(decoder, on: link)
     }
 }

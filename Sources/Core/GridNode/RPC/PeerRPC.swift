@@ -33,22 +33,23 @@ struct PeerRPC: ~Copyable {
     private(set) var spansZones = false
 
     private let clock: HybridLogicalClock
-    private let silenceLimit: Duration
-    private let longestRoundTrip: Duration
+    private let configuration: DataPlaneConfiguration
     private var requests = GenerationalTable<PeerRequest>()
     private var alarms = Timetable<Alarm>()
 
     init(local: LinkIdentity, clock: HybridLogicalClock, configuration: DataPlaneConfiguration) {
         links = LinkTable(local: local, lane: .data, configuration: configuration.link)
         self.clock = clock
-        (silenceLimit, longestRoundTrip) = (configuration.silenceLimit, configuration.longestRoundTrip)
+        self.configuration = configuration
     }
 
     // MARK: Sending
 
     /// Sends a request; returns `nil` when the member cannot be reached now, or too much waits for it.
+    ///
+    /// Bulk requests keep their order, but other messages may overtake them.
     mutating func ask(
-        _ address: NodeAddress, kind: UInt8, purpose: PeerRequest.Purpose,
+        _ address: NodeAddress, kind: UInt8, purpose: PeerRequest.Purpose, isBulk: Bool = false,
         tracedBy trace: TraceContext? = nil, at now: Moment, _ payload: (inout WireWriter) -> Void
     ) -> PeerRequest.Key? {
         let request = reserve(purpose, at: now)
@@ -57,7 +58,7 @@ struct PeerRPC: ~Copyable {
                 $0.write(trace)
             }
         }
-        return ask(address, kind: kind, as: request, at: now, payload) ? request : nil
+        return ask(address, kind: kind, as: request, isBulk: isBulk, at: now, payload) ? request : nil
     }
 
     /// Names a request before its content is known; it has to be asked or cancelled.
@@ -67,10 +68,11 @@ struct PeerRPC: ~Copyable {
 
     /// Sends a request that was reserved; returns `false`, and forgets it, when it cannot be sent.
     mutating func ask(
-        _ address: NodeAddress, kind: UInt8, as request: PeerRequest.Key, at now: Moment,
+        _ address: NodeAddress, kind: UInt8, as request: PeerRequest.Key, isBulk: Bool = false,
+        at now: Moment,
         _ payload: (inout WireWriter) -> Void
     ) -> Bool {
-        guard let link = send(kind: kind, as: request.rawValue, to: address, at: now, payload)
+        guard let link = send(kind: kind, as: request.rawValue, to: address, isBulk: isBulk, at: now, payload)
         else {
             requests.remove(request)
             return false
@@ -127,19 +129,23 @@ struct PeerRPC: ~Copyable {
     }
 
     private mutating func send(
-        kind: UInt8, as request: UInt64, to address: NodeAddress, at now: Moment,
+        kind: UInt8, as request: UInt64, to address: NodeAddress, isBulk: Bool = false, at now: Moment,
         _ payload: (inout WireWriter) -> Void
     ) -> LinkID? {
         let header = DataHeader(request: request, clock: clock.stamp(at: now.wall))
+        let window = isBulk ? window(to: address).batchCount * configuration.batchByteLimit : nil
         if _slowPath(spansZones) {
-            guard links.canSend(to: address, at: now.instant) else { return nil }
+            guard links.canSend(to: address, isBulk: isBulk, at: now.instant) else { return nil }
             let (kind, bytes) = encode(
                 kind: kind, header, to: address, links.capabilities(at: address) ?? [], payload)
-            return links.send(kind: kind, to: address, at: now.instant, into: &effects.links) {
+            return links.send(
+                kind: kind, to: address, bulkWindow: window, at: now.instant, into: &effects.links
+            ) {
                 $0.writeBytes(bytes.span)
             }
         }
-        return links.send(kind: kind, to: address, at: now.instant, into: &effects.links) { writer in
+        return links.send(kind: kind, to: address, bulkWindow: window, at: now.instant, into: &effects.links)
+        { writer in
             writer.write(header)
             payload(&writer)
         }
@@ -204,6 +210,11 @@ struct PeerRPC: ~Copyable {
 
     // MARK: Peers
 
+    @inline(__always)
+    func window(to address: @autoclosure () -> NodeAddress) -> LinkWindow {
+        LinkWindow(configuration, roundTrip: proximity.roundTrip(to: address()))
+    }
+
     /// The outbox of the member at the other end of a connection.
     func outbox(behind link: LinkID, in ownership: Ownership) -> Outbox? {
         links.peer(of: link).flatMap(ownership.outbox)
@@ -234,16 +245,15 @@ struct PeerRPC: ~Copyable {
 
     /// Whether nothing at all has come from a member for too long after it was probed.
     func isSilent(_ address: NodeAddress, at now: Moment) -> Bool {
-        guard let start = links.probeStart(at: address), start + silenceLimit <= now.instant else {
-            return false
-        }
+        guard let start = links.probeStart(at: address), start + configuration.silenceLimit <= now.instant
+        else { return false }
         let roundTrip = proximity.roundTrip(to: address)
         guard !links.isConnected(to: address) else { return start + roundTrip * 2 <= now.instant }
         // A new connection takes three round trips. The first contact with another zone takes four, of unknown length.
         let isUnknown =
             zone(at: address)?.isLocal == false
             && proximity.member(at: address).map(proximity.roundTrip(to:)) == .zero
-        return start + (isUnknown ? longestRoundTrip * 5 : roundTrip * 4) <= now.instant
+        return start + (isUnknown ? configuration.longestRoundTrip * 5 : roundTrip * 4) <= now.instant
     }
 
     /// Whether connecting to a member has just failed; a connection that is merely full does not count.

@@ -17,7 +17,7 @@ struct ReplicationSender: ~Copyable {
         let outbox: Outbox
         var repair: RepairScheduler
         /// The batches that are not confirmed, the oldest first, and when the oldest was last confirmed.
-        var inFlight: [(batch: PeerRequest.Key, byteCount: Int)] = []
+        var inFlight: [PeerRequest.Key] = []
         var advancedAt = Instant.zero
         /// How many of the next keys are hints: they waited while the owner could not be reached.
         var hintCount = 0
@@ -40,12 +40,8 @@ struct ReplicationSender: ~Copyable {
 
         var inFlightCount: Int { inFlight.count }
 
-        var inFlightByteCount: Int { inFlight.reduce(0) { $0 + $1.byteCount } }
-
         mutating func ended(_ batch: PeerRequest.Key) {
-            if let position = inFlight.firstIndex(where: { $0.batch == batch }) {
-                inFlight.remove(at: position)
-            }
+            if let position = inFlight.firstIndex(of: batch) { inFlight.remove(at: position) }
             window.ended(batch)
             delayed.remove(batch)
         }
@@ -53,8 +49,6 @@ struct ReplicationSender: ~Copyable {
 
     /// How long gateways are not relied on for an owner that has refused a change.
     private static let directTime = Duration.seconds(3)
-    /// How often the buffer of a connection is checked while a large entry in it holds up further batches.
-    private static let drainCheckInterval = Duration.milliseconds(1)
 
     private let replica: Replica
     private let configuration: DataPlaneConfiguration
@@ -95,7 +89,7 @@ struct ReplicationSender: ~Copyable {
             let repair = RepairScheduler(for: outbox, replica: replica, configuration: configuration)
             flushes.append(Flush(outbox: outbox, repair: repair))
         }
-        let interval = window(to: outbox, over: rpc).interval
+        let interval = rpc.window(to: outbox.address).interval
         let isQuiet =
             flushes[index].inFlightCount == 0 && now.instant.elapsed(since: flushes[index].sentAt) >= interval
         guard isQuiet || outbox.isOverThreshold else {
@@ -136,11 +130,11 @@ struct ReplicationSender: ~Copyable {
                 flushes[index].patience.confirmed(after: roundTrip)
                 flushes[index].window.confirmed(after: roundTrip, at: now.instant)
             }
-            if flushes[index].inFlight.first?.batch == batch { flushes[index].advancedAt = now.instant }
+            if flushes[index].inFlight.first == batch { flushes[index].advancedAt = now.instant }
             flushes[index].slotsAreWantedAt = max(flushes[index].slotsAreWantedAt, now.instant + answer.pause)
             flushes[index].ended(batch)
             // Otherwise every confirmation would send the one or two changes that came during its round trip.
-            let windowEnd = flushes[index].sentAt + window(to: outbox, over: rpc).interval
+            let windowEnd = flushes[index].sentAt + rpc.window(to: outbox.address).interval
             if now.instant < windowEnd, outbox.holdsFewKeys {
                 return schedule(index, after: windowEnd.elapsed(since: now.instant), at: now)
             }
@@ -191,8 +185,7 @@ struct ReplicationSender: ~Copyable {
 
     /// The time for a request is over; returns whether it gets more, being a batch in a long queue whose head is being confirmed.
     func waitsLonger(for request: PeerRequest.Key, over rpc: inout PeerRPC, at now: Moment) -> Bool {
-        guard rpc.proximity.hasFarMembers, let pending = rpc[request],
-            case .batch(let outbox, false) = pending.purpose,
+        guard let pending = rpc[request], case .batch(let outbox, false) = pending.purpose,
             let index = index(of: outbox)
         else { return false }
         let end = min(
@@ -244,7 +237,7 @@ struct ReplicationSender: ~Copyable {
         if let delay = flushes[index].repair.advance(over: &rpc, at: now) {
             schedule(index, after: delay, at: now)
         }
-        let window = window(to: outbox, over: rpc)
+        let window = rpc.window(to: outbox.address)
         while hasRoom(at: index, in: window, over: rpc) {
             let mustHintsWait = flushes[index].hintCount > 0 && handOverBytes.pause(at: now.instant) != nil
             if mustHintsWait || outbox.holdsOnlySlots && !maySendSlots(at: index, in: window, at: now.instant)
@@ -268,24 +261,14 @@ struct ReplicationSender: ~Copyable {
             }
             flushes[index].sentAt = now.instant
         }
-        // A large entry is still in the connection's buffer, and no event tells when it has left.
-        if flushes[index].inFlightCount < configuration.maximumBatchesInFlight {
-            schedule(index, after: Self.drainCheckInterval, at: now)
-        }
     }
 
-    @inline(__always)
-    private func window(to outbox: Outbox, over rpc: borrowing PeerRPC) -> LinkWindow {
-        LinkWindow(configuration, roundTrip: rpc.proximity.roundTrip(to: outbox.address))
-    }
-
-    /// Requests wait behind the batches in a connection, so beyond a few batches of ordinary size, more are sent only while it drains.
     private func hasRoom(at index: Int, in window: LinkWindow, over rpc: borrowing PeerRPC) -> Bool {
         let (count, least) = (flushes[index].inFlightCount, configuration.maximumBatchesInFlight)
-        let limit = configuration.batchByteLimit
-        if count < least, flushes[index].inFlightByteCount < window.batchCount * limit { return true }
-        return count < window.batchCount
-            && rpc.links.waitingByteCount(to: flushes[index].outbox.address) < least * limit
+        return count < least
+            || count < window.batchCount
+                && rpc.links.waitingByteCount(to: flushes[index].outbox.address) < least
+                    * configuration.batchByteLimit
     }
 
     /// The slots in which the owner is sent only the versions of changes; `nil` for none.
@@ -315,7 +298,7 @@ struct ReplicationSender: ~Copyable {
             flushes[index].detour.directWayFailed(at: now.instant)
         }
         guard flushes[index].detour.isTaken(at: now.instant) else {
-            return rpc.links.canSend(to: outbox.address, at: now.instant) ? outbox.address : nil
+            return rpc.links.canSend(to: outbox.address, isBulk: true, at: now.instant) ? outbox.address : nil
         }
         let ownership = replica.ownership
         for offset in ownership.addresses.indices {
@@ -324,7 +307,7 @@ struct ReplicationSender: ~Copyable {
                 (Int(outbox.number) + flushes[index].detour.attempt + offset) % ownership.addresses.count
             let address = ownership.addresses[member]
             if UInt16(member) != ownership.localIndex, address != outbox.address,
-                rpc.links.canSend(to: address, at: now.instant)
+                rpc.links.canSend(to: address, isBulk: true, at: now.instant)
             {
                 return address
             }
@@ -376,7 +359,7 @@ struct ReplicationSender: ~Copyable {
         let (source, placement) = (rpc.links.local.node, ownership.table.fingerprint)
         let kind = content.deltaCount > 0 ? DataKind.replicateWithDeltas : DataKind.replicate
         let isSent = rpc.ask(
-            address, kind: isIndirect ? DataKind.replicateIndirectly : kind, as: request,
+            address, kind: isIndirect ? DataKind.replicateIndirectly : kind, as: request, isBulk: true,
             at: now
         ) { writer in
             if isIndirect {
@@ -392,7 +375,7 @@ struct ReplicationSender: ~Copyable {
             outbox.retry(request.rawValue)
             return false
         }
-        flushes[index].inFlight.append((request, batch.count))
+        flushes[index].inFlight.append(request)
         if content.remarks.allowsDelay { flushes[index].delayed.insert(request) }
         if content.remarks.slotByteCount > 0 {
             flushes[index].window.sentSlots(
