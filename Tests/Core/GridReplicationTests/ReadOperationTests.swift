@@ -81,7 +81,7 @@ struct ReadOperationTests {
 
         #expect(read.start() == .ask([4]))
         #expect(read.receive(.held(form(1)), from: 4) == .ask([5]))
-        #expect(read.fail(5) == .finished(.unreachable(answered: 1, required: 1, nodes: [5])))
+        #expect(read.fail(5) == .finished(.unreachable(answered: 1, required: 2, nodes: [5])))
     }
 
     @Test("For every owner that fails another one is asked")
@@ -140,7 +140,7 @@ struct ReadOperationTests {
 
         #expect(read.start() == .ask([4]))
         #expect(read.receive(.nothing(isSettled: false), from: 4) == .ask([7]))
-        #expect(read.fail(7) == .finished(.unreachable(answered: 1, required: 1, nodes: [7])))
+        #expect(read.fail(7) == .finished(.unreachable(answered: 1, required: 2, nodes: [7])))
     }
 
     @Test("An unreachable owner is remembered while the others are asked")
@@ -152,7 +152,7 @@ struct ReadOperationTests {
         #expect(read.receive(.nothing(isSettled: false), from: 5) == .ask([7]))
         #expect(
             read.receive(.nothing(isSettled: false), from: 7)
-                == .finished(.unreachable(answered: 2, required: 1, nodes: [4])))
+                == .finished(.unreachable(answered: 2, required: 3, nodes: [4])))
     }
 
     @Test("A hedge asks one more owner; the first answer decides")

@@ -123,9 +123,17 @@ package struct ReadOperation: Sendable {
 
     /// How many owners answered, and whom the read still waits for: what a timeout reports.
     package var progress: (answered: Int, required: Int, silent: [UInt16]) {
-        // Answers that prove nothing make further ones necessary.
-        let needed = answered.count < required ? required : answered.count + waitingFor.count
-        return (answered.count, needed, waitingFor + unreachable + strangers)
+        (answered.count, neededCount(lacking: waitingFor), waitingFor + unreachable + strangers)
+    }
+
+    private var failure: Outcome {
+        .unreachable(
+            answered: answered.count, required: neededCount(lacking: unreachable), nodes: unreachable)
+    }
+
+    /// Answers that prove nothing make further ones necessary.
+    private func neededCount(lacking nodes: [UInt16]) -> Int {
+        answered.count < required ? required : answered.count + nodes.count
     }
 
     private mutating func record(_ answer: ReplicaAnswer, from node: UInt16, isOwner: Bool) {
@@ -182,7 +190,7 @@ package struct ReadOperation: Sendable {
         waitingFor += next
         if !next.isEmpty { return .ask(next) }
         guard waitingFor.isEmpty, answered.count + strangers.count < required else { return .wait }
-        return .finished(.unreachable(answered: answered.count, required: required, nodes: unreachable))
+        return .finished(failure)
     }
 
     /// What comes of a read that has found nothing new enough: only an older value is worth telling.
@@ -200,7 +208,7 @@ package struct ReadOperation: Sendable {
         }
         guard waitingFor.isEmpty else { return .wait }
         guard !unreachable.isEmpty else { return nil }
-        return .finished(.unreachable(answered: answered.count, required: required, nodes: unreachable))
+        return .finished(failure)
     }
 
     /// The required answers are in and know of nothing: asks those who may still know.
@@ -221,7 +229,7 @@ package struct ReadOperation: Sendable {
         } else if unreachable.isEmpty {
             return .finished(outcomeWithoutEntry)
         } else {
-            return .finished(.unreachable(answered: answered.count, required: required, nodes: unreachable))
+            return .finished(failure)
         }
         waitingFor.append(next)
         return .ask([next])
