@@ -140,6 +140,24 @@ struct ZoneReplicationTests {
         #expect(ownership.outboxes[3]?.statistics.batchesInFlight == expected)
     }
 
+    @Test(
+        "A member gets two more round trips before it counts as silent if the connection is new",
+        arguments: [(true, 75, 300), (false, 75, 450), (true, 200, 400), (false, 200, 800), (false, 0, 500)])
+    func silence(isConnected: Bool, roundTrip: Int, limit: Int) {
+        let address = identity(3).address
+        cluster.replicas[0].ownership.proximity.note(roundTrip: .milliseconds(roundTrip), to: 3)
+        if !isConnected { cluster.wire.cut(3) }
+        cluster.wire.stations[3].isDeaf = true
+        cluster.wire.run(0) { $0.links.probe(address, at: $1.instant, into: &$2.links) }
+
+        let verdicts = [limit - 1, 1].map { milliseconds in
+            cluster.wire.advance(by: .milliseconds(milliseconds))
+            return cluster.wire.run(0) { plane, now, _ in plane.rpc.isSilent(address, at: now) }
+        }
+
+        #expect(verdicts == [false, true])
+    }
+
     @Test("A joining node is handed its slots by its own zone, and other zones wait")
     func handoff() throws {
         let zones = ["east", "east", "east", "west", "west", "west", "west"]

@@ -248,12 +248,13 @@ struct PeerRPC: ~Copyable {
         guard let start = links.probeStart(at: address), start + configuration.silenceLimit <= now.instant
         else { return false }
         let roundTrip = proximity.roundTrip(to: address)
-        guard !links.isConnected(to: address) else { return start + roundTrip * 2 <= now.instant }
-        // A new connection takes three round trips. The first contact with another zone takes four, of unknown length.
+        let end = start + max(configuration.silenceLimit, roundTrip * 2)
+        guard !links.isConnected(to: address) else { return end <= now.instant }
+        // A new connection takes two round trips more than a ping. At the first contact with another zone their length is unknown.
         let isUnknown =
             zone(at: address)?.isLocal == false
             && proximity.member(at: address).map(proximity.roundTrip(to:)) == .zero
-        return start + (isUnknown ? configuration.longestRoundTrip * 5 : roundTrip * 4) <= now.instant
+        return end + (isUnknown ? configuration.longestRoundTrip : roundTrip) * 2 <= now.instant
     }
 
     /// Whether connecting to a member has just failed; a connection that is merely full does not count.
