@@ -41,6 +41,7 @@ final class ControlDriver: @unchecked Sendable {
     private var driver: MachineDriver<Node>?
     private var acceptor: Acceptor?
     private var wasStarted = false
+    private var founderGraceEndsAt = Instant.zero
     private var isClockBehind = false
     private var lacksCopies = false
     private var listener: (any PeerListener)?
@@ -102,6 +103,7 @@ final class ControlDriver: @unchecked Sendable {
             observer(.failed(error))
             return
         }
+        founderGraceEndsAt = loop.now + configuration.membership.founderGracePeriod
         let node = Node(
             configuration: configuration, replica: replica, random: SeededRandom(seed: SystemEntropy.seed()))
         let transport = makeTransport(on: loop, connectTimeout: configuration.controlLink.connectTimeout)
@@ -284,6 +286,10 @@ final class ControlDriver: @unchecked Sendable {
         }
     }
 
+    private var isFindingMembers: Bool {
+        loop.now < founderGraceEndsAt && driver?.inspect { $0.knowsEverybody } == false
+    }
+
     private func publish() {
         guard let driver else { return }
         var overview = NodeOverview()
@@ -298,6 +304,7 @@ final class ControlDriver: @unchecked Sendable {
         }
         initialMembers.note(liveCount: overview.liveMemberCount)
         overview.awaitedMemberCount = initialMembers.awaitedCount
+        overview.isFindingMembers = isFindingMembers
         let hasLeft = driver.inspect { $0.hasLeft }
         let wasReady = published.withLock { published in
             defer { published = overview }
@@ -316,7 +323,9 @@ final class ControlDriver: @unchecked Sendable {
         let (statistics, condition) = driver.inspect { ($0.membershipStatistics, $0.membershipCondition) }
         let refusal = driver.inspect { $0.refusal }
         if let refusal, overview.refusal == nil { observer(.keptOut(refusal)) }
+        let isFindingMembers = isFindingMembers
         published.withLock { published in
+            published.isFindingMembers = isFindingMembers
             published.refusal = refusal
             published.membership = statistics
             published.condition = condition

@@ -71,6 +71,8 @@ package struct NodeOverview: Hashable, Sendable {
     package var refusal: SeedRefusal?
     /// How many more members the node has to see before it first reports readiness; it serves meanwhile.
     package var awaitedMemberCount = 0
+    /// Whether the node has just started, and seeds or members that it has not reached may yet answer.
+    package var isFindingMembers = false
     /// A fingerprint of the live members: equal at nodes that agree.
     package var viewHash: UInt64 = 0
     package var membership = MembershipStatistics()

@@ -1,6 +1,7 @@
 """What clients notice when a zone is lost, when its links are full, and when only the distance is long."""
 
 import itertools
+import json
 import re
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -45,6 +46,7 @@ def healthy(site: Site) -> Iterator[Figure]:
     cluster = site.cluster
     leaver = site.nodes_in(LOST_ZONE)[0]
     loads: dict[str, BackgroundLoad] = {}
+    premature: list[str] = []
     with ExitStack() as staying, ExitStack() as leaving:
 
         def serve_at_ready_nodes() -> bool:
@@ -52,6 +54,9 @@ def healthy(site: Site) -> Iterator[Figure]:
                 if node.name not in loads and node.is_ready():
                     stack = leaving if node is leaver else staying
                     loads[node.name] = stack.enter_context(BackgroundLoad(node, site.dice))
+                    members = json.loads(node.get("/v1/ring")[1])["members"]
+                    if not set(site.layout.names) <= set(members):
+                        premature.append(f"{node.name} with {members}")
             return len(loads) == len(cluster.nodes)
 
         wait_for("all nodes to be ready", serve_at_ready_nodes)
@@ -67,6 +72,7 @@ def healthy(site: Site) -> Iterator[Figure]:
         time.sleep(2)
     outcomes = [outcome for load in loads.values() for outcome in load.outcomes]
     _require_evidence(outcomes, list(loads))
+    yield none_of("ready without all seeds", premature)
     yield Figure("requests", len(outcomes))
     yield Figure("slowest request", milliseconds(outcomes, 100), "ms")
     yield none_of("errors", [str(each) for each in outcomes if each.has_failed])

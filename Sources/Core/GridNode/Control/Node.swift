@@ -124,6 +124,9 @@ package struct Node: ~Copyable, LinkOwner {
     /// Whether the node takes part in a cluster and knows what it owns.
     package var isReady: Bool { replica.ownership.localIndex != nil }
 
+    /// Whether the placement includes every member and every seed that the node has heard of.
+    package var knowsEverybody: Bool { handoff.knowsEverybody }
+
     /// Why the node does not become ready, if it has met nobody but seeds that turn it down.
     package var refusal: SeedRefusal? {
         isReady || !membership.isJoined || membership.liveMemberCount > 1 ? nil : refusals.first

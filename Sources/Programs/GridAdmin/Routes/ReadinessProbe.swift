@@ -36,6 +36,8 @@ final class ReadinessProbe: Sendable {
         guard obstacle != nil, cache.statistics.isReady, !wasSynchronised.load(ordering: .relaxed) else {
             return obstacle
         }
+        // The members that it has found so far cannot speak for those in another zone.
+        guard !cache.host.overview.isFindingMembers else { return obstacle }
         note(await cache.custodies)
         return self.obstacle(cache.statistics)
     }
