@@ -86,7 +86,7 @@ final class QUICStream: PeerStream, LoopStream {
     private func connectToNextAddress() -> Bool {
         guard isOpening, let attempt = search?.next(at: loop.now) else { return false }
         watch?.close()
-        (watch, socket, blocked) = (nil, nil, nil)
+        (watch, socket, blocked, wantsLastInput) = (nil, nil, nil, true)
         session = attempt.session
         deadline?.arm(at: attempt.deadline)
         connect(to: attempt.address)
@@ -242,19 +242,21 @@ extension QUICStream {
             switch result {
             case .success(true): noteState()
             case .success(false): return
-            case .failure(let error):
-                if let remoteAddress, error == .connectionReset, isOpening {
-                    return end(.connectionRefused(remoteAddress))
-                }
-                return endAfterInput(error)
+            case .failure(let error): return endAfterInput(error)
             }
         }
     }
 
-    /// The system reports that a peer has gone before it delivers the packets that the peer had sent, which may hold its last answers.
+    /// The system reports that a peer has gone before it delivers the packets that the peer had sent.
+    ///
+    /// Those may hold its last answers, or its reason for refusing the handshake.
     private func endAfterInput(_ error: SocketError) {
-        if case .open = phase, error == .connectionReset, exchange(&wantsLastInput, with: false) { receive() }
-        end(error)
+        guard error == .connectionReset else { return end(error) }
+        let failed = socket
+        if exchange(&wantsLastInput, with: false) { receive() }
+        // The input may have ended this attempt, and another address is being tried.
+        guard socket === failed else { return }
+        if let remoteAddress, isOpening { end(.connectionRefused(remoteAddress)) } else { end(error) }
     }
 
     /// Passes on what has arrived, and what has become of the session.
