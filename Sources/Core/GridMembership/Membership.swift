@@ -183,6 +183,9 @@ extension Membership {
     /// Whether the node may act as a member: it has found the cluster or is the first of it.
     package var isJoined: Bool { seeds.isJoined }
 
+    /// Until when a node that has started waits for its seeds.
+    package var founderGraceEndsAt: Instant { seeds.graceEndsAt }
+
     /// Whether the node leaves or has left.
     package var isLeaving: Bool { context.isLeaving }
 

@@ -41,7 +41,6 @@ final class ControlDriver: @unchecked Sendable {
     private var driver: MachineDriver<Node>?
     private var acceptor: Acceptor?
     private var wasStarted = false
-    private var founderGraceEndsAt = Instant.zero
     private var isClockBehind = false
     private var lacksCopies = false
     private var listener: (any PeerListener)?
@@ -103,7 +102,6 @@ final class ControlDriver: @unchecked Sendable {
             observer(.failed(error))
             return
         }
-        founderGraceEndsAt = loop.now + configuration.membership.founderGracePeriod
         let node = Node(
             configuration: configuration, replica: replica, random: SeededRandom(seed: SystemEntropy.seed()))
         let transport = makeTransport(on: loop, connectTimeout: configuration.controlLink.connectTimeout)
@@ -286,10 +284,6 @@ final class ControlDriver: @unchecked Sendable {
         }
     }
 
-    private var isFindingMembers: Bool {
-        loop.now < founderGraceEndsAt && driver?.inspect { $0.knowsEverybody } == false
-    }
-
     private func publish() {
         guard let driver else { return }
         var overview = NodeOverview()
@@ -304,7 +298,7 @@ final class ControlDriver: @unchecked Sendable {
         }
         initialMembers.note(liveCount: overview.liveMemberCount)
         overview.awaitedMemberCount = initialMembers.awaitedCount
-        overview.isFindingMembers = isFindingMembers
+        overview.isFindingMembers = driver.inspect { $0.isFindingMembers(at: loop.now) }
         let hasLeft = driver.inspect { $0.hasLeft }
         let wasReady = published.withLock { published in
             defer { published = overview }
@@ -323,7 +317,7 @@ final class ControlDriver: @unchecked Sendable {
         let (statistics, condition) = driver.inspect { ($0.membershipStatistics, $0.membershipCondition) }
         let refusal = driver.inspect { $0.refusal }
         if let refusal, overview.refusal == nil { observer(.keptOut(refusal)) }
-        let isFindingMembers = isFindingMembers
+        let isFindingMembers = driver.inspect { $0.isFindingMembers(at: loop.now) }
         published.withLock { published in
             published.isFindingMembers = isFindingMembers
             published.refusal = refusal

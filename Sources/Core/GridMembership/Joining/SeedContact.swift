@@ -33,7 +33,7 @@ struct SeedContact {
     /// Whether the node may act as a member: a seed answered, there is none to ask, or none answered for so long
     /// that this node seems to be the first.
     private(set) var isJoined = false
-    private var graceEndsAt = Instant.distantFuture
+    private(set) var graceEndsAt = Instant.distantFuture
     /// When to ask again; `nil` once a seed has answered.
     private var nextAttempt: Instant?
     private var joinBackoff: Backoff
@@ -59,9 +59,9 @@ struct SeedContact {
         add(addresses, areDiscovered: false, context)
         add(discovered, areDiscovered: true, context)
         isJoined = seeds.isEmpty
+        graceEndsAt = context.now + context.configuration.founderGracePeriod
         guard !isJoined else { return }
         nextAttempt = context.now
-        graceEndsAt = context.now + context.configuration.founderGracePeriod
         if !seeds.allSatisfy(\.address.isNumeric) { nextLookUpAt = context.now + Self.lookUpInterval }
         nextReconnectAt = context.now + reconnectBackoff.next(using: &context.random)
     }

@@ -124,8 +124,10 @@ package struct Node: ~Copyable, LinkOwner {
     /// Whether the node takes part in a cluster and knows what it owns.
     package var isReady: Bool { replica.ownership.localIndex != nil }
 
-    /// Whether the placement includes every member and every seed that the node has heard of.
-    package var knowsEverybody: Bool { handoff.knowsEverybody }
+    /// Whether the node has just started, and its placement lacks a member or a seed that it has heard of.
+    package func isFindingMembers(at now: Instant) -> Bool {
+        now < membership.founderGraceEndsAt && !handoff.knowsEverybody
+    }
 
     /// Why the node does not become ready, if it has met nobody but seeds that turn it down.
     package var refusal: SeedRefusal? {
