@@ -19,11 +19,11 @@ struct Link: Sendable {
     }
 
     /// What a message is for; it decides how much may wait before it.
-    enum Purpose {
+    enum Purpose: Equatable {
         /// To tell or to ask the peer something.
         case message
-        /// The same, if other messages may overtake it.
-        case bulk
+        /// The same, if other messages may overtake it; so many bytes of its fragments may be unacknowledged.
+        case bulk(window: Int)
         /// To answer what the peer asked.
         case answer
         /// The same, if the answer may wait for other output.
@@ -46,10 +46,7 @@ struct Link: Sendable {
     var capabilities: Capabilities = []
     /// Absent while received bytes are being read.
     var decoder: FrameDecoder?
-    /// Finds the frames in the fragments; absent before the first fragment, and while one is being read.
-    var fragmentDecoder: FrameDecoder?
-    /// How many bytes of fragments have arrived and are not acknowledged.
-    var receivedFragmentByteCount = 0
+    var fragments = FragmentReceiver()
     var bulk = BulkQueue()
     /// What was sent since the last flush.
     var output = WireWriter()

@@ -77,15 +77,14 @@ package struct LinkTable: ~Copyable, Sendable {
         {
             return link
         }
-        let purpose: Link.Purpose = bulkWindow == nil ? .message : .bulk
-        return append(kind: kind, on: link, purpose, bulkWindow: bulkWindow, unansweredSince: start, payload)
-            ? link : nil
+        let purpose = bulkWindow.map(Link.Purpose.bulk) ?? .message
+        return append(kind: kind, on: link, purpose, unansweredSince: start, payload) ? link : nil
     }
 
     /// Whether a message to `address` would be taken now.
     package func canSend(to address: NodeAddress, isBulk: Bool = false, at now: Instant) -> Bool {
         guard let usable = usableLink(to: address) else { return routes.mayAttempt(address, at: now) }
-        let (configuration, purpose) = (configuration, isBulk ? Link.Purpose.bulk : .message)
+        let (configuration, purpose) = (configuration, isBulk ? Link.Purpose.bulk(window: 0) : .message)
         return links.read(usable.key) { $0.waitingByteCount < $0.limit(of: purpose, configuration) } ?? false
     }
 
@@ -118,8 +117,8 @@ package struct LinkTable: ~Copyable, Sendable {
     /// What waits may exceed the limit by this one message. So the largest message can be sent, and small ones
     /// cannot keep it waiting for ever.
     mutating func append(
-        kind: UInt8, on id: LinkID, _ purpose: Link.Purpose, bulkWindow: Int? = nil,
-        unansweredSince now: Instant?, _ payload: (inout WireWriter) -> Void
+        kind: UInt8, on id: LinkID, _ purpose: Link.Purpose, unansweredSince now: Instant?,
+        _ payload: (inout WireWriter) -> Void
     ) -> Bool {
         enum Result { case refused, taken(becameDue: Bool, needsWatching: Bool) }
         let (configuration, own) = (configuration, local.capabilities)
@@ -128,8 +127,8 @@ package struct LinkTable: ~Copyable, Sendable {
             let becameDue = purpose != .delayedAnswer && !exchange(&link.isDue, with: true)
             let start = link.output.count
             link.output.writeFrame(kind: kind, payload)
-            if let bulkWindow, link.capabilities.intersection(own).contains(.fragments) {
-                link.bulk.divert(from: &link.output, at: start, window: bulkWindow)
+            if case .bulk(let window) = purpose, link.capabilities.intersection(own).contains(.fragments) {
+                link.bulk.divert(from: &link.output, at: start, window: window)
             }
             if let now { link.noteMessage(at: now) }
             return .taken(becameDue: becameDue, needsWatching: now != nil && !link.isWatched)
@@ -327,12 +326,10 @@ package struct LinkTable: ~Copyable, Sendable {
         var decoder = FrameDecoder(maximumPayloadByteCount: configuration.maximumPayloadByteCount)
         let byteCount = payload.count
         let acknowledgementCount = links.update(link.key) { link in
-            if let kept = link.fragmentDecoder.take() { decoder = kept }
+            if let kept = link.fragments.lendDecoder() { decoder = kept }
             // These bytes were counted on arrival, but two queues must not widen each other's windows.
             link.bulk.noteOtherTraffic(byteCount: -byteCount)
-            let total = link.receivedFragmentByteCount + byteCount
-            link.receivedFragmentByteCount = total % BulkQueue.fragmentByteCount
-            return total / BulkQueue.fragmentByteCount
+            return link.fragments.noteFragment(byteCount: byteCount)
         }
         for _ in 0..<(acknowledgementCount ?? 0) {
             let kind = HandshakeKind.fragmentAcknowledgement
@@ -345,7 +342,7 @@ package struct LinkTable: ~Copyable, Sendable {
     /// Ends what ``beginFragment(_:on:)`` began.
     package mutating func finishFragment(_ decoder: consuming FrameDecoder, on link: LinkID) {
         var returned = Optional(decoder)
-        _ = links.update(link.key) { $0.fragmentDecoder = returned.take() }
+        _ = links.update(link.key) { $0.fragments.takeBack(returned.take()) }
     }
 
     /// Handles any other frame whose kind is below ``HandshakeKind/firstUpperKind``.

@@ -695,6 +695,16 @@ extension PeerRequest {
         case comparison(Outbox)
         /// A question of a survey to one member.
         case survey(ClusterQueries.Key)
+
+        /// Bulk requests keep their order, but other messages may overtake them.
+        ///
+        /// If a comparison overtook a batch, the entries of that batch would seem to be missing.
+        var isBulk: Bool {
+            switch self {
+            case .batch, .indirectBatch, .comparison: true
+            default: false
+            }
+        }
     }
 
 }

@@ -46,10 +46,8 @@ struct PeerRPC: ~Copyable {
     // MARK: Sending
 
     /// Sends a request; returns `nil` when the member cannot be reached now, or too much waits for it.
-    ///
-    /// Bulk requests keep their order, but other messages may overtake them.
     mutating func ask(
-        _ address: NodeAddress, kind: UInt8, purpose: PeerRequest.Purpose, isBulk: Bool = false,
+        _ address: NodeAddress, kind: UInt8, purpose: PeerRequest.Purpose,
         tracedBy trace: TraceContext? = nil, at now: Moment, _ payload: (inout WireWriter) -> Void
     ) -> PeerRequest.Key? {
         let request = reserve(purpose, at: now)
@@ -58,7 +56,7 @@ struct PeerRPC: ~Copyable {
                 $0.write(trace)
             }
         }
-        return ask(address, kind: kind, as: request, isBulk: isBulk, at: now, payload) ? request : nil
+        return ask(address, kind: kind, as: request, at: now, payload) ? request : nil
     }
 
     /// Names a request before its content is known; it has to be asked or cancelled.
@@ -68,10 +66,10 @@ struct PeerRPC: ~Copyable {
 
     /// Sends a request that was reserved; returns `false`, and forgets it, when it cannot be sent.
     mutating func ask(
-        _ address: NodeAddress, kind: UInt8, as request: PeerRequest.Key, isBulk: Bool = false,
-        at now: Moment,
+        _ address: NodeAddress, kind: UInt8, as request: PeerRequest.Key, at now: Moment,
         _ payload: (inout WireWriter) -> Void
     ) -> Bool {
+        let isBulk = requests.read(request) { $0.purpose.isBulk } == true
         guard let link = send(kind: kind, as: request.rawValue, to: address, isBulk: isBulk, at: now, payload)
         else {
             requests.remove(request)

@@ -177,9 +177,8 @@ struct RepairScheduler: Sendable {
     private mutating func ask(
         _ kind: UInt8, over rpc: inout PeerRPC, at now: Moment, _ payload: (inout WireWriter) -> Void
     ) -> Duration? {
-        // If it overtook a batch, the entries of that batch would seem to be missing.
         comparison.request = rpc.ask(
-            outbox.address, kind: kind, purpose: .comparison(outbox), isBulk: true, at: now, payload)
+            outbox.address, kind: kind, purpose: .comparison(outbox), at: now, payload)
         guard let request = comparison.request else {
             abandon()
             return configuration.retryDelay

@@ -249,7 +249,7 @@ struct ReplicationReceiver: ~Copyable {
         {
             let request = rpc.ask(
                 outbox.address, kind: DataKind.replicateIndirectly,
-                purpose: .indirectBatch(link, request: asked), isBulk: true, at: now
+                purpose: .indirectBatch(link, request: asked), at: now
             ) {
                 $0.write(source)
                 $0.write(target)

@@ -359,7 +359,7 @@ struct ReplicationSender: ~Copyable {
         let (source, placement) = (rpc.links.local.node, ownership.table.fingerprint)
         let kind = content.deltaCount > 0 ? DataKind.replicateWithDeltas : DataKind.replicate
         let isSent = rpc.ask(
-            address, kind: isIndirect ? DataKind.replicateIndirectly : kind, as: request, isBulk: true,
+            address, kind: isIndirect ? DataKind.replicateIndirectly : kind, as: request,
             at: now
         ) { writer in
             if isIndirect {

@@ -1,0 +1,19 @@
+import GridWire
+
+/// Joins the fragments that the peer's ``BulkQueue`` sends on one connection.
+struct FragmentReceiver: Sendable {
+    /// Absent before the first fragment, and while it is lent out.
+    private var decoder: FrameDecoder?
+    private var unacknowledgedByteCount = 0
+
+    /// Counts a fragment; returns how many acknowledgements are due.
+    mutating func noteFragment(byteCount: Int) -> Int {
+        let total = unacknowledgedByteCount + byteCount
+        unacknowledgedByteCount = total % BulkQueue.fragmentByteCount
+        return total / BulkQueue.fragmentByteCount
+    }
+
+    mutating func lendDecoder() -> FrameDecoder? { decoder.take() }
+
+    mutating func takeBack(_ decoder: consuming FrameDecoder?) { self.decoder = decoder }
+}
