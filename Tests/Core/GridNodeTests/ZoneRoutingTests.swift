@@ -232,6 +232,28 @@ struct ZoneRoutingTests {
         #expect(cluster.text(cluster.wait(for: .read(key: key, level: .one), at: entry)?.answer) == "new")
     }
 
+    @Test(
+        "A node whose write was lost with the member that took it reads what the owners hold",
+        arguments: [true, false])
+    func lostWrite(hasZones: Bool) {
+        let cluster = PlaneCluster(3, zones: hasZones ? ["east", "east", "west"] : [])
+        // Without zones, only the write of a stand-in is remembered by its version.
+        let key = cluster.key(ownedBy: hasZones ? [2, 0] : [0, 2])
+        cluster.warmUp()
+        #expect(cluster.write("old", key, .all, at: 0) == applied)
+        cluster.wire.stations[0].isDeaf = true
+        #expect(cluster.wait(for: setting(key, to: "new"), at: 1)?.answer == applied)
+
+        for number in 0..<2 {
+            cluster.wire.stations[number].unheard = [2]
+            cluster.place(number, on: 2)
+        }
+        cluster.wire.undeafen(0)
+
+        #expect(cluster.held(key, at: 0) == "old")
+        #expect(cluster.text(cluster.wait(for: .read(key: key, level: .one), at: 1)?.answer) == "old")
+    }
+
     @Test("A silent owner in the zone is passed over")
     func silentOwner() {
         #expect(cluster.write("value", key, .all, at: 0) == applied)

@@ -138,7 +138,7 @@ package struct LeaseClaim: Sendable {
     {
         guard let lease = entry.heldLease, FailedLoads(lease) == nil else { return nil }
         var end = lease.end
-        if !ownership.table.members.contains(where: { OriginTag(of: $0.id) == lease.holder }) {
+        if ownership.member(withOrigin: lease.holder) == nil {
             end = min(end, entry.version.timestamp.wall + Self.joiningTime)
         }
         return wall < end ? end.elapsed(since: wall) : nil

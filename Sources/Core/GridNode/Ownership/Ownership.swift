@@ -110,6 +110,11 @@ package final class Ownership: Sendable {
         ordering.primary(of: slot).map { OriginTag(of: table.members[Int($0)].id) }
     }
 
+    /// The member whose versions have this origin, if it takes part.
+    func member(withOrigin origin: OriginTag) -> NodeID? {
+        table.members.first { OriginTag(of: $0.id) == origin }?.id
+    }
+
     /// The slots of which this node is the primary.
     var primarySlots: [KeySlot] {
         guard let localIndex else { return [] }

@@ -303,6 +303,10 @@ struct ReadCoordinator: ~Copyable {
             case .unreachable: break
             }
         }
+        if query.isFloorOwnWrite, let write = query.floor, isLost(write, after: outcome, of: key, over: rpc) {
+            _ = reads.update(key) { ($0.query.floor, $0.query.isFloorOwnWrite) = (nil, false) }
+            return beginAgain(key, over: &rpc, at: now)
+        }
         let answer: CacheAnswer
         switch outcome {
         case .newest(let form, let stale):
@@ -318,9 +322,6 @@ struct ReadCoordinator: ~Copyable {
             answer = .missing
         case .outdated where query.isFloorOwnWrite:
             answer = .missing
-        case .unreachable(_, _, let nodes) where query.isFloorOwnWrite && areGone(nodes, of: key, over: rpc):
-            _ = reads.update(key) { ($0.query.floor, $0.query.isFloorOwnWrite) = (nil, false) }
-            return beginAgain(key, over: &rpc, at: now)
         case .outdated:
             answer = .failed(.outdated)
         case .unreachable(let answered, let required, let nodes):
@@ -334,10 +335,20 @@ struct ReadCoordinator: ~Copyable {
         complete(key, with: answer, over: &rpc)
     }
 
-    /// Whether no connection stands to members that could not be asked; one that is merely full will bring their writes.
-    private func areGone(_ nodes: [UInt16], of key: Key, over rpc: borrowing PeerRPC) -> Bool {
-        let addresses = reads.read(key) { read in nodes.map { read.ownership.addresses[Int($0)] } } ?? []
-        return !addresses.contains { rpc.links.isConnected(to: $0) }
+    /// Whether a fault, and not eviction, kept a read from finding this node's write; an older value is then the right answer.
+    private func isLost(
+        _ write: Version, after outcome: ReadOperation.Outcome, of key: Key, over rpc: borrowing PeerRPC
+    ) -> Bool {
+        switch outcome {
+        case .newest:
+            return false
+        case .nothing, .outdated:
+            return replica.ownership.member(withOrigin: write.origin) == nil
+        case .unreachable(_, _, let nodes):
+            // A connection that is merely full will bring the write.
+            let addresses = reads.read(key) { read in nodes.map { read.ownership.addresses[Int($0)] } } ?? []
+            return !addresses.contains { rpc.links.isConnected(to: $0) }
+        }
     }
 
     private mutating func complete(_ key: Key, with answer: CacheAnswer, over rpc: inout PeerRPC) {

@@ -507,9 +507,7 @@ struct OrderForwarder: ~Copyable {
 
     private func timeOut(_ order: Order) -> OrderStep {
         // Whoever passed the order on has answered; the member in doubt has not.
-        let suspect = order.history.doubt.flatMap { doubt in
-            replica.ownership.table.members.first { OriginTag(of: $0.id) == doubt.suspect }?.id
-        }
+        let suspect = order.history.doubt.flatMap { replica.ownership.member(withOrigin: $0.suspect) }
         return .answer(order, .timedOut(silent: (suspect ?? order.history.target).map { [$0] } ?? []))
     }
 }
