@@ -28,7 +28,7 @@
 // Where the registry keeps `describe_error`.
 #define HANDLER_INDEX 1
 
-static const size_t time_limit = (size_t)CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS * 1000000;
+static size_t time_limit(const cgrid_lua_task *task) { return (size_t)task->time_limit_in_milliseconds * 1000000; }
 
 struct run *run_of(lua_State *lua) {
     void *run;
@@ -72,11 +72,11 @@ static int has_to_end(struct run *run, size_t step_count) {
         run->is_timed = 1;
     }
     duration = without_free_time(run, duration);
-    if (duration > time_limit) {
+    if (duration > time_limit(run->task)) {
         run->outcome = CGRID_LUA_TOO_LONG;
         return 1;
     }
-    run->next_look = now + time_limit - duration;
+    run->next_look = now + time_limit(run->task) - duration;
     return 0;
 }
 
@@ -346,13 +346,13 @@ static struct run begin_run(const cgrid_lua_task *task, size_t duration, cgrid_l
     size_t now = nanoseconds(CLOCK_MONOTONIC);
     return (struct run){
         .task = task, .reply = reply, .duration = duration, .began = now, .random = task->seed,
-        .next_look = now + (duration < time_limit ? UNTIMED_DURATION : 0)};
+        .next_look = now + (duration < time_limit(task) ? UNTIMED_DURATION : 0)};
 }
 
 // Returns how a run ended, and appends the reason if it was a limit.
 static int end_run(struct run *run) {
     cgrid_lua_free(&run->answer);
-    if (run->outcome == CGRID_LUA_TOO_LONG) name_limit(run, CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS, "milliseconds");
+    if (run->outcome == CGRID_LUA_TOO_LONG) name_limit(run, run->task->time_limit_in_milliseconds, "milliseconds");
     if (run->outcome == CGRID_LUA_TOO_BIG) name_limit(run, CGRID_LUA_MEMORY_LIMIT, "bytes of memory");
     if (run->outcome == CGRID_LUA_TOO_BUSY) name_limit(run, CGRID_LUA_INSTRUCTION_LIMIT, "instructions");
     return run->outcome;
@@ -375,7 +375,7 @@ static int check_protected(lua_State *lua) {
 }
 
 void cgrid_lua_check(cgrid_lua_text script, cgrid_lua_buffer *problem) {
-    const cgrid_lua_task task = {.script = script};
+    const cgrid_lua_task task = {.script = script, .time_limit_in_milliseconds = CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS};
     struct run run = begin_run(&task, 0, problem);
     run_in_own_state(&run, check_protected);
     end_run(&run);

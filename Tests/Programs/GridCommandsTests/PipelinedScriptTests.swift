@@ -15,7 +15,7 @@ struct PipelinedScriptTests {
 
     init() throws {
         node = try LoneNode()
-        node.facilities.hostScripts(SessionConfiguration())
+        node.facilities.hostScripts(.untimed)
         client = node.connectThroughSidecar()
         client.holdsAnswers = true
     }
@@ -116,7 +116,7 @@ struct PipelinedScriptTests {
                 .map { $0 == "K" ? "{t}\(random.next(below: 6))" : String($0) }.joined(separator: " ")
         }
         let (direct, sequential) = (try LoneNode(), try LoneNode().connect())
-        direct.facilities.hostScripts(SessionConfiguration())
+        direct.facilities.hostScripts(.untimed)
 
         let replies = client.pipeline(lines) + client.drain { random.next(below: $0) }
 

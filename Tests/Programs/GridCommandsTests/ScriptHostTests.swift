@@ -11,7 +11,7 @@ struct ScriptHostTests {
 
     init() throws {
         node = try LoneNode()
-        node.facilities.hostScripts(SessionConfiguration())
+        node.facilities.hostScripts(.untimed)
         client = node.connect()
     }
 

@@ -5,7 +5,9 @@ import Testing
 
 @Suite("Scripts")
 struct ScriptTests {
-    private let harness = SessionHarness()
+    private var harness = SessionHarness()
+
+    private mutating func applyTimeLimit() { harness = SessionHarness(configuration: SessionConfiguration()) }
 
     /// Has a script carried out whose arguments follow it.
     private func evaluate(_ script: String, _ arguments: String...) -> String {
@@ -200,7 +202,8 @@ struct ScriptTests {
             "while true do pcall(string.rep, 'x', 70000000) end",
             "local t = {} while true do t[#t + 1] = #t .. 'x' end",
         ])
-    func limits(loop: String) {
+    mutating func limits(loop: String) {
+        applyTimeLimit()
         let reply = evaluate("redis.call('set',KEYS[1],1) " + loop, "1", "a")
 
         #expect(
@@ -224,7 +227,8 @@ struct ScriptTests {
     }
 
     @Test("Texts that Lua cannot tell apart quickly do not take longer than a script may")
-    func similarTexts() {
+    mutating func similarTexts() {
+        applyTimeLimit()
         // Of 64 bytes Lua looks at every third, from the last one on.
         let texts = (0..<30_000).map { number in
             let digits = (0..<20).map { number >> $0 & 1 == 0 ? "aba" : "aca" }
@@ -237,7 +241,8 @@ struct ScriptTests {
     }
 
     @Test("A script that begins again for each key that it did not announce has no more time for that")
-    func timeOfAllRuns() {
+    mutating func timeOfAllRuns() {
+        applyTimeLimit()
         // Each key names the next, so that no run finds out more than one.
         for number in 1...200 { harness.command("SET {t}\(number) {t}\(number + 1)") }
         let script =
@@ -255,7 +260,8 @@ struct ScriptTests {
     }
 
     @Test("The scripts of a transaction have the time of one script together")
-    func timeInTransactions() {
+    mutating func timeInTransactions() {
+        applyTimeLimit()
         harness.command("MULTI")
         for script in [
             "local s = ('x'):rep(1000000) while true do s:upper() end", "return redis.call('get',KEYS[1])",

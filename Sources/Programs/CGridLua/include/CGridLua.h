@@ -44,6 +44,7 @@ typedef struct {
     int protocol_version;
     // Of Redis, as scripts are told: three numbers with points between them.
     const char *redis_version;
+    int time_limit_in_milliseconds;
     cgrid_lua_command command;
     void *context;
 } cgrid_lua_task;
@@ -51,7 +52,7 @@ typedef struct {
 enum {
     // How many instructions of the machine of Lua one run of a script may take: the same on every computer.
     CGRID_LUA_INSTRUCTION_LIMIT = 5000000,
-    // How much processor time a command may take for scripts: meanwhile the other clients of its loop wait.
+    // How much processor time a command may take for scripts by default: meanwhile the other clients of its loop wait.
     CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS = 100,
     // So much of it does not count for each key that a run uses: like MGET, a script may take time by the number of its keys.
     CGRID_LUA_FREE_NANOSECONDS_PER_KEY = 10000,

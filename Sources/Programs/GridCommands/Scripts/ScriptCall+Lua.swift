@@ -51,7 +51,7 @@ extension ScriptCall {
     /// `carryOut` returns `false` to interrupt it.
     func run(
         _ bytes: Span<UInt8>, speaking version: RESPVersion, as redisVersion: String, seed: UInt64,
-        nanoseconds: inout Int,
+        timeLimitInMilliseconds: Int32, nanoseconds: inout Int,
         replyingTo writer: inout RESPWriter, carryOut: (Command) -> Bool
     ) -> Outcome {
         var reply = unsafe cgrid_lua_buffer()
@@ -65,6 +65,7 @@ extension ScriptCall {
                         unsafe (task.protocol_version, task.redis_version, task.seed) = (
                             Int32(version.rawValue), redisVersion, seed
                         )
+                        unsafe task.time_limit_in_milliseconds = timeLimitInMilliseconds
                         unsafe task.context = UnsafeMutableRawPointer(caller)
                         return unsafe cgrid_lua_run(&task, &nanoseconds, &reply)
                     }
@@ -89,7 +90,7 @@ extension ScriptCall {
                     script: text(code), digest: text(digest), keys: texts.baseAddress, key_count: keyCount,
                     arguments: texts.baseAddress?.advanced(by: keyCount),
                     argument_count: textCount - keyCount,
-                    seed: 0, protocol_version: 0, redis_version: nil,
+                    seed: 0, protocol_version: 0, redis_version: nil, time_limit_in_milliseconds: 0,
                     command: { context, arguments, count, speaksThree, weight, reply in
                         guard let context = unsafe context, let weight = unsafe weight,
                             let reply = unsafe reply

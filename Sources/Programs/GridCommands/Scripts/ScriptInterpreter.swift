@@ -21,7 +21,9 @@ struct ScriptInterpreter: Sendable {
         client.isScripted = true
         let outcome = call.run(
             bytes, speaking: replies.version, as: client.configuration.advertisedRedisVersion,
-            seed: client.random.next(), nanoseconds: &nanoseconds, replyingTo: &replies
+            seed: client.random.next(),
+            timeLimitInMilliseconds: client.configuration.scriptTimeLimitInMilliseconds,
+            nanoseconds: &nanoseconds, replyingTo: &replies
         ) { command in
             command.spell(into: &request)
             client.reply.version = command.version

@@ -30,7 +30,7 @@ final class LoneNode {
 
     /// A new client; one that `isDirect` has its session use the store wherever it can.
     func connect(isDirect: Bool = false, dialect: ClientDialect = .redis) -> SessionHarness {
-        var configuration = SessionConfiguration()
+        var configuration = SessionConfiguration.untimed
         configuration.dialect = dialect
         let harness = SessionHarness(configuration: configuration, facilities: facilities)
         (harness.node, harness.replica) = (self, isDirect ? replica : nil)
@@ -54,7 +54,7 @@ final class LoneNode {
             node: NodeID(name: "entry", epoch: 1), store: ShardedStore(replica.store.configuration),
             clock: HybridLogicalClock(maximumOffset: .milliseconds(500)))
         let facilities = ClientFacilities(replica: other)
-        facilities.hostScripts(SessionConfiguration())
+        facilities.hostScripts(.untimed)
         let harness = SessionHarness(facilities: facilities)
         (harness.node, harness.replica) = (self, other)
         return harness

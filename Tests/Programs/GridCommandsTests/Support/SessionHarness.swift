@@ -41,7 +41,7 @@ final class SessionHarness {
     private(set) var blocking: (keys: [[UInt8]], end: WallTime?)?
 
     init(
-        configuration: SessionConfiguration = SessionConfiguration(),
+        configuration: SessionConfiguration = .untimed,
         facilities: ClientFacilities = ClientFacilities(), tally: CommandTally? = nil
     ) {
         session = CommandSession(
@@ -210,4 +210,13 @@ struct RecordedConversation: Sendable, CustomTestStringConvertible {
     }
 
     var testDescription: String { name }
+}
+
+extension SessionConfiguration {
+    /// Without a time limit for scripts, so that their results do not depend on the speed of the build or the machine.
+    static var untimed: SessionConfiguration {
+        var configuration = SessionConfiguration()
+        configuration.scriptTimeLimitInMilliseconds = .max
+        return configuration
+    }
 }
