@@ -15,9 +15,9 @@ struct EarlierAttempt: Sendable {
         let (ownership, slot) = (replica.ownership, order.slot)
         (self.doubt, local) = (doubt, replica.origin)
         mayHavePassedOn =
-            ownership.table.members.firstIndex { OriginTag(of: $0.id) == doubt.suspect }
-            .map { UInt16($0) != ownership.ordering.primary(of: slot) }
-            ?? !replica.completeness.absentees.contains { OriginTag(of: $0) == doubt.suspect }
+            ownership.member(withOrigin: doubt.suspect) != nil
+            ? ownership.primaryOrigin(of: slot) != doubt.suspect
+            : !replica.completeness.absentees.contains { OriginTag(of: $0) == doubt.suspect }
     }
 
     /// A version of a third member may have covered that of the attempt; what this node covers, it remembers in ``CoveredVersions``.
