@@ -254,6 +254,25 @@ struct ZoneRoutingTests {
         #expect(cluster.text(cluster.wait(for: .read(key: key, level: .one), at: 1)?.answer) == "old")
     }
 
+    @Test("A node reads no older value after the member that evicted its write has left")
+    func evictedWriteOfLeaver() {
+        let cluster = PlaneCluster(3, zones: ["east", "east", "west"]) { $0.batchWindow = .milliseconds(10) }
+        let key = cluster.key(ownedBy: [2, 0])
+        cluster.warmUp()
+        for value in ["old", "new"] { #expect(cluster.write(value, key, at: 1) == applied) }
+        cluster.evict(key, at: 2)
+        #expect(cluster.held(key, at: 0) == "old")
+
+        // A member drains its outboxes before it leaves.
+        cluster.wire.advance(by: .milliseconds(100))
+        for number in 0..<2 {
+            cluster.wire.stations[number].unheard = [2]
+            cluster.place(number, on: 2)
+        }
+
+        #expect(cluster.text(cluster.wait(for: .read(key: key, level: .one), at: 1)?.answer) == "missing")
+    }
+
     @Test("A silent owner in the zone is passed over")
     func silentOwner() {
         #expect(cluster.write("value", key, .all, at: 0) == applied)
