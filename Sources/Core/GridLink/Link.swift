@@ -90,12 +90,14 @@ struct Link: Sendable {
         return now >= since + configuration.silenceLimit ? .silent : nil
     }
 
-    /// Since when the peer has been silent, if a connection that ends now has waited for it for a second or more and got no refusal.
+    /// Since when the peer has been silent, if a connection that ends now has found its port closed, or has waited for a second or more.
     func silence(endingFor reason: LostLink.Reason, at now: Instant) -> Instant? {
         let since = probedAt ?? (phase.isEstablished ? unansweredSince : openedAt)
         return switch reason {
         case .silent, .handshakeTimedOut, .disconnected: since.flatMap { $0 + .seconds(1) <= now ? $0 : nil }
-        case .reset, .refused, .damaged: nil
+        // Hosts limit their ICMP messages, so the next attempt over UDP may get no answer at all.
+        case .reset: since
+        case .refused, .damaged: nil
         }
     }
 

@@ -1,4 +1,5 @@
 import GridCollections
+package import GridDeterminism
 package import GridIdentity
 
 /// What is known of a link and of the member at its other end.
@@ -43,5 +44,11 @@ extension LinkTable {
     /// Whether a connection to `address` stands.
     package func isConnected(to address: NodeAddress) -> Bool {
         usableLink(to: address).map { isEstablished($0) } ?? false
+    }
+
+    /// When the handshake began that messages to `address` wait for, if they do.
+    package func handshakeStart(at address: NodeAddress) -> Instant? {
+        guard let link = usableLink(to: address), !isEstablished(link) else { return nil }
+        return links.read(link.key) { $0.openedAt }
     }
 }

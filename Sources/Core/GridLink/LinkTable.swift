@@ -272,7 +272,7 @@ package struct LinkTable: ~Copyable, Sendable {
 
     /// Closes the connections to `address` that lead to another process than `node`, which runs there now.
     ///
-    /// The other one has ended: whatever is sent to it is lost, and the reset that comes back says nothing about `node`.
+    /// The other one has ended: whatever is sent to it is lost, and neither a reset nor its silence says anything about `node`.
     package mutating func drop(
         _ address: NodeAddress, except node: NodeID, into effects: inout [LinkEffect]
     ) -> [LinkID] {
@@ -281,6 +281,8 @@ package struct LinkTable: ~Copyable, Sendable {
             routes.remove(link, to: address)
             close(link, into: &effects)
         }
+        routes[silenceAt: address] = nil
+        for link in routes.links(to: address) { _ = links.update(link.key) { $0.probedAt = nil } }
         return dropped
     }
 

@@ -74,7 +74,7 @@ struct RouteTable: Sendable {
         routes[index].backOff(at: now, configuration)
     }
 
-    /// Since when `address` has been silent on connections that have timed out; it is forgotten when a connection stands.
+    /// Since when `address` has been silent on connections that have failed; it is forgotten when a connection stands.
     subscript(silenceAt address: NodeAddress) -> Instant? {
         get { existingIndex(of: address).flatMap { routes[$0].silentSince } }
         set { if let index = existingIndex(of: address) { routes[index].silentSince = newValue } }

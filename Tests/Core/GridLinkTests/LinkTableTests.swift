@@ -363,6 +363,32 @@ struct LinkTableTests {
         #expect(endpoint.table.probeStart(at: address(2)) == instant(1_000))
     }
 
+    @Test("A peer that has refused a connection counts as silent while the next one is being made")
+    func silenceAfterReset() throws {
+        let endpoint = Endpoint()
+        let link = try #require(endpoint.send("anyone?", to: 2, at: 1_000))
+        _ = endpoint.table.closed(link, reason: .reset, at: instant(1_100))
+
+        _ = endpoint.send("again", to: 2, at: 2_000)
+
+        #expect(endpoint.table.probeStart(at: address(2)) == instant(1_000))
+    }
+
+    @Test(
+        "A restarted peer does not inherit the silence of its former process",
+        arguments: [LostLink.Reason.reset, .handshakeTimedOut], [false, true])
+    func silenceAfterRestart(reason: LostLink.Reason, isConnecting: Bool) throws {
+        let endpoint = Endpoint()
+        let link = try #require(endpoint.send("anyone?", to: 2, at: 0))
+        _ = endpoint.table.closed(link, reason: reason, at: instant(2_000))
+        if isConnecting { _ = try #require(endpoint.send("again", to: 2, at: 3_000)) }
+
+        _ = endpoint.drop(2, except: identity(2, epoch: 2).node)
+        _ = try #require(endpoint.send("hello", to: 2, at: 3_100))
+
+        #expect(endpoint.table.probeStart(at: address(2)) == nil)
+    }
+
     @Test("What was queued before the handshake counts as sent when it is over")
     func silenceAfterHandshake() throws {
         let endpoint = Endpoint { $0.silenceLimit = .seconds(5) }

@@ -158,6 +158,30 @@ struct ZoneReplicationTests {
         #expect(verdicts == [false, true])
     }
 
+    @Test(
+        "The round trips of a handshake count from its start, not from a later probe",
+        arguments: [(50, 400), (500, 300)])
+    func silenceOfEarlierHandshake(age: Int, limit: Int) {
+        let address = identity(3).address
+        cluster.replicas[0].ownership.proximity.note(roundTrip: .milliseconds(75), to: 3)
+        cluster.wire.cut(3)
+        cluster.wire.stations[3].isDeaf = true
+        cluster.wire.run(0) { plane, now, effects in
+            _ = plane.links.send(kind: DataKind.trace, to: address, at: now.instant, into: &effects.links) {
+                _ in
+            }
+        }
+        cluster.wire.advance(by: .milliseconds(age))
+        cluster.wire.run(0) { $0.links.probe(address, at: $1.instant, into: &$2.links) }
+
+        let verdicts = [limit - 1, 1].map { milliseconds in
+            cluster.wire.advance(by: .milliseconds(milliseconds))
+            return cluster.wire.run(0) { plane, now, _ in plane.rpc.isSilent(address, at: now) }
+        }
+
+        #expect(verdicts == [false, true])
+    }
+
     @Test("A joining node is handed its slots by its own zone, and other zones wait")
     func handoff() throws {
         let zones = ["east", "east", "east", "west", "west", "west", "west"]

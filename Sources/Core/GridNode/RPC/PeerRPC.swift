@@ -246,13 +246,16 @@ struct PeerRPC: ~Copyable {
         guard let start = links.probeStart(at: address), start + configuration.silenceLimit <= now.instant
         else { return false }
         let roundTrip = proximity.roundTrip(to: address)
-        let end = start + max(configuration.silenceLimit, roundTrip * 2)
-        guard !links.isConnected(to: address) else { return end <= now.instant }
+        let limit = max(configuration.silenceLimit, roundTrip * 2)
+        guard let handshakeStart = links.handshakeStart(at: address) else {
+            return start + limit <= now.instant
+        }
         // A new connection takes two round trips more than a ping. At the first contact with another zone their length is unknown.
         let isUnknown =
             zone(at: address)?.isLocal == false
             && proximity.member(at: address).map(proximity.roundTrip(to:)) == .zero
-        return end + (isUnknown ? configuration.longestRoundTrip : roundTrip) * 2 <= now.instant
+        let handshakeTime = (isUnknown ? configuration.longestRoundTrip : roundTrip) * 2
+        return min(start, handshakeStart) + handshakeTime + limit <= now.instant
     }
 
     /// Whether connecting to a member has just failed; a connection that is merely full does not count.
