@@ -1,3 +1,4 @@
+package import GridDeterminism
 package import GridIdentity
 
 /// Names one connection for as long as its ``LinkTable`` knows it.
@@ -51,6 +52,8 @@ package struct LostLink: Hashable, Sendable {
     package let wasEstablished: Bool
     /// Whether this node made the connection; otherwise only the peer's word says that it is at ``address``.
     package let isDialled: Bool
+    /// Since when the peer counts as silent; `nil` unless the connection was established and waited for an answer.
+    package let silentSince: Instant?
 }
 
 /// What a ``LinkTable`` has turned down since it was made.

@@ -39,14 +39,16 @@ extension LinkTable {
     /// Asks the member at `address` for a sign of life, unless that question is open.
     ///
     /// While the connection is being made, its handshake is the question. All connections to the member are asked: when a silent one
-    /// is given up, the next must not count as sound for having been idle.
-    package mutating func probe(_ address: NodeAddress, at now: Instant, into effects: inout [LinkEffect]) {
+    /// is given up, the next must not count as sound for having been idle. `start` continues an earlier silence.
+    package mutating func probe(
+        _ address: NodeAddress, since start: Instant? = nil, at now: Instant, into effects: inout [LinkEffect]
+    ) {
         guard let link = usableLink(to: address) ?? open(address, at: now, into: &effects),
             links.read(link.key, { $0.probedAt == nil }) == true
         else {
             return
         }
-        probeLinks(to: address, since: now, at: now)
+        probeLinks(to: address, since: start ?? now, at: now)
     }
 
     /// Asks on every connection to `address` that has no open question; the member counts as silent from `start` until it answers.

@@ -232,9 +232,11 @@ package struct LinkTable: ~Copyable, Sendable {
         }
         // What has arrived on another connection meanwhile does not show that the peer hears this node.
         if let start = lost.probedAt { probeLinks(to: lost.address, since: start, at: now) }
+        // Without a probe, the peer may just have had nothing to say.
         return LostLink(
             link: link, address: lost.address, reason: reason, wasEstablished: lost.phase.isEstablished,
-            isDialled: lost.isDialled)
+            isDialled: lost.isDialled,
+            silentSince: lost.unansweredSince.map { lost.probedAt == nil ? now : $0 })
     }
 
     /// Says from now on that this node is `node`, and closes the connections on which it said something else.

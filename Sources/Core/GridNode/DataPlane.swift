@@ -239,6 +239,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
     {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
+        // The next connection may get no answer, and a request has no time to wait for the member twice.
+        if lost.reason == .reset, let start = lost.silentSince, ownership.addresses.contains(lost.address) {
+            rpc.links.probe(lost.address, since: start, at: now.instant, into: &rpc.effects.links)
+        }
         failRequests(on: lost.link, wereSent: lost.wasEstablished, at: now)
     }
 

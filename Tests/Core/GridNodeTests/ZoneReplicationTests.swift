@@ -182,6 +182,30 @@ struct ZoneReplicationTests {
         #expect(verdicts == [false, true])
     }
 
+    @Test("A reset does not start the wait for a silent member again", arguments: [false, true])
+    func silenceAcrossReset(isKilled: Bool) throws {
+        let address = identity(3).address
+        cluster.wire.stations[3].isDeaf = true
+        let sent = cluster.wire.run(0) { plane, now, effects in
+            plane.links.probe(address, at: now.instant, into: &effects.links)
+            return plane.links.send(
+                kind: HandshakeKind.ping, to: address, at: now.instant, into: &effects.links
+            ) { _ in }
+        }
+        let link = try #require(sent)
+        cluster.wire.advance(by: .seconds(1))
+
+        cluster.wire.run(0) { plane, now, effects in
+            guard let lost = plane.links.lose(link, reason: .reset, at: now.instant, into: &effects.links)
+            else { return }
+            plane.linkWasLost(lost, at: now, into: &effects)
+        }
+        if !isKilled { cluster.wire.undeafen(3) }
+
+        let isSilent = cluster.wire.run(0) { plane, now, _ in plane.rpc.isSilent(address, at: now) }
+        #expect(isSilent == isKilled)
+    }
+
     @Test("A joining node is handed its slots by its own zone, and other zones wait")
     func handoff() throws {
         let zones = ["east", "east", "east", "west", "west", "west", "west"]
