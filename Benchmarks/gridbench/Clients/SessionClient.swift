@@ -20,11 +20,14 @@ final class SessionClient {
         pair = isForwarded ? try PlanePair() : nil
         if let pair { replica = pair.replica } else { replica = try LoneNode().replica }
         let facilities = ClientFacilities(replica: replica)
-        facilities.hostScripts(SessionConfiguration())
+        var configuration: SessionConfiguration = SessionConfiguration()
+        // Valgrind translates the interpreter during the first script, which can take longer than a script may.
+        configuration.scriptTimeLimitInMilliseconds = .max
+        facilities.hostScripts(configuration)
         session = CommandSession(
             connection: ClientConnection(
                 id: 1, remoteAddress: "127.0.0.1:1", localAddress: "127.0.0.1:2", openedAt: LoneNode.now),
-            facilities: facilities)
+            configuration: configuration, facilities: facilities)
     }
 
     func owns(_ key: String) -> Bool {

@@ -24,7 +24,7 @@ package struct SessionConfiguration: Hashable, Sendable {
     /// Whether they get `MOVED` when what they were told has become out of date.
     package var redirects = false
     /// How much CPU time the scripts of one command may take.
-    var scriptTimeLimitInMilliseconds: Int32 = Int32(CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS)
+    package var scriptTimeLimitInMilliseconds: Int32 = Int32(CGRID_LUA_TIME_LIMIT_IN_MILLISECONDS)
     /// The version of Redis that clients are told; some enable features by it.
     package var advertisedRedisVersion: String
 
