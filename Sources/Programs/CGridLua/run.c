@@ -295,7 +295,8 @@ static int has_kept_key;
 
 static void close_kept(struct kept_state *kept) {
     if (!kept->lua) return;
-    struct run run = {.memory = kept->memory};
+    const cgrid_lua_task task = {0};
+    struct run run = {.task = &task, .memory = kept->memory};
     lua_setallocf(kept->lua, allocate, &run);
     lua_close(kept->lua);
     *kept = (struct kept_state){0};
