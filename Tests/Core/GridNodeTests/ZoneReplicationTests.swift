@@ -140,6 +140,14 @@ struct ZoneReplicationTests {
         #expect(ownership.outboxes[3]?.statistics.batchesInFlight == expected)
     }
 
+    /// Whether member 3 counts as silent after `limit - 1` and after `limit` milliseconds.
+    private func silenceVerdicts(around limit: Int) -> [Bool] {
+        [limit - 1, 1].map { milliseconds in
+            cluster.wire.advance(by: .milliseconds(milliseconds))
+            return cluster.wire.run(0) { plane, now, _ in plane.rpc.isSilent(identity(3).address, at: now) }
+        }
+    }
+
     @Test(
         "A member gets two more round trips before it counts as silent if the connection is new",
         arguments: [(true, 75, 300), (false, 75, 450), (true, 200, 400), (false, 200, 800), (false, 0, 500)])
@@ -150,12 +158,7 @@ struct ZoneReplicationTests {
         cluster.wire.stations[3].isDeaf = true
         cluster.wire.run(0) { $0.links.probe(address, at: $1.instant, into: &$2.links) }
 
-        let verdicts = [limit - 1, 1].map { milliseconds in
-            cluster.wire.advance(by: .milliseconds(milliseconds))
-            return cluster.wire.run(0) { plane, now, _ in plane.rpc.isSilent(address, at: now) }
-        }
-
-        #expect(verdicts == [false, true])
+        #expect(silenceVerdicts(around: limit) == [false, true])
     }
 
     @Test(
@@ -174,12 +177,7 @@ struct ZoneReplicationTests {
         cluster.wire.advance(by: .milliseconds(age))
         cluster.wire.run(0) { $0.links.probe(address, at: $1.instant, into: &$2.links) }
 
-        let verdicts = [limit - 1, 1].map { milliseconds in
-            cluster.wire.advance(by: .milliseconds(milliseconds))
-            return cluster.wire.run(0) { plane, now, _ in plane.rpc.isSilent(address, at: now) }
-        }
-
-        #expect(verdicts == [false, true])
+        #expect(silenceVerdicts(around: limit) == [false, true])
     }
 
     @Test("A reset does not start the wait for a silent member again", arguments: [false, true])
