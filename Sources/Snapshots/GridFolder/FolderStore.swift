@@ -22,8 +22,8 @@ package final class FolderStore: ObjectStore {
     ///
     /// Removing a larger one only makes room, and synchronizing for each would delay a save.
     private static let maximumMarkByteCount = 4_096
-    /// How often a call is made that the system refuses, and the pause between two.
-    private static let (refusedAttemptCount, refusalPauseInMicroseconds) = (4, UInt32(50_000))
+    /// The most attempts to create something in a new folder, which other writers may replace meanwhile.
+    private static let maximumAttemptCount: Int = 16
 
     private let root: String
     /// When each folder was last searched for old drafts.
@@ -37,7 +37,7 @@ package final class FolderStore: ObjectStore {
     package func write(_ bytes: [UInt8], to name: String) throws(SnapshotError) {
         let path = root + name
         let folder = path.parentFolder
-        let draft = "\(path).\(String(UInt64.random(in: 0...UInt64.max), radix: 16))\(Self.draftSuffix)"
+        let draft: String = Self.draftName(for: path)
         removeOldDrafts(in: folder)
         let descriptor = try create(draft, for: path)
         defer { close(descriptor) }
@@ -59,7 +59,7 @@ package final class FolderStore: ObjectStore {
     package func read(_ name: String, in range: Range<Int>?) throws(SnapshotError) -> [UInt8]? {
         let path = root + name
         // Opening a pipe would wait for its writer.
-        let descriptor = openPatiently(path, O_RDONLY | O_NONBLOCK)
+        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else {
             if errno == ENOENT { return nil }
             throw failure("open", path)
@@ -99,7 +99,7 @@ package final class FolderStore: ObjectStore {
 
     /// `path` ends with a slash.
     private func files(in path: String) throws(SnapshotError) -> [(name: String, status: stat)] {
-        let descriptor = openPatiently(path, O_RDONLY | O_DIRECTORY)
+        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC | O_DIRECTORY)
         if descriptor < 0, errno == ENOENT { return [] }
         guard descriptor >= 0 else { throw failure("list", path) }
         guard let directory = unsafe fdopendir(descriptor) else {
@@ -141,13 +141,17 @@ package final class FolderStore: ObjectStore {
         }
     }
 
+    private static func draftName(for path: String) -> String {
+        "\(path).\(String(UInt64.random(in: 0...UInt64.max), radix: 16))\(draftSuffix)"
+    }
+
     /// An error names `path`, so that the same failure has the same text each time.
     private func create(_ draft: String, for path: String) throws(SnapshotError) -> Int32 {
-        let flags = O_WRONLY | O_CREAT | O_EXCL
-        var descriptor = openPatiently(draft, flags)
+        let flags = O_WRONLY | O_CLOEXEC | O_CREAT | O_EXCL
+        var descriptor = unsafe open(draft, flags, 0o600)
         if descriptor < 0, errno == ENOENT {
             try makeFolder(path.parentFolder)
-            descriptor = openPatiently(draft, flags)
+            descriptor = inNewFolder { unsafe open(draft, flags, 0o600) }
         }
         guard descriptor >= 0 else { throw failure("create", path) }
         return descriptor
@@ -156,24 +160,22 @@ package final class FolderStore: ObjectStore {
     private func makeFolder(_ path: String) throws(SnapshotError) {
         let parent = path.parentFolder
         if parent != path, unsafe access(parent, F_OK) != 0, errno == ENOENT { try makeFolder(parent) }
-        guard patiently({ unsafe mkdir(path, 0o700) }) == 0 else {
-            if errno == EEXIST { return }
-            throw failure("create", path)
+        // A shared folder appears with its group and mode. Otherwise a concurrent write would take it for a private one.
+        let draft: String = Self.draftName(for: parent + "/folder")
+        if let sharing = FolderSharing(of: parent), inNewFolder({ unsafe mkdir(draft, 0o700) }) == 0 {
+            sharing.share(folder: draft)
+            if unsafe rename(draft, path) != 0 { unsafe rmdir(draft) }
         }
-        FolderSharing(of: parent)?.share(folder: path)
+        // Any other folder is private, also on a file system that cannot rename folders.
+        guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else { throw failure("create", path) }
         try synchronize(parent)
     }
 
-    private func openPatiently(_ path: String, _ flags: Int32) -> Int32 {
-        patiently { unsafe open(path, flags | O_CLOEXEC, 0o600) }
-    }
-
-    /// Repeats a call that is refused: a folder that another member has just made is private for a moment.
-    private func patiently(_ call: () -> Int32) -> Int32 {
-        for _ in 1..<Self.refusedAttemptCount {
+    /// Repeats a call whose folder vanished under it: another writer's `rename` replaces a folder that is still empty.
+    private func inNewFolder(_ call: () -> Int32) -> Int32 {
+        for _ in 1..<Self.maximumAttemptCount {
             let result = call()
-            guard result < 0, errno == EACCES else { return result }
-            usleep(Self.refusalPauseInMicroseconds)
+            guard result < 0, errno == ENOENT || errno == ESTALE else { return result }
         }
         return call()
     }

@@ -29,6 +29,27 @@ final class FolderStoreTests: Sendable {
         #expect(try mode(of: "cache/parts/a") == (isShared ? 0o640 : 0o600))
     }
 
+    @Test("Writes that create the same folders at once share all that they create, and leave no drafts")
+    func simultaneousFolders() async throws {
+        try #require(mkdir(folder, 0o700) == 0 && chmod(folder, 0o770) == 0)
+        let (roundCount, writerCount, depth) = (100, 4, 8)
+        let nesting = String(repeating: "d/", count: depth)
+
+        for round in 0..<roundCount {
+            try await withThrowingDiscardingTaskGroup { [folder] group in
+                for writer in 0..<writerCount {
+                    group.addTask {
+                        try FolderStore(path: folder).write([1], to: "\(round)/\(nesting)\(writer)")
+                    }
+                }
+            }
+        }
+
+        let modes = try FileManager.default.subpathsOfDirectory(atPath: folder).map(mode)
+        #expect(Set(modes) == [0o770, 0o640])
+        #expect(modes.count == roundCount * (1 + depth + writerCount))
+    }
+
     @Test("Writes of one name at once all succeed, and each leaves a whole object")
     func simultaneousWrites() async throws {
         try await withThrowingDiscardingTaskGroup { [folder] group in
