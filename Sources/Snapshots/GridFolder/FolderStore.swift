@@ -141,8 +141,9 @@ package final class FolderStore: ObjectStore {
         }
     }
 
+    /// The random part always has 16 digits, so that a path is too long either every time or never.
     private static func draftName(for path: String) -> String {
-        "\(path).\(String(UInt64.random(in: 0...UInt64.max), radix: 16))\(draftSuffix)"
+        "\(path).\(String(UInt64.random(in: (1 << 60)...UInt64.max), radix: 16))\(draftSuffix)"
     }
 
     /// An error names `path`, so that the same failure has the same text each time.
@@ -160,15 +161,24 @@ package final class FolderStore: ObjectStore {
     private func makeFolder(_ path: String) throws(SnapshotError) {
         let parent = path.parentFolder
         if parent != path, unsafe access(parent, F_OK) != 0, errno == ENOENT { try makeFolder(parent) }
-        // A shared folder appears with its group and mode. Otherwise a concurrent write would take it for a private one.
-        let draft: String = Self.draftName(for: parent + "/folder")
-        if let sharing = FolderSharing(of: parent), inNewFolder({ unsafe mkdir(draft, 0o700) }) == 0 {
-            sharing.share(folder: draft)
-            if unsafe rename(draft, path) != 0 { unsafe rmdir(draft) }
-        }
+        if let sharing = FolderSharing(of: parent) { try makeSharedFolder(path, with: sharing) }
         // Any other folder is private, also on a file system that cannot rename folders.
         guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else { throw failure("create", path) }
         try synchronize(parent)
+    }
+
+    /// The folder appears with its group and mode, or a concurrent write would take it for a private one.
+    private func makeSharedFolder(_ path: String, with sharing: FolderSharing) throws(SnapshotError) {
+        let draft: String = Self.draftName(for: path.parentFolder + "/folder")
+        guard inNewFolder({ unsafe mkdir(draft, 0o700) }) == 0 else { throw failure("create", path) }
+        sharing.share(folder: draft)
+        if unsafe rename(draft, path) == 0 { return }
+        let isUnsupported: Bool = [ENOSYS, ENOTSUP, EPERM, EXDEV].contains(errno)
+        let isTaken: Bool = errno == EEXIST || errno == ENOTEMPTY
+        let error: SnapshotError = failure("create", path)
+        unsafe rmdir(draft)
+        // A network file system may have another code for a folder that another writer has created.
+        guard unsafe isUnsupported || isTaken || access(path, F_OK) == 0 else { throw error }
     }
 
     /// Repeats a call whose folder vanished under it: another writer's `rename` replaces a folder that is still empty.

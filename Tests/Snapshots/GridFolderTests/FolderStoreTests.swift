@@ -50,6 +50,21 @@ final class FolderStoreTests: Sendable {
         #expect(modes.count == roundCount * (1 + depth + writerCount))
     }
 
+    @Test("A write fails if it cannot prepare a shared folder, and creates no private one instead")
+    func failedSharedFolder() throws {
+        // The path leaves room for the draft of the file, but not for the longer name of the folder's draft.
+        let length = Int(PATH_MAX) - 1 - "/d/a.0123456789abcdef.partial".utf8.count
+        var parent = folder
+        while length - parent.utf8.count > 200 { parent += "/" + String(repeating: "p", count: 100) }
+        parent += "/" + String(repeating: "p", count: length - parent.utf8.count - 1)
+        try FileManager.default.createDirectory(atPath: parent, withIntermediateDirectories: true)
+        try #require(chmod(parent, 0o770) == 0)
+
+        #expect(throws: SnapshotError.self) { try FolderStore(path: parent).write([1], to: "d/a") }
+
+        #expect(try FileManager.default.contentsOfDirectory(atPath: parent).isEmpty)
+    }
+
     @Test("Writes of one name at once all succeed, and each leaves a whole object")
     func simultaneousWrites() async throws {
         try await withThrowingDiscardingTaskGroup { [folder] group in
