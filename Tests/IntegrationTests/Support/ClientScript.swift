@@ -63,7 +63,9 @@ enum ClientScript: String, CaseIterable, CustomTestStringConvertible {
         from glide import Batch, ExpirySet, ExpiryType, GlideClient, GlideClientConfiguration, NodeAddress, Script
         async def main():
             address = NodeAddress('127.0.0.1', int(sys.argv[1]))
-            client = await GlideClient.create(GlideClientConfiguration([address], database_id=2, client_name='app'))
+            # The default timeout of 250 ms is too short under a sanitizer.
+            configuration = GlideClientConfiguration([address], database_id=2, client_name='app', request_timeout=10_000)
+            client = await GlideClient.create(configuration)
             assert await client.set('a', '1', expiry=ExpirySet(ExpiryType.SEC, 10)) == 'OK'
             assert await client.get('a') == b'1' and await client.incr('a') == 2 and await client.mget(['a', 'b']) == [b'2', None]
             batch = Batch(is_atomic=True); batch.set('a', '5'); batch.get('a')
