@@ -12,30 +12,29 @@
 /// Memory safety: paths and buffers are lent to the system for one call, with their lengths.
 struct FolderSharing {
     private static let sameOwner = uid_t.max
+    /// The errors of a process that may not use the group, and of a file system without groups or modes.
+    private static let refusals: [Int32] = [EPERM, EACCES, EINVAL, ENOSYS, ENOTSUP]
 
     private let group: gid_t
 
     /// `nil` for a private folder, and for a system's temporary folder, which is sticky and open to all.
-    init?(of folder: String) {
-        var status = stat()
+    init?(of folder: stat) {
         let temporary = S_ISVTX | S_IWOTH
-        guard unsafe stat(folder, &status) == 0, status.st_mode & S_IRWXG == S_IRWXG,
-            status.st_mode & temporary != temporary
-        else { return nil }
-        group = status.st_gid
+        guard folder.st_mode & S_IRWXG == S_IRWXG, folder.st_mode & temporary != temporary else { return nil }
+        group = folder.st_gid
     }
 
-    /// The file stays private if this process is not in the group; a member that is refused then says so.
-    func share(file descriptor: Int32) {
-        if give(descriptor) { fchmod(descriptor, 0o640) }
-    }
+    /// Lets the group read a file; returns `false` after an error, which is in `errno`.
+    ///
+    /// It is no error if this process is not in the group: the file stays private, and a member that is refused then says so.
+    func share(file descriptor: Int32) -> Bool { share(descriptor, modes: [0o640]) }
 
     /// The same for a folder.
-    func share(folder: String) {
+    func share(folder: String) -> Bool {
         let descriptor = unsafe open(folder, O_RDONLY | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW)
-        guard descriptor >= 0 else { return }
+        guard descriptor >= 0 else { return false }
         defer { close(descriptor) }
-        if give(descriptor), fchmod(descriptor, 0o2770) != 0 { fchmod(descriptor, 0o770) }
+        return share(descriptor, modes: [0o2770, 0o770])
     }
 
     /// Who owns `path`, or else the nearest folder above it that can be seen, who this process is, and the remedy.
@@ -55,10 +54,13 @@ struct FolderSharing {
         return Set(groups.prefix(Int(max(0, count))) + [getegid()]).sorted()
     }
 
-    private func give(_ descriptor: Int32) -> Bool {
+    /// Sets the group, and the first of `modes` that the system accepts.
+    private func share(_ descriptor: Int32, modes: [mode_t]) -> Bool {
         var status = stat()
+        guard unsafe fstat(descriptor, &status) == 0 else { return false }
         // Some network file systems refuse even a change to the same group.
-        return unsafe fstat(descriptor, &status) == 0
-            && (status.st_gid == group || fchown(descriptor, Self.sameOwner, group) == 0)
+        let hasGroup: Bool = status.st_gid == group || fchown(descriptor, Self.sameOwner, group) == 0
+        if hasGroup, modes.contains(where: { fchmod(descriptor, $0) == 0 }) { return true }
+        return Self.refusals.contains(errno)
     }
 }

@@ -41,15 +41,21 @@ package final class FolderStore: ObjectStore {
         removeOldDrafts(in: folder)
         let descriptor = try create(draft, for: path)
         defer { close(descriptor) }
-        FolderSharing(of: folder)?.share(file: descriptor)
-        let count = transfer(bytes.count) { offset in
-            unsafe bytes.withUnsafeBytes {
-                unsafe pwrite(
-                    descriptor, $0.baseAddress.map { unsafe $0 + offset }, $0.count - offset, off_t(offset))
+        do throws(SnapshotError) {
+            if let sharing = try sharing(for: path), !sharing.share(file: descriptor) {
+                throw failure("create", path)
             }
-        }
-        guard count == bytes.count, fsync(descriptor) == 0, unsafe rename(draft, path) == 0 else {
-            let error = failure("write", path)
+            let count = transfer(bytes.count) { offset in
+                unsafe bytes.withUnsafeBytes {
+                    unsafe pwrite(
+                        descriptor, $0.baseAddress.map { unsafe $0 + offset }, $0.count - offset,
+                        off_t(offset))
+                }
+            }
+            guard count == bytes.count, fsync(descriptor) == 0, unsafe rename(draft, path) == 0 else {
+                throw failure("write", path)
+            }
+        } catch {
             unsafe unlink(draft)
             throw error
         }
@@ -161,18 +167,25 @@ package final class FolderStore: ObjectStore {
     private func makeFolder(_ path: String) throws(SnapshotError) {
         let parent = path.parentFolder
         if parent != path, unsafe access(parent, F_OK) != 0, errno == ENOENT { try makeFolder(parent) }
-        if let sharing = FolderSharing(of: parent) { try makeSharedFolder(path, with: sharing) }
+        if let sharing = try sharing(for: path) { try makeSharedFolder(path, with: sharing) }
         // Any other folder is private, also on a file system that cannot rename folders.
         guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else { throw failure("create", path) }
         try synchronize(parent)
+    }
+
+    /// How the folder above `path` is shared, or `nil` if it is private.
+    private func sharing(for path: String) throws(SnapshotError) -> FolderSharing? {
+        let folder: String = path.parentFolder
+        var status: stat = stat()
+        guard inNewFolder({ unsafe stat(folder, &status) }) == 0 else { throw failure("create", path) }
+        return FolderSharing(of: status)
     }
 
     /// The folder appears with its group and mode, or a concurrent write would take it for a private one.
     private func makeSharedFolder(_ path: String, with sharing: FolderSharing) throws(SnapshotError) {
         let draft: String = Self.draftName(for: path.parentFolder + "/folder")
         guard inNewFolder({ unsafe mkdir(draft, 0o700) }) == 0 else { throw failure("create", path) }
-        sharing.share(folder: draft)
-        if unsafe rename(draft, path) == 0 { return }
+        if sharing.share(folder: draft), unsafe rename(draft, path) == 0 { return }
         let isUnsupported: Bool = [ENOSYS, ENOTSUP, EPERM, EXDEV].contains(errno)
         let isTaken: Bool = errno == EEXIST || errno == ENOTEMPTY
         let error: SnapshotError = failure("create", path)
