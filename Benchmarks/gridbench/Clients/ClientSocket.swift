@@ -57,10 +57,15 @@ struct ClientSocket: ~Copyable {
         return count
     }
 
-    /// A port that nobody listened at a moment ago.
-    static func freePort() throws(CommandProblem) -> UInt16 {
+    /// Binds a free port, which the kernel assigns to no other socket until the caller closes the descriptor.
+    ///
+    /// A server with `SO_REUSEADDR` can listen on it meanwhile.
+    static func reservePort() throws(CommandProblem) -> (port: UInt16, descriptor: Int32) {
         let descriptor = open()
-        defer { close(descriptor) }
+        var isOn: Int32 = 1
+        // The value outlives the call.
+        let optionStatus = unsafe setsockopt(
+            descriptor, SOL_SOCKET, SO_REUSEADDR, &isOn, socklen_t(MemoryLayout<Int32>.size))
         var address = loopback(port: 0)
         var length = socklen_t(MemoryLayout<sockaddr_in>.size)
         // The address outlives both calls, and is as long as they are told.
@@ -69,8 +74,11 @@ struct ClientSocket: ~Copyable {
                 unsafe bind(descriptor, pointer, length) + getsockname(descriptor, pointer, &length)
             }
         }
-        guard status == 0 else { throw CommandProblem(message: "the system has no free port") }
-        return UInt16(bigEndian: address.sin_port)
+        guard optionStatus == 0, status == 0 else {
+            close(descriptor)
+            throw CommandProblem(message: "the system has no free port")
+        }
+        return (UInt16(bigEndian: address.sin_port), descriptor)
     }
 
     private static let brokenConnection = CommandProblem(

@@ -47,7 +47,9 @@ final class ServerUnderTest {
     /// Starts the program at `path` with the arguments for a free port, and returns when it accepts connections.
     init(_ kind: ServerKind, path: String, arguments: (UInt16) -> [String]) throws(CommandProblem) {
         self.kind = kind
-        port = try ClientSocket.freePort()
+        let reservation = try ClientSocket.reservePort()
+        defer { close(reservation.descriptor) }
+        port = reservation.port
         process.executableURL = URL(fileURLWithPath: path)
         process.arguments = arguments(port)
         process.standardInput = FileHandle.nullDevice
