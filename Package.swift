@@ -364,7 +364,7 @@ let testing: [Target] = [
         "Runtime", "GridTransport",
         [
             "GridCollections", "GridDeterminism", "GridIdentity", "GridLink", "GridRuntime", "GridTLS",
-            "GridTransport", quic,
+            "GridTestSupport", "GridTransport", quic,
         ]),
     tests(
         "Runtime", "GridQUIC",
@@ -413,7 +413,8 @@ let testing: [Target] = [
         name: "GridCacheTests",
         dependencies: [
             "GridCache", "GridCollections", "GridDriver", "GridIdentity", "GridLink", "GridNode",
-            "GridPlacement", "GridReplication", "GridRuntime", "GridStore", "GridVersioning",
+            "GridPlacement", "GridReplication", "GridRuntime", "GridStore", "GridTestSupport",
+            "GridVersioning",
         ],
         path: "Tests/GridCacheTests", exclude: ["Fixtures"],
         swiftSettings: strict),

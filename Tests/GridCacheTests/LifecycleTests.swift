@@ -1,4 +1,5 @@
 import GridDriver
+import GridTestSupport
 import Testing
 
 @testable import GridCache
@@ -175,10 +176,7 @@ struct LifecycleTests {
 
     @Test("A member that does not find its cluster is not ready in time, healthy or ready to serve")
     func notReady() async throws {
-        // Nobody listens at the port of a member that is gone.
-        let gone = try await startSingle()
-        let seed = gone.address
-        await gone.shutdown()
+        let seed = try ReservedPort.takeAddress()
         let cache = try GridCache(options: quickOptions { $0.seeds = [seed] })
 
         #expect(await failure { try await cache.waitUntilReady(timeout: .milliseconds(20)) } == .notReady)

@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 extension GridcachedTests {
@@ -39,8 +40,7 @@ extension GridcachedTests {
 
         @Test("Nodes that start together are ready as soon as they have found each other")
         func simultaneousStart() async throws {
-            let ports = try (0..<3).map { _ in try FreePort.find() }
-            let seeds = ports.map { "127.0.0.1:\($0)" }
+            let seeds = try (0..<3).map { _ in try ReservedPort.takeAddress() }
             // Default timeouts: with short ones a busy machine gets a node suspected, which then rightly syncs again.
             let nodes = try seeds.enumerated().map { index, address in
                 try ServerProcess([

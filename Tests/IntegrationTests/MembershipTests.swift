@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 extension GridcachedTests {
@@ -50,7 +51,7 @@ extension GridcachedTests {
 
         @Test("Nodes that share one list of seeds with host names, themselves included, form one cluster")
         func hostNames() async throws {
-            let ports = try (0..<3).map { _ in try FreePort.find() }
+            let ports = try (0..<3).map { _ in try ReservedPort.take() }
             let seeds = ports.map { "localhost:\($0)" }
             let nodes = try ports.enumerated().map { index, port in
                 try ServerProcess.node("node-\(index)", at: "localhost:\(port)", seeds: seeds)
@@ -88,7 +89,7 @@ extension GridcachedTests {
 
             let rival = try ServerProcess.node(
                 "rival", at: try await nodes[2].peerAddress(), seeds: [try await nodes[0].peerAddress()],
-                "--network-bind-addr", "127.0.0.1:\(try FreePort.find())")
+                "--network-bind-addr", try ReservedPort.takeAddress())
             defer { withExtendedLifetime(rival) {} }
 
             let isReported = await eventually(within: .seconds(30)) {

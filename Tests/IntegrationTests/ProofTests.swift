@@ -1,4 +1,5 @@
 import Foundation
+import GridTestSupport
 import Testing
 
 extension GridcachedTests {
@@ -22,8 +23,7 @@ extension GridcachedTests {
         @Test("Nodes that are set to different transports say so, each with the address of the other")
         func otherTransport() async throws {
             let proofs = (try await Proof(.certificateOverQUIC), try await Proof(.certificate))
-            let ports = try (0..<2).map { _ in try FreePort.find() }
-            let (first, second) = ("127.0.0.1:\(ports[0])", "127.0.0.1:\(ports[1])")
+            let (first, second) = (try ReservedPort.takeAddress(), try ReservedPort.takeAddress())
 
             let quic = try ServerProcess.node("alpha", at: first, seeds: [second], proving: proofs.0)
             let tcp = try ServerProcess.node("beta", at: second, seeds: [first], proving: proofs.1)
@@ -54,7 +54,7 @@ extension GridcachedTests {
                 ).finish()
             }
             // The ports of the files may be taken.
-            let addresses = try names.map { _ in "127.0.0.1:\(try FreePort.find())" }
+            let addresses = try names.map { _ in try ReservedPort.takeAddress() }
             let nodes = try zip(names, addresses).map { node, address in
                 let file = Built.repository.appendingPathComponent("configs/sidecar/\(name)/\(node).yaml")
                     .path

@@ -27,9 +27,7 @@ struct TCPConnectTests {
 
     @Test("A refused connection is reported with the address")
     func refused() async throws {
-        let listener = try TCPListener.onLoopback()
-        let address = listener.boundAddress
-        listener.close()
+        let address = try #require(NodeAddress(ReservedPort.takeAddress()))
 
         #expect(try await attempt(address) == .connectionRefused(address))
     }

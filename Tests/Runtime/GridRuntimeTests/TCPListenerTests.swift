@@ -1,5 +1,6 @@
 import GridIdentity
 import GridRuntime
+import GridTestSupport
 import Testing
 
 @Suite("TCP listener", .timeLimit(.minutes(1)))
@@ -31,8 +32,8 @@ struct TCPListenerTests {
     func closeFreesPort() async throws {
         let loop = EventLoop(name: "listener")
         try loop.start()
-        let first = try TCPListener.onLoopback()
-        let address = first.boundAddress
+        let address = try #require(NodeAddress(ReservedPort.takeAddress()))
+        let first = try TCPListener(binding: address)
         first.close()
         let second = try TCPListener(binding: address)
         try await loop.perform { try second.start(on: loop) { _ in } }

@@ -1,6 +1,7 @@
 import GridIdentity
 import GridLink
 import GridRuntime
+import GridTestSupport
 import GridTransport
 import Testing
 
@@ -140,10 +141,9 @@ struct ContractTests {
     func nobodyListens(way: Way) async throws {
         let alpha = try Station("alpha", over: way.carrier(of: "alpha", in: folder))
         defer { alpha.stop() }
-        let gone = try Station("gone", over: TCPCarrier())
-        gone.stop()
+        let closed = try #require(NodeAddress(ReservedPort.takeAddress()))
 
-        alpha.perform(.open(link, gone.address))
+        alpha.perform(.open(link, closed))
 
         #expect(await alpha.first { event in event } == .closed(link, .reset))
     }

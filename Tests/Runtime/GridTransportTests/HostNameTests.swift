@@ -2,6 +2,7 @@
     import GridDeterminism
     import GridIdentity
     import GridRuntime
+    import GridTestSupport
     import GridTransport
     import Testing
 
@@ -17,7 +18,8 @@
             let carrier = try #require(Way.quicWithSecret.carrier(of: "alpha", in: folder) as? QUICCarrier)
             let beta = try Station("beta", over: Way.quicWithSecret.carrier(of: "beta", in: folder))
             defer { beta.stop() }
-            var other: DatagramSocket? = try .listening(at: #require(NodeAddress("127.0.0.1:0")))
+            let first = try #require(NodeAddress(ReservedPort.takeAddress()))
+            var other: DatagramSocket? = try .listening(at: first)
             let addresses = [try #require(other?.localAddress?.nodeAddress), beta.address]
             if !isSilent { other = nil }
             let name = try #require(NodeAddress("beta.invalid:7946"))

@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from Tests.System.rig.node import wait_for
+from Tests.System.rig.ports import reserve_port
 from Tests.System.rig.resp import CheckError
 
 HOST = "127.0.0.1"
@@ -18,9 +19,7 @@ HOST = "127.0.0.1"
 @contextmanager
 def _server(command: Sequence[str], environment: Mapping[str, str]) -> Iterator[int]:
     """Starts a command that ends with the option for its port; gives the port."""
-    with socket.socket() as probe:
-        probe.bind((HOST, 0))
-        port: int = probe.getsockname()[1]
+    port = reserve_port()
     process = subprocess.Popen(
         [*command, str(port)], stdout=subprocess.DEVNULL, env={**os.environ, **environment}
     )

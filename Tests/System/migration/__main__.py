@@ -14,9 +14,10 @@ from typing import Any
 
 from Tests.System.migration import samples
 from Tests.System.migration.samples import FAR_FUTURE, contents, require_same
-from Tests.System.migration.servers import Server, free_port, server, server_cluster
+from Tests.System.migration.servers import Server, server, server_cluster
 from Tests.System.rig import program
 from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
+from Tests.System.rig.ports import reserve_port
 from Tests.System.rig.resp import CheckError, ErrorReply, RESPClient
 
 # A live import takes the time before it asks for a TTL.
@@ -256,7 +257,7 @@ def check_security(stage: Stage) -> str:
     ):
         Path(path).touch(0o600)
         Path(path).write_text(text)
-    port = free_port()
+    port = reserve_port()
     theirs = [
         "--tls-port",
         str(port),

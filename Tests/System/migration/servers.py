@@ -1,6 +1,5 @@
 """Redis and Valkey processes on loopback that never outlive their `with` block."""
 
-import socket
 import subprocess
 import tempfile
 from collections.abc import Iterator, Sequence
@@ -10,6 +9,7 @@ from pathlib import Path
 
 from Tests.System.rig.cluster import SLOT_COUNT
 from Tests.System.rig.node import wait_for
+from Tests.System.rig.ports import reserve_port
 from Tests.System.rig.resp import RESPClient
 
 
@@ -36,17 +36,10 @@ class Server:
             return False
 
 
-def free_port() -> int:
-    """Redis cannot be told to pick a port."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
-
-
 @contextmanager
 def server(program: Path, *flags: str, dump: bytes | None = None) -> Iterator[Server]:
     with tempfile.TemporaryDirectory(prefix="gridcache-") as folder:
-        started = Server(free_port(), Path(folder))
+        started = Server(reserve_port(), Path(folder))
         if dump is not None:
             (started.folder / "dump.rdb").write_bytes(dump)
         command = [str(program), "--bind", "127.0.0.1", "--port", str(started.port), "--save", ""]
@@ -63,7 +56,7 @@ def server(program: Path, *flags: str, dump: bytes | None = None) -> Iterator[Se
 def server_cluster(program: Path, count: int) -> Iterator[Sequence[Server]]:
     """Primaries with equal shares of the slots."""
     with ExitStack() as stack:
-        bus_ports = [free_port() for _ in range(count)]
+        bus_ports = [reserve_port() for _ in range(count)]
         flags = ["--cluster-enabled", "yes", "--cluster-port"]
         nodes = [stack.enter_context(server(program, *flags, str(port))) for port in bus_ports]
         for number, node in enumerate(nodes):

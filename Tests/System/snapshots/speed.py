@@ -11,7 +11,6 @@ certificates loaded, and fails if HTTPS takes more than 1.5 times as much.
 
 import os
 import random
-import socket
 import statistics
 import subprocess
 import tempfile
@@ -23,6 +22,7 @@ from pathlib import Path
 
 from Tests.System.rig import program
 from Tests.System.rig.node import wait_for
+from Tests.System.rig.ports import reserve_port
 from Tests.System.rig.resp import CheckError, RESPClient
 from Tests.System.snapshots import bucket
 from Tests.System.snapshots.authority import Authority
@@ -39,9 +39,7 @@ class Server:
         self, name: str, command: Callable[[int, Path], list[str]], folder: Path, key_count: int
     ) -> None:
         self.name, self.key_count = name, key_count
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", 0))
-            self.port = probe.getsockname()[1]
+        self.port = reserve_port()
         self.command = command(self.port, folder)
         self.environment: dict[str, str] = {}
         self.pause = 0.005
