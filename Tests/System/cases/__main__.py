@@ -35,6 +35,7 @@ CASES = {
         bitmaps.bloom_filter,
         membership.expired_events,
         membership.one_way_cut,
+        membership.overlapping_joins,
         membership.leave_together,
         membership.leave_with_large_values,
     )

@@ -14,6 +14,7 @@ from Tests.System.cases.traffic import Traffic
 from Tests.System.faults.cases import DETOUR_SECONDS
 from Tests.System.rig.cluster import Cluster
 from Tests.System.rig.listener import Listener
+from Tests.System.rig.node import ANY_PORT, LOOPBACK, Node, wait_for
 from Tests.System.rig.resp import Command, ErrorReply, Reply, RESPClient
 
 LONGEST_TTL_MILLISECONDS = 6000
@@ -167,3 +168,37 @@ def _leave_while_growing(stage: Stage, cluster: Cluster, title: str) -> None:
     surplus = {key: loader.number(*steps[key]) - before[key] - 1 - acknowledged.count(key) for key in keys}
     wrong = {key: count for key, count in surplus.items() if not 0 <= count <= unknown.count(key)}
     stage.report(f"{title}: {len(wrong)} keys with lost or repeated changes {wrong}", holds=not wrong)
+
+
+def overlapping_joins(stage: Stage) -> None:
+    """Under writes, a fifth node joins while the fourth is syncing, with three copies; no read misses."""
+    cluster = stage.enter_context(Cluster(3))
+    cluster.start(stage.binaries, 3)
+    keys, first = [f"old:{n}" for n in range(stage.vary(16_000))], cluster.nodes[0]
+    stage.client(first).store(keys, stage.dice.randbytes(8000))
+    clients = [stage.client(node) for node in cluster.nodes]
+    wait_for("all copies", lambda: all(client.count_present(keys) == len(keys) for client in clients))
+
+    def join(name: str, megabytes_per_second: int) -> Node:
+        flags = ["--local-address", ANY_PORT, "--seed-addrs", first.address]
+        flags += ["--io-threads", "2", "--hand-over-mb-per-sec", str(megabytes_per_second)]
+        node = cluster.launch(name, stage.binaries, flags, LOOPBACK)
+        wait_for(f"{name} to join", lambda: "node.ready" in node.log)
+        return node
+
+    def write(client: RESPClient, _: int, dice: random.Random) -> Sequence[Reply]:
+        return client.pipeline(("SET", f"new:{dice.randrange(50_000)}", "v") for _ in range(200))
+
+    hits, misses = 0, 0
+    with Traffic([first], write, stage.dice, pause=0.005):
+        # With these rates the fourth node becomes synced in the middle of its handoff to the fifth.
+        join("fourth", 16)
+        time.sleep(1)
+        reader, deadline = stage.client(join("fifth", 4)), time.monotonic() + 8
+        while time.monotonic() < deadline:
+            # Only a sample, because read repair would otherwise overtake the handoff.
+            replies = reader.pipeline(("GET", key) for key in stage.dice.sample(keys, 50))
+            hits += sum(isinstance(reply, bytes) for reply in replies)
+            misses += replies.count(None)
+            time.sleep(0.01)
+    stage.report(f"{hits} hits, {misses} misses", holds=hits > 0 and not misses)

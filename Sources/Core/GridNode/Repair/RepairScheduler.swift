@@ -135,6 +135,11 @@ struct RepairScheduler: Sendable {
                 return true
             }
             let isHandOver = batch.reason == .handOver
+            if isHandOver {
+                // Looked up before the store: another thread may receive the rest of a slot in between.
+                let synced = replica.slots.settled(among: batch.slots)
+                outbox.noteHandOver(unsynced: batch.slots.subtracting(synced))
+            }
             let digests = replica.store.digests(asOf: WallTime(milliseconds: 0))
             let vetoed = vetoes.vetoes(against: outbox, in: batch.slots).map(\.slot)
             let filled = digests.filled(among: batch.slots).union(SlotSet(vetoed))

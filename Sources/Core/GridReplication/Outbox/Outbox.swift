@@ -179,6 +179,9 @@ package final class Outbox: Sendable {
         state.withLock { $0.beginComparison(at: now) }
     }
 
+    /// A comparison for a handoff has begun; it does not sync the owner in the slots that are `unsynced` here.
+    package func noteHandOver(unsynced: SlotSet) { state.withLock { $0.noteHandOver(unsynced: unsynced) } }
+
     /// The slots that wait for a ``RepairReason/laterHandOver`` are not compared before `end`.
     package func postponeLaterHandOvers(until end: Instant) {
         state.withLock { $0.laterHandOversAt = max($0.laterHandOversAt ?? end, end) }
@@ -253,7 +256,9 @@ package final class Outbox: Sendable {
             let restCount = group.changes.count - composer.add(group, from: store)
             if restCount > 0 { state.withLock { $0.giveBack(keyCount: restCount) } }
         }
-        writer = composer.finish(settledSlots: settled(composer.finishedSlots))
+        var synced = settled(composer.finishedSlots)
+        if !synced.isEmpty { synced = synced.subtracting(state.withLock { $0.comparedUnsynced }) }
+        writer = composer.finish(settledSlots: synced)
         guard !composer.isEmpty else {
             state.withLock { $0.spareGroup = group }
             return nil

@@ -53,6 +53,8 @@ struct OutboxState: Sendable {
     private var deliveries = Deliveries()
     /// The slots that were handed over, and of which the owner lacks nothing; it does not know yet.
     private var complete = SlotSet()
+    /// The slots of a handoff that this node had not synced when it compared them: what has arrived since may not be sent.
+    private(set) var comparedUnsynced = SlotSet()
     /// The slots that this node gives up, and of which the owner may have refused entries for lack of memory.
     var refused = SlotSet()
     /// When the owner last confirmed a batch.
@@ -299,6 +301,11 @@ struct OutboxState: Sendable {
         let isPostponed = laterHandOversAt.map { now < $0 } ?? false
         return slots.take(
             isSending: isPostponed || slotCountToSend > 0 || flights.contains(where: \.hasSlots))
+    }
+
+    mutating func noteHandOver(unsynced: SlotSet) {
+        if slotCountToSend == 0, complete.isEmpty { comparedUnsynced = SlotSet() }
+        comparedUnsynced.formUnion(unsynced)
     }
 
     mutating func finishComparison(with delivery: SlotDelivery) {
