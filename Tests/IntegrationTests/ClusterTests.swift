@@ -125,7 +125,7 @@ struct ClusterTests {
         let known = (0..<200).map { "known:\($0)" }
         _ = try await nodes[0].connect().pipeline(known.map { ["SET", $0, $0] })
         for client in try await Self.clients(of: nodes) { try #require(try await Self.holds(known, client)) }
-        var (written, missCount) = (known, 0)
+        var written = known
 
         for (index, name) in names.enumerated() {
             let other = nodes[(index + 1) % names.count]
@@ -134,7 +134,9 @@ struct ClusterTests {
             )
             func read(until isDone: () -> Bool) async throws -> Bool {
                 try await eventually(within: .seconds(30)) {
-                    missCount += try reader.pipeline(known.map { ["GET", $0] }).count { $0 == .bulk(nil) }
+                    let replies = try reader.pipeline(known.map { ["GET", $0] })
+                    let missed = zip(known, replies).filter { $1 == .bulk(nil) }.map(\.0)
+                    try #require(missed == [], "while \(name) restarts; the log is:\n\(other.log)")
                     return isDone()
                 }
             }
@@ -145,7 +147,6 @@ struct ClusterTests {
             written += await writer.stop()
         }
 
-        #expect(missCount == 0)
         #expect(written.count > known.count)
         #expect(try await Self.holds(written, nodes[0].connect()))
     }
