@@ -116,6 +116,8 @@ final class SimulatedHost: NodeHost {
     func publish(_ message: ChannelMessage) {
         world.use { world in
             world.publish(message, life: life, of: member)
+            // Its answer follows the message.
+            _ = world.survey(.visibility, life: life, of: member)
             world.advance(by: world.newsTime)
         }
     }

@@ -128,7 +128,6 @@ extension World {
     package func publish(_ message: ChannelMessage, life number: Int, of member: Int) {
         guard let life = askedLife(number, of: member) else { return }
         drivePlane(0, of: life) { $0.publish(message, at: $1, into: &$2) }
-        for observer in life.channelObservers { observer(message) }
     }
 
     /// How the given life of a member sees the cluster; `nil` when it is over.

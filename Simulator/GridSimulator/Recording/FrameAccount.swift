@@ -69,6 +69,8 @@ enum FrameAccount {
         case DataKind.flushAnswer: "flush reply"
         case DataKind.barrier: "barrier"
         case DataKind.barrierAnswer: "barrier reply"
+        case DataKind.drain: "drain"
+        case DataKind.drainAnswer: "drain reply"
         case DataKind.compressed: "compressed message"
         default: "frame of kind \(kind)"
         }

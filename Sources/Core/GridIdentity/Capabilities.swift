@@ -53,12 +53,14 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let shardChannels = Capabilities(rawValue: 524_288)
     /// Deltas of several pieces.
     package static let scatteredDeltas = Capabilities(rawValue: 1_048_576)
+    /// Requests to drain the outboxes, which precede a notice.
+    package static let visibility = Capabilities(rawValue: 8_388_608)
 
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .requestBatches, .deltas,
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
-        .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments,
+        .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .visibility,
     ]
 }

@@ -36,6 +36,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
     private var invalidations: InvalidationCoordinator
     private var fenceExchange: FenceExchange
     private var changes: ChangeQueries
+    private var barrier: VisibilityBarrier
     private var removals: RemovalHorizon
     private var copyLeases: CopyLeases
     private var traces = RequestTraces()
@@ -59,6 +60,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         invalidations = InvalidationCoordinator(replica: replica, configuration: configuration)
         fenceExchange = FenceExchange(replica: replica, configuration: configuration)
         changes = ChangeQueries(replica: replica, configuration: configuration)
+        barrier = VisibilityBarrier(replica: replica, configuration: configuration)
         removals = RemovalHorizon(replica: replica, configuration: configuration)
         copyLeases = CopyLeases(replica: replica, writeTimeout: configuration.writeTimeout)
         sender = ReplicationSender(replica: replica, configuration: configuration)
@@ -105,6 +107,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         sender.checkInvariants(over: rpc)
         queries.checkInvariants()
         batcher.checkInvariants()
+        barrier.checkInvariants()
         precondition(
             rpc.effects.links.isEmpty && rpc.effects.completed.isEmpty, "effects are kept from the driver")
         let waits = [
@@ -134,6 +137,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 if !ownership.addresses.contains(address) { disconnect(address, at: now) }
             case .withdraw(let link):
                 if rpc.links.withdrawMessages(on: link) { failRequests(on: link, wereSent: false, at: now) }
+            case .visibility: barrier.reachedDeadline(over: &rpc, at: now)
             case nil: sender.flushNext(over: &rpc, at: now)
             }
         }
@@ -149,7 +153,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         queries.reachedDeadline(over: &rpc, at: now)
         invalidations.reachedDeadline(over: &rpc, at: now)
         fenceExchange.reachedDeadline(over: &rpc, at: now)
-        changes.reachedDeadline(over: &rpc, at: now)
+        changes.reachedDeadline(&barrier, over: &rpc, at: now)
         removals.reachedDeadline(over: &rpc, at: now)
         removals.claim(at: now)
         copyLeases.reachedDeadline(over: &rpc, at: now)
@@ -404,7 +408,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         let id = SurveyID(rawValue: nextNumber)
         nextNumber += 1
         do throws(OperationFailure) {
-            try queries.checkCapacity(for: survey)
+            if survey != .visibility { try queries.checkCapacity(for: survey) }
             switch survey {
             case .flush(let space): fences.begin(id, of: space, over: &rpc, at: now)
             case .invalidate(let tags):
@@ -412,7 +416,10 @@ package struct DataPlane: ~Copyable, LinkOwner {
                 guard count < maximum else { throw .overloaded(pending: count, maximum: maximum) }
                 invalidations.begin(id, of: tags, over: &rpc, at: now)
                 fenceExchange.claim(at: now)
-            case .changes(let question): try changes.begin(id, question, over: &rpc, at: now)
+            case .changes(let question): try changes.begin(id, question, &barrier, over: &rpc, at: now)
+            case .visibility:
+                let answer = CompletedSurvey(survey: id, result: .success(SurveyFindings()))
+                barrier.hold(.answer(answer), over: &rpc, at: now)
             case .list, .count, .draw, .share, .member, .custody, .snapshots, .delivery:
                 queries.begin(id, survey, over: &rpc, at: now)
             }
@@ -423,26 +430,27 @@ package struct DataPlane: ~Copyable, LinkOwner {
         return id
     }
 
-    /// Sends a message to every other member once, or only to `receiver`; it is lost where it cannot be delivered now.
+    /// Gives a message to every member, this one included, or only to `receiver`, once the writes before it are visible.
+    ///
+    /// While too many messages wait, that of a sender who `canWait` is taken all the same, and any other is dropped.
+    ///
+    /// - Returns: whether such a sender should now wait for a ``GridReplication/ClusterSurvey/visibility``.
+    @discardableResult
     package mutating func publish(
-        _ message: ChannelMessage, to receiver: NodeID? = nil, at now: Moment,
+        _ message: ChannelMessage, to receiver: NodeID? = nil, canWait: Bool = false, at now: Moment,
         into effects: inout DataPlaneEffects
-    ) {
+    ) -> Bool {
         swap(&effects, &rpc.effects)
         defer { swap(&effects, &rpc.effects) }
-        let ownership = replica.ownership
-        for index in ownership.others
-        where receiver == nil || receiver == ownership.table.members[Int(index)].id {
-            guard !message.isSharded || rpc.member(index, of: ownership, supports: .shardChannels) else {
-                continue
-            }
-            let kind = message.isSharded ? DataKind.publishToShard : DataKind.publish
-            rpc.tell(ownership.addresses[Int(index)], kind: kind, at: now) {
-                $0.write(message)
-            }
+        if canWait || !barrier.isFull {
+            barrier.hold(.message(message, receiver: receiver), over: &rpc, at: now)
         }
         rpc.flush()
+        return barrier.heldByteCount >= VisibilityBarrier.congestionByteCount
     }
+
+    /// Whether messages or answers wait until the writes before them are visible.
+    package var holdsNotices: Bool { barrier.heldByteCount > 0 }
 
     /// Why no further operation may begin, if that is so.
     private var overload: OperationFailure? {
@@ -537,6 +545,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             fenceExchange.claim(at: now)
         case DataKind.fences: try fenceExchange.serve(message, &reader, over: &rpc, at: now)
         case DataKind.changes: try changes.serve(message, &reader, over: &rpc, at: now)
+        case DataKind.drain: barrier.serve(message, over: &rpc, at: now)
         case DataKind.postponement:
             rpc.outbox(behind: link, in: replica.ownership)?.postponeLaterHandOvers(
                 until: now.instant + Handoff.postponement)
@@ -599,7 +608,11 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .fences(let peer) where kind == DataKind.fencesAnswer:
             try fenceExchange.receive(&reader, from: peer, over: &rpc, at: now)
         case .changes(let query, let node) where kind == DataKind.changesAnswer:
-            try changes.receive(&reader, from: node, for: query, over: &rpc, at: now)
+            try changes.receive(&reader, from: node, for: query, &barrier, over: &rpc, at: now)
+        case .visibility(let node) where kind == DataKind.drainAnswer:
+            barrier.receive(try reader.readUInt64(), from: node, over: &rpc, at: now)
+        case .news(let outbox, let number) where kind == DataKind.recallAnswer:
+            outbox.acknowledgeNews(upTo: number)
         case .barrier(let wait, let node) where kind == DataKind.barrierAnswer:
             let isDelivered = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
             queries.receive(isDelivered, from: node, at: wait, over: &rpc, at: now)
@@ -620,7 +633,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
             sender.receive(.discarded, of: outbox, sentAt: request.sentAt, over: &rpc, at: now)
         case .requestBatch, .read, .boundedRead, .watermark, .flush, .barrier, .survey, .batch,
             .indirectBatch,
-            .comparison, .invalidation, .fences, .changes, .removalHorizon:
+            .comparison, .invalidation, .fences, .changes, .removalHorizon, .visibility, .news:
             return
         }
         isTaken = true
@@ -646,7 +659,9 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .invalidation(let invalidation, let node):
             invalidations.fail(node, for: invalidation, over: &rpc, at: now)
         case .fences(let peer): fenceExchange.fail(peer)
-        case .changes(let query, let node): changes.fail(node, for: query, over: &rpc, at: now)
+        case .changes(let query, let node): changes.fail(node, for: query, &barrier, over: &rpc, at: now)
+        case .visibility(let node): barrier.receive(nil, from: node, over: &rpc, at: now)
+        case .news(let outbox, _): outbox.acknowledgeNews(upTo: nil)
         case .barrier(let wait, let node):
             queries.receive(false, from: node, at: wait, over: &rpc, at: now)
         case .survey(let survey): queries.receive(nil, for: survey, over: &rpc, at: now)
@@ -691,6 +706,9 @@ extension PeerRequest {
         case fences(NodeID)
         case changes(ChangeQueries.Key, node: UInt16)
         case barrier(DeliveryBarrier.Key, node: UInt16)
+        case visibility(node: UInt16)
+        /// The acknowledgement of the news up to a message.
+        case news(Outbox, number: UInt64)
         /// A batch for the owner behind an outbox, sent to it or to a member that passes it on.
         case batch(Outbox, isIndirect: Bool)
         /// The batch of another member, passed on for it; the answer goes back on its connection.

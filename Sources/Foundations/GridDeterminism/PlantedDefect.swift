@@ -54,6 +54,8 @@ package enum PlantedDefect: String, Hashable, Sendable, CaseIterable {
     case hastyInvalidation = "hasty-invalidation"
     /// Watchers are not told that an owner has gone or is silent.
     case silentGap = "silent-gap"
+    /// Messages and change events do not wait for the writes before them.
+    case earlyNotice = "early-notice"
     /// A join of two collections keeps only the newer one.
     case newerSideOnly = "newer-side-only"
     /// Every change of a large collection sends all of it.

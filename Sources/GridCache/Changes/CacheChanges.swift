@@ -66,7 +66,7 @@ extension GridCache {
     ///         if change.kind == .gap { try await reloadAll() } else { try await reload(change.key) }
     ///     }
     ///
-    /// Every change that begins after this call has returned is reported, or a later one of its key, or a gap.
+    /// A read after this call sees every change that is not reported. A change may be reported by a later one of its key, or by a gap.
     ///
     /// - Throws: ``GridCacheError/tooManyWatchers(maximum:)``, and other cases when the member cannot ask the others.
     public func changes(

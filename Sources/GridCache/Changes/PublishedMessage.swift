@@ -76,6 +76,8 @@ final class ChannelSubscriptions: Sendable {
 extension GridCache {
     /// Sends `message` to the subscribers of `channel` on all members, Redis clients included, at most once.
     ///
+    /// A subscriber that reads after the message sees every write that was acknowledged before this call.
+    ///
     /// - Throws: ``GridCacheError`` when the member does not serve, or the message is longer than a value may be.
     public func publish(_ message: some CacheBytes, to channel: some CacheBytes) throws(GridCacheError) {
         try healthCheck()

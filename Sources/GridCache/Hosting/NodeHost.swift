@@ -50,7 +50,7 @@ package protocol NodeHost: AnyObject, Sendable {
         _ completion: @escaping @Sendable (Result<SurveyFindings, OperationFailure>) -> Void
     )
 
-    /// Sends a message to all other members, at most once, and gives it to the observers here.
+    /// Gives a message to the observers at all members, at most once and after the writes before it.
     func publish(_ message: ChannelMessage)
 
     /// Has `observer` called with every message to a channel from now on; it must not use the host.

@@ -1,7 +1,7 @@
 import GridCollections
 import GridReplication
 
-/// Passes messages of other members on to whoever serves the listeners of this node; from any thread.
+/// Passes published messages on to whoever serves the listeners of this node; from any thread.
 final class ChannelFeed: Sendable {
     /// The identities of the latest messages: between ``generationCount`` of them and twice as many.
     private struct Identities {

@@ -214,20 +214,16 @@ package final class NodeDriver: Sendable {
         control.observeMembers(observer)
     }
 
-    /// Has `observer` called, on any loop, with every message to a channel that another member publishes from now on.
+    /// Has `observer` called, on any loop, with every message to a channel that any member publishes from now on.
     package func observeChannels(_ observer: @escaping @Sendable (ChannelMessage) -> Void) {
         channels.observe(observer)
     }
 
-    /// Sends a message to all other members, at most once, and gives it to the observers here.
+    /// Gives a message to the observers at all members, at most once and after the writes before it.
     package func publish(_ message: ChannelMessage) {
         // Always the same plane, which keeps the messages in order.
         planes[0].loop.submit { [plane = planes[0]] in plane.publish(message) }
-        channels.pass([message])
     }
-
-    /// Gives a message to the observers here alone.
-    package func deliver(_ message: ChannelMessage) { channels.pass([message]) }
 
     /// Waits until the node knows what it owns, and has seen its initial members.
     ///
@@ -243,6 +239,7 @@ package final class NodeDriver: Sendable {
         let isRunning = life.withLock { if case .running = $0 { true } else { false } }
         guard isRunning, case .handOff(let extraTime) = await snapshots?.close() ?? .handOff(extraTime: .zero)
         else { return }
+        for plane in planes { await plane.sendHeldMessages() }
         await control.leave(timeout: timeout + extraTime)
         await snapshots?.noteDeparture()
     }

@@ -145,9 +145,32 @@ package final class PlaneDriver: @unchecked Sendable {
         }
     }
 
-    /// Sends a message to all other members, or only to `receiver`, at most once.
+    /// Gives a message to all members, this one included, or only to `receiver`, at most once and after the writes before it.
     package func publish(_ message: ChannelMessage, to receiver: NodeID? = nil) {
-        driver?.run { plane, now, effects in plane.publish(message, to: receiver, at: now, into: &effects) }
+        driver?.run { plane, now, effects in _ = plane.publish(message, to: receiver, at: now, into: &effects)
+        }
+    }
+
+    /// The same for a sender who can wait: `completion` is called on this thread as soon as it may publish more.
+    package func publish(_ messages: [ChannelMessage], _ completion: @escaping () -> Void) {
+        var isCongested = false
+        driver?.run { plane, now, effects in
+            for message in messages {
+                isCongested = plane.publish(message, canWait: true, at: now, into: &effects)
+            }
+        }
+        if isCongested { perform(.visibility) { _ in completion() } } else { completion() }
+    }
+
+    /// Returns when the messages that were published so far have been sent; from any thread.
+    func sendHeldMessages() async {
+        await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+            let isSubmitted = loop.submit { [self] in
+                guard driver?.inspect({ $0.holdsNotices }) == true else { return continuation.resume() }
+                perform(.visibility) { _ in continuation.resume() }
+            }
+            if !isSubmitted { continuation.resume() }
+        }
     }
 
     /// What the plane has done so far.

@@ -23,9 +23,9 @@ struct PublishingTests {
         return received
     }
 
-    @Test("Every other member gets a message once")
+    @Test("Every member gets a message once")
     func everybody() {
-        #expect(publish(at: 1) == [[message], [], [message], [message]])
+        #expect(publish(at: 1) == [[message], [message], [message], [message]])
     }
 
     @Test("A message for one member goes to no other")
@@ -36,10 +36,10 @@ struct PublishingTests {
     @Test("A member that is down does not get it later, and the others do not wait for it")
     func absentMember() {
         cluster.wire.stations[2].isDown = true
-        #expect(publish(at: 0) == [[], [message], [], [message]])
+        #expect(publish(at: 0) == [[message], [message], [], [message]])
 
         cluster.wire.stations[2].isDown = false
         cluster.wire.advance(by: .seconds(10))
-        #expect(publish(at: 0) == [[], [message], [message], [message]])
+        #expect(publish(at: 0) == [[message], [message], [message], [message]])
     }
 }

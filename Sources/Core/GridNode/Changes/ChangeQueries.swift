@@ -47,7 +47,10 @@ struct ChangeQueries: ~Copyable {
     var count: Int { queries.count }
 
     /// Begins to ask; the answer is a ``CompletedSurvey``.
-    mutating func begin(_ id: SurveyID, _ question: ChangeQuestion, over rpc: inout PeerRPC, at now: Moment)
+    mutating func begin(
+        _ id: SurveyID, _ question: ChangeQuestion, _ barrier: inout VisibilityBarrier,
+        over rpc: inout PeerRPC, at now: Moment
+    )
         throws(OperationFailure)
     {
         // In this order: a change of the owners after the stamp leaves a gap in the logs after it.
@@ -67,12 +70,13 @@ struct ChangeQueries: ~Copyable {
                 id: id, question: question, endsAt: now.instant + timeout,
                 round: PeerRound(asking: others, in: ownership), page: page))
         nextDeadline = min(nextDeadline, now.instant + Self.pause)
-        advance(key, isOverdue: false, over: &rpc, at: now)
+        advance(key, isOverdue: false, &barrier, over: &rpc, at: now)
     }
 
-    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
+    mutating func reachedDeadline(_ barrier: inout VisibilityBarrier, over rpc: inout PeerRPC, at now: Moment)
+    {
         guard nextDeadline <= now.instant else { return }
-        for key in queries.keys { advance(key, isOverdue: true, over: &rpc, at: now) }
+        for key in queries.keys { advance(key, isOverdue: true, &barrier, over: &rpc, at: now) }
         let log = replica.changeLog
         listeners.removeAll { listener in
             guard log.hasRecord(after: listener.after, for: listener.mask) else {
@@ -90,24 +94,28 @@ struct ChangeQueries: ~Copyable {
 
     /// Reads the page of an owner.
     mutating func receive(
-        _ reader: inout WireReader, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment
+        _ reader: inout WireReader, from node: UInt16, for key: Key, _ barrier: inout VisibilityBarrier,
+        over rpc: inout PeerRPC, at now: Moment
     ) throws(WireError) {
         guard let (askedAt, count) = queries.read(key, { ($0.page.askedAt, $0.question.registrations.count) })
         else { return }
         guard reader.remainingByteCount > 0, case let page = try reader.readChangePage(askedAt: askedAt),
             page.loggedSince.count == count
-        else { return fail(node, for: key, over: &rpc, at: now) }
+        else { return fail(node, for: key, &barrier, over: &rpc, at: now) }
         _ = queries.update(key) { query in
             query.round.noteAnswer(from: node, over: rpc)
             query.page.add(page)
         }
-        advance(key, isOverdue: false, over: &rpc, at: now)
+        advance(key, isOverdue: false, &barrier, over: &rpc, at: now)
     }
 
     /// An owner cannot answer.
-    mutating func fail(_ node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment) {
+    mutating func fail(
+        _ node: UInt16, for key: Key, _ barrier: inout VisibilityBarrier, over rpc: inout PeerRPC,
+        at now: Moment
+    ) {
         _ = queries.update(key) { $0.round.giveUp(node, over: &rpc) }
-        advance(key, isOverdue: false, over: &rpc, at: now)
+        advance(key, isOverdue: false, &barrier, over: &rpc, at: now)
     }
 
     /// Answers a peer; with nothing if the clock here cannot pass its question.
@@ -138,7 +146,10 @@ struct ChangeQueries: ~Copyable {
         return page
     }
 
-    private mutating func advance(_ key: Key, isOverdue: Bool, over rpc: inout PeerRPC, at now: Moment) {
+    private mutating func advance(
+        _ key: Key, isOverdue: Bool, _ barrier: inout VisibilityBarrier, over rpc: inout PeerRPC,
+        at now: Moment
+    ) {
         guard var query = queries[key] else { return }
         let (question, askedAt, addresses) = (
             query.question, query.page.askedAt, query.round.ownership.addresses
@@ -158,6 +169,12 @@ struct ChangeQueries: ~Copyable {
         query.page.isPartial = !query.round.missed.isEmpty && !PlantedDefect.silentGap.isPlanted
         var findings = SurveyFindings()
         findings.changes = query.page
-        rpc.effects.surveyed.append(CompletedSurvey(survey: query.id, result: .success(findings)))
+        let answer = CompletedSurvey(survey: query.id, result: .success(findings))
+        // A watcher reads after its start, after a change and after a gap. Only an uneventful shared round need not wait.
+        let page = query.page
+        guard question.listens, question.registrations.isEmpty, page.records.isEmpty, page.droppedMask == 0,
+            !page.isPartial
+        else { return barrier.hold(.answer(answer), over: &rpc, at: now) }
+        rpc.effects.surveyed.append(answer)
     }
 }

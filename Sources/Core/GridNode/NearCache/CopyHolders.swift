@@ -45,6 +45,8 @@ final class CopyHolders: Sendable {
     /// Whether anybody ever kept a copy: many clusters have none, and a write then pays for one look.
     private let isUsed = Atomic(false)
     private let firstUse = Locked(())
+    /// Held while notices are on their way into the outboxes, so that a later call of `send` finds them there.
+    private let sending = Locked(())
 
     init(beside store: ShardedStore) {
         copies = BoundedTable(seed: store.configuration.hashSeed)
@@ -124,6 +126,10 @@ final class CopyHolders: Sendable {
     ///
     /// - Returns: the outboxes whose flusher must be woken, or they never send anything again.
     func send(to outboxes: @autoclosure () -> [Outbox?], stamp: () -> Version) -> [Outbox] {
+        sending.withLock { _ in enqueueNotices(in: outboxes, stamp: stamp) }
+    }
+
+    private func enqueueNotices(in outboxes: () -> [Outbox?], stamp: () -> Version) -> [Outbox] {
         hasNotices.store(false, ordering: .sequentiallyConsistent)
         let taken = notices.withLock { exchange(&$0, with: Notices()) }
         var woken: [Outbox] = []

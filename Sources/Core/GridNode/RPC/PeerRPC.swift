@@ -19,6 +19,8 @@ struct PeerRPC: ~Copyable {
         case disconnect(NodeAddress)
         /// To fail the requests that wait for a connection to be made; the attempt itself goes on.
         case withdraw(LinkID)
+        /// To advance the ``VisibilityBarrier``.
+        case visibility
     }
 
     var links: LinkTable

@@ -6,7 +6,7 @@ package import GridReplication
 import GridStore
 package import GridVersioning
 
-/// What follows the ``Executor`` for a write that was stamped here: `commit` for those who watch, then the outboxes.
+/// What follows the ``Executor`` for a write that was stamped here: the outboxes, and `commit` for those who watch.
 extension Replica {
     /// A write that was stamped here, and stored if this node owns the key.
     package struct AcceptedWrite: Sendable {
@@ -84,6 +84,9 @@ extension Replica {
     }
 
     /// Makes a write that was stamped here known to everything at this node that follows the key.
+    ///
+    /// The write must be in the outboxes already, or among the ``directWrites``. Otherwise a ``VisibilityBarrier`` could pass
+    /// between this and the outboxes, and a watcher would read the old value.
     @inline(__always)
     func commit(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot, as effect: ChangeEffect) {
         counters.count(.accepted)

@@ -17,7 +17,11 @@ extension Replica {
     /// Puts the news for those who keep copies into their outboxes; no shard may be locked.
     @inline(__always)
     func sendNews(waking woken: inout [Outbox]) {
-        guard _slowPath(copyHolders.hasNews) else { return }
+        if _slowPath(copyHolders.hasNews) { sendAllNews(waking: &woken) }
+    }
+
+    /// The same; when it returns, the outboxes also have the news that another thread was just putting there.
+    func sendAllNews(waking woken: inout [Outbox]) {
         woken += copyHolders.send(to: ownership.outboxes) { nextVersion(at: clock.latest.wall) }
     }
 

@@ -47,7 +47,7 @@ package final class Replica: Sendable {
     let watchedAbsences = WatchedAbsences()
     let counters = ReplicaCounters()
     let completeness = Completeness()
-    let directWrites = DirectWrites()
+    package let directWrites = DirectWrites()
     let refusedCopies = RefusedCopies()
     let shortage = Shortage()
     let losses = Losses()

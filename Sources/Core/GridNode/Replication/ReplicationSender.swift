@@ -232,6 +232,9 @@ struct ReplicationSender: ~Copyable {
         }
         for message in outbox.takeNews() {
             rpc.tell(outbox.address, kind: DataKind.news, at: now) { $0.write(message) }
+            if message.needsAcknowledgement {
+                askForAcknowledgement(of: message, outbox, over: &rpc, at: now)
+            }
             if !message.news.isEmpty { flushes[index].sentAt = now.instant }
         }
         if let delay = flushes[index].repair.advance(over: &rpc, at: now) {
@@ -261,6 +264,16 @@ struct ReplicationSender: ~Copyable {
             }
             flushes[index].sentAt = now.instant
         }
+    }
+
+    /// An empty recall follows the news on its connection, so its answer shows that the news has been applied.
+    private func askForAcknowledgement(
+        of message: NewsMessage, _ outbox: Outbox, over rpc: inout PeerRPC, at now: Moment
+    ) {
+        let purpose = PeerRequest.Purpose.news(outbox, number: message.position?.number ?? 0)
+        let request = rpc.ask(outbox.address, kind: DataKind.recall, purpose: purpose, at: now) { _ in }
+        guard let request else { return outbox.acknowledgeNews(upTo: nil) }
+        rpc.set(.request(request), at: now.instant + configuration.batchTimeout)
     }
 
     private func hasRoom(at index: Int, in window: LinkWindow, over rpc: borrowing PeerRPC) -> Bool {

@@ -138,11 +138,12 @@ package struct Executor: Sendable {
             ? store { stamp($0, in: $1, Authority(), replica, at: $2) }
             : store { stamp($0, in: $1, .unordered, replica, at: $2) }
         guard let version = stored else { return nil }
-        replica.commit(version, ofKey: key, in: slot, as: .stored)
         // Asked after the entry was stored: whoever joins later finds it there.
-        guard !replica.slots.isAlone else { return version }
-        try replica.replicate(version, nil, ofKey: key, in: slot, waking: &woken)
-        Executor(replica).noteOwnWrite(in: slot, mayRemove: false, isOrdered: isOrdered, at: wall)
+        if !replica.slots.isAlone {
+            try replica.replicate(version, nil, ofKey: key, in: slot, waking: &woken)
+            Executor(replica).noteOwnWrite(in: slot, mayRemove: false, isOrdered: isOrdered, at: wall)
+        }
+        replica.commit(version, ofKey: key, in: slot, as: .stored)
         return version
     }
 
@@ -274,14 +275,17 @@ package struct Executor: Sendable {
             }
             guard let version else { return false }
             decision.conclude(storing: version)
-            replica.commit(version, ofKey: key, in: slot, as: .stored)
-        } else if try apply(&decision, operand: operand, forKey: key, fingerprint, authority) != nil {
+        } else if try decide(&decision, operand: operand, forKey: key, fingerprint, authority, within: nil)
+            != nil
+        {
             return false
         }
+        guard let version = decision.written else { return true }
         // Asked after the entry was stored: whoever joins later finds it there.
-        if let version = decision.written, !replica.slots.isAlone {
+        if !replica.slots.isAlone {
             try replica.replicate(version, decision.delta, ofKey: key, in: slot, waking: &woken)
         }
+        replica.commit(version, ofKey: key, in: slot, as: decision.effect)
         return true
     }
 
@@ -291,6 +295,8 @@ package struct Executor: Sendable {
         _ authority: Authority,
         at wall: WallTime, waking woken: inout [Outbox]
     ) throws(OperationFailure) -> TransactionExecutor.Outcome? {
+        let directWrite = isReadOnly || replica.slots.isAlone ? nil : replica.directWrites.begin()
+        defer { directWrite.map(replica.directWrites.end) }
         guard Self.admits(key, in: slot, isOrdered: true, isWrite: !isReadOnly, replica, at: wall),
             case .success(let outcome) = try ScriptExecutor(
                 replica: replica, authority: authority, wall: wall

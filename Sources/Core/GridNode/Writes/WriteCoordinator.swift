@@ -96,6 +96,8 @@ struct WriteCoordinator: ~Copyable {
         else {
             return proceed(.route(order), over: &rpc, at: now)
         }
+        let directWrite = replica.directWrites.begin()
+        defer { replica.directWrites.end(directWrite) }
         let write = try replica.accept(update, at: now.wall)
         replica.recentWrites.noteUnordered(at: now.wall)
         let key = update.key
@@ -282,7 +284,11 @@ struct WriteCoordinator: ~Copyable {
     private mutating func decide(
         _ order: Order, after findings: WitnessPoll.Findings?, over rpc: inout PeerRPC, at now: Moment
     ) -> OrderStep? {
-        defer { replica.locks.takeWoken(into: &rpc.effects.wokenWaiters) }
+        let directWrite = replica.directWrites.begin()
+        defer {
+            replica.directWrites.end(directWrite)
+            replica.locks.takeWoken(into: &rpc.effects.wokenWaiters)
+        }
         do throws(OperationFailure) {
             switch try executor.execute(order, after: findings, at: now) {
             case .made(let applied):

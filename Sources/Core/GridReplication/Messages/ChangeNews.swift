@@ -47,6 +47,8 @@ package struct NewsMessage: Hashable, Sendable {
     package let position: Position?
     /// What the receiver has asked for in a renewal; all news from before that renewal is in this message or earlier ones.
     package let leaseEnd: Instant?
+    /// Whether the sender is to ask for an acknowledgement after it; this is not a part of the message.
+    package var needsAcknowledgement = false
 }
 
 extension WireWriter {

@@ -106,6 +106,10 @@ package enum DataKind {
     package static let postponement: UInt8 = 84
     /// A message to a shard channel; nobody answers.
     package static let publishToShard: UInt8 = 86
+    /// Asks for an answer once the receiver's peers have acknowledged its changes and invalidations so far; it has no content.
+    package static let drain: UInt8 = 92
+    /// The answer to that: the fingerprint of the receiver's placement, or 0 if that has changed meanwhile.
+    package static let drainAnswer: UInt8 = 93
 
     /// Whether a kind that wire 1.0 does not have is a request: those are even, and their answers odd.
     package static func isRequest(_ kind: UInt8) -> Bool { kind.isMultiple(of: 2) }
@@ -114,6 +118,7 @@ package enum DataKind {
     package static func isAnswer(_ kind: UInt8) -> Bool {
         !isRequest(kind) && (replicated...changesAnswer).contains(kind) && kind != replicateWithDeltas + 1
             && kind != news && kind != replicateIndirectly && kind != trace || kind == recallAnswer
+            || kind == drainAnswer
     }
 }
 

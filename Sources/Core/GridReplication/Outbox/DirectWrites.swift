@@ -1,6 +1,6 @@
 private import GridCollections
 
-/// The writes that this node is sending to owners by itself, without an outbox.
+/// The writes that this node is sending to owners by itself, or has yet to put into their outboxes.
 ///
 /// What comes of them is known soon: an owner confirms, or the write goes into its outbox. So it is enough to tell whether
 /// all that were under way at some moment have ended, which takes two counters however many there are.

@@ -121,14 +121,39 @@ package final class Outbox: Sendable {
     /// When the member has stopped serving copies at the latest, by this node's clock.
     package var copyLeaseEnd: Instant { state.withLock { $0.news.localLeaseEnd } }
 
-    /// Removes and returns the news that waits.
-    package func takeNews() -> [NewsMessage] { state.withLock { $0.news.takeMessages(stream: number) } }
+    /// Removes and returns the news that waits; every flush begins with this.
+    package func takeNews() -> [NewsMessage] {
+        state.withLock { state in
+            state.isExpedited = false
+            return state.news.takeMessages(stream: number)
+        }
+    }
+
+    /// The member has applied the news up to the message with this number; `nil` when it has not said so.
+    package func acknowledgeNews(upTo number: UInt64?) {
+        state.withLock { $0.news.acknowledge(upTo: number) }
+    }
 
     private func changeNews(_ change: (inout NewsQueue) -> Void) -> Admission {
         state.withLock { state in
             change(&state.news)
             return state.wake()
         }
+    }
+
+    // MARK: Draining
+
+    /// The position behind the changed keys and the news that were put in so far.
+    package var endPosition: OutboxPosition { state.withLock { $0.endPosition } }
+
+    /// Whether the member has acknowledged everything before `position`, overflowed changes included.
+    package func isAcknowledged(upTo position: OutboxPosition, at now: Instant) -> Bool {
+        state.withLock { $0.isAcknowledged(upTo: position, at: now) }
+    }
+
+    /// Has what is before `position` sent and acknowledged without delay; returns `nil` once it is acknowledged.
+    package func expedite(upTo position: OutboxPosition, at now: Instant) -> Admission? {
+        state.withLock { $0.expedite(upTo: position, at: now) }
     }
 
     // MARK: Comparing slots
@@ -429,9 +454,9 @@ package final class Outbox: Sendable {
     /// Whether only changed keys wait, and so few that they may wait for more.
     package var holdsFewKeys: Bool { state.withLock { $0.holdsFewKeys } }
 
-    /// Whether enough entries wait that they should be sent at once.
+    /// Whether enough entries wait that they should be sent at once, or somebody waits for them.
     package var isOverThreshold: Bool {
-        state.withLock { $0.waitingCount >= limits.batchThreshold }
+        state.withLock { $0.isExpedited || $0.waitingCount >= limits.batchThreshold }
     }
 
     /// Whether nothing waits, apart from what is in flight.

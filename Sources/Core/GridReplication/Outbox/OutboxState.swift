@@ -77,6 +77,10 @@ struct OutboxState: Sendable {
     private var renumberedBelow: UInt64 = 0
     var lag = LagDistribution()
     var record = DeliveryRecord()
+    /// Whether the next flush is to happen without waiting for the batch window.
+    var isExpedited = false
+    /// The ``overflowCount`` when no slot was last left to repair.
+    private var repairedOverflowCount: UInt64 = 0
 
     init(limits: Outbox.Limits) {
         self.limits = limits
@@ -112,7 +116,7 @@ struct OutboxState: Sendable {
     var holdsOnlySlots: Bool { keyCount == 0 && slotCountToSend > 0 }
 
     var holdsFewKeys: Bool {
-        keyCount > 0 && keyCount < limits.batchThreshold && waitingCount == keyCount
+        keyCount > 0 && keyCount < limits.batchThreshold && waitingCount == keyCount && !isExpedited
     }
 
     var isAtRest: Bool { !isFlusherAwake && waitingCount == 0 && slots.count == 0 && flights.isEmpty }
@@ -418,6 +422,32 @@ struct OutboxState: Sendable {
             entry.form = StoredForm(metadata: entry.form.metadata.tombstoneAfterExpiry, bytes: [])
             carriedEntries.updateValue(entry, forKey: key)
         }
+    }
+
+    // MARK: Draining
+
+    var endPosition: OutboxPosition {
+        OutboxPosition(keys: mark, news: news.endNumber, overflowCount: overflowCount)
+    }
+
+    mutating func isAcknowledged(upTo position: OutboxPosition, at now: Instant) -> Bool {
+        if repairedOverflowCount < overflowCount, frontier != nil { repairedOverflowCount = overflowCount }
+        return keyFrontier.map { position.keys <= $0 } == true
+            && position.overflowCount <= repairedOverflowCount
+            && news.isAcknowledged(upTo: position.news, at: now)
+    }
+
+    mutating func expedite(upTo position: OutboxPosition, at now: Instant) -> Outbox.Admission? {
+        noteWaiter()
+        guard !isAcknowledged(upTo: position, at: now) else { return nil }
+        let hasNews =
+            !news.isAcknowledged(upTo: position.news, at: now)
+            && news.requestAcknowledgement(upTo: position.news)
+        guard hasNews || min(log.firstNumber ?? .max, firstCarriedNumber) < position.keys else {
+            return .queued
+        }
+        isFlusherAwake = true
+        return exchange(&isExpedited, with: true) ? .queued : .wakesFlusher
     }
 
     // MARK: In flight

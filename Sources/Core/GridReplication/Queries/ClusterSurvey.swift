@@ -28,6 +28,8 @@ package enum ClusterSurvey: Hashable, Sendable {
     case changes(ChangeQuestion)
     /// Whether all owners get, within that time, every write that has been acknowledged; it goes to all members at once.
     case delivery(within: Duration?)
+    /// Ends when every write that any member has made so far is visible to a read at any member that is not silent.
+    case visibility
 
     /// How many tags one invalidation may name.
     package static let maximumTagCount = 1_024

@@ -50,7 +50,7 @@ package struct SurveyOperation: Sendable {
         case .list(let cursor?, _, _): position = cursor.position(in: table)
         case .draw(let draw): position.member = UInt16((draw >> 16) % UInt64(table.members.count))
         case .list(nil, _, _), .count, .member, .custody, .snapshots: break
-        case .flush, .invalidate, .changes, .delivery, .share:
+        case .flush, .invalidate, .changes, .delivery, .share, .visibility:
             preconditionFailure("\(survey) does not go from member to member")
         }
         findPrimaries()
@@ -76,7 +76,7 @@ package struct SurveyOperation: Sendable {
             return table.index(of: node).map { .ask($0, question) } ?? .finished(findings)
         case .custody: return .ask(position.member, .custody)
         case .snapshots(let bytes): return .ask(position.member, .snapshots(bytes))
-        case .flush, .invalidate, .changes, .delivery, .share:
+        case .flush, .invalidate, .changes, .delivery, .share, .visibility:
             preconditionFailure("\(survey) does not go from member to member")
         }
     }
@@ -104,7 +104,7 @@ package struct SurveyOperation: Sendable {
             return nextTurn()
         // Whatever a peer says, it is no answer to another question.
         case (.list, _), (.count, _), (.draw, _), (.share, _), (.custody, _), (.flush, _),
-            (.invalidate, _), (.changes, _), (.delivery, _), (.snapshots, _):
+            (.invalidate, _), (.changes, _), (.delivery, _), (.snapshots, _), (.visibility, _):
             return fail()
         }
     }
@@ -121,7 +121,7 @@ package struct SurveyOperation: Sendable {
         case .list:
             guard position.isThorough else { return beginAnew() }
             return nextMember()
-        case .count, .custody, .flush, .invalidate, .changes, .delivery, .share, .member:
+        case .count, .custody, .flush, .invalidate, .changes, .delivery, .share, .member, .visibility:
             return .failed(silent: silentMembers)
         case .draw, .snapshots: return nextTurn()
         }

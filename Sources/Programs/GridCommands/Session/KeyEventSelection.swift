@@ -15,7 +15,7 @@ package struct KeyEventSelection: OptionSet, Hashable, Sendable, LosslessStringC
     static let sortedSet = Self(rawValue: 1 << 5)
     static let expired = Self(rawValue: 1 << 6)
     static let evicted = Self(rawValue: 1 << 7)
-    static let added = Self(rawValue: 1 << 10)
+    package static let added = Self(rawValue: 1 << 10)
     /// To the channel that has the name of the key.
     static let byKey = Self(rawValue: 1 << 11)
     /// To the channel that has the name of the event.

@@ -15,8 +15,11 @@ extension Administration {
         node.replica.clients.observeKeyEvents {
             keyEvents.selection = KeyEventSelection(rawValue: UInt16(truncatingIfNeeded: $0))
         }
-        node.replica.observeEntries { event, name, version in keyEvents.note(event, ofKey: name, version) }
         let publisher = KeyEventPublisher(of: keyEvents, on: node, directory: directory)
+        node.replica.observeEntries { event, name, version in
+            if event == .added, keyEvents.selection.contains(.added) { publisher.awaitCurrentWrite() }
+            keyEvents.note(event, ofKey: name, version)
+        }
         keyEvents.observe { publisher.wake() }
     }
 

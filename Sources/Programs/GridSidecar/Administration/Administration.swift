@@ -57,14 +57,10 @@ final class Administration: Sendable {
         let loop = plane.loop
         switch request {
         case .publish(let message):
-            plane.publish(message)
-            completion(.count(channels.deliver(message)))
+            let count = channels.receiverCount(of: Topic(of: message))
+            plane.publish([message]) { completion(.count(count)) }
         case .publishCommitted(let messages):
-            for message in messages {
-                plane.publish(message)
-                channels.deliver(message)
-            }
-            completion(.silent)
+            plane.publish(messages) { completion(.silent) }
         case .listChannels(let kind, let pattern):
             completion(.names(channels.channels(kind, matching: pattern)))
         case .countListeners(let topics):

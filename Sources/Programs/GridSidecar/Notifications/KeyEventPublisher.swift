@@ -3,6 +3,7 @@ import GridCommands
 import GridDeterminism
 import GridDriver
 import GridIdentity
+import GridLink
 import GridNode
 import GridPlacement
 import GridReplication
@@ -44,6 +45,16 @@ final class KeyEventPublisher: Sendable {
     /// Has what waits published soon; from any thread.
     func wake() { _ = node()?.planes[0].loop.submit { self.publishDue() } }
 
+    /// Holds messages back until the write that the calling loop is making has reached the outboxes.
+    ///
+    /// The store reports a new key in the middle of its write, which the first loop could otherwise overtake.
+    func awaitCurrentWrite() {
+        guard let node = node(), let loop = node.planes.first(where: \.loop.isCurrent)?.loop else { return }
+        let writes = node.replica.directWrites
+        let write = writes.begin()
+        loop.runAtIterationEnd { writes.end(write) }
+    }
+
     private func publishDue() {
         guard let node = node(), let events = events() else { return }
         let (replica, loop) = (node.replica, node.planes[0].loop)
@@ -62,12 +73,8 @@ final class KeyEventPublisher: Sendable {
         let topology = topology()
         for (slot, message) in messages {
             // Clients of Redis Cluster subscribe at every master, so only that of the key tells them.
-            if let master = topology?.remoteMaster(of: slot) {
-                node.planes[0].publish(message, to: master)
-                continue
-            }
-            if topology == nil { node.planes[0].publish(message) }
-            node.deliver(message)
+            let master = topology.map { $0.remoteMaster(of: slot) ?? node.identity.node }
+            node.planes[0].publish(message, to: master)
         }
     }
 

@@ -28,7 +28,8 @@ struct KeyspaceModel {
         case .draw(let number):
             return SurveyFindings(keys: keys.isEmpty ? [] : [keys[Int(number % UInt64(keys.count))]])
         case .share(let whole, _): return findings(whole, at: now)
-        case .member, .custody, .snapshots, .invalidate, .changes, .delivery: return SurveyFindings()
+        case .member, .custody, .snapshots, .invalidate, .changes, .delivery, .visibility:
+            return SurveyFindings()
         case .flush(let space):
             var findings = SurveyFindings()
             findings.isUnsupported = !supportsFences

@@ -1,0 +1,84 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridReplication
+
+/// Waits until the peers have acknowledged what this node owes them now: changed keys, and invalidations of near copies.
+///
+/// It has the outboxes send that at once, whatever the batch window is. It waits for a busy peer, but not for a silent one.
+struct OutboxDrain: ~Copyable {
+    struct Backlog: Sendable {
+        let outbox: Outbox
+        let position: OutboxPosition
+    }
+
+    /// One wait; the caller keeps it, and passes it to ``OutboxDrain/advance(_:over:at:)`` until it is over.
+    struct Wait: Sendable {
+        let beganAt: Instant
+        let ownership: Ownership
+        /// The direct writes of that moment end first, because one that fails goes into an outbox.
+        fileprivate let directWrites: UInt64
+        /// `nil` until they have ended.
+        fileprivate var backlogs: [Backlog]?
+    }
+
+    private let replica: Replica
+    private let probeDelay: Duration
+    private let timeout: Duration
+    /// The backlogs that have outlasted a wait. Their outboxes are skipped until they are acknowledged, so that a peer
+    /// which answers probes but takes no batches, as with a wrong clock, delays only one wait.
+    private var overdue: [Backlog] = []
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        probeDelay = configuration.probeDelay
+        timeout = configuration.batchTimeout
+    }
+
+    func begin(at now: Instant) -> Wait {
+        Wait(beganAt: now, ownership: replica.ownership, directWrites: replica.directWrites.moment)
+    }
+
+    /// Returns whether the wait is over.
+    mutating func advance(_ wait: inout Wait, over rpc: inout PeerRPC, at now: Moment) -> Bool {
+        let age = now.instant.elapsed(since: wait.beganAt)
+        guard wait.backlogs != nil || replica.directWrites.haveEnded(since: wait.directWrites) else {
+            return age >= timeout
+        }
+        let ownership = replica.ownership
+        var remaining: [Backlog] = []
+        for backlog in wait.backlogs ?? currentBacklogs(under: ownership, over: &rpc, at: now.instant) {
+            let outbox = backlog.outbox
+            guard ownership === wait.ownership || ownership.outbox(of: outbox.peer) === outbox,
+                !rpc.isSilent(outbox.address, at: now), !rpc.isUnreachable(outbox.address, at: now),
+                let admission = outbox.expedite(upTo: backlog.position, at: now.instant)
+            else { continue }
+            rpc.effects.wake(outbox, after: admission)
+            if age >= probeDelay { rpc.probe(outbox.address, at: now) }
+            remaining.append(backlog)
+        }
+        wait.backlogs = remaining
+        guard age >= timeout else { return remaining.isEmpty }
+        overdue += remaining.filter { !isOverdue($0.outbox) }
+        return true
+    }
+
+    private mutating func currentBacklogs(
+        under ownership: Ownership, over rpc: inout PeerRPC, at now: Instant
+    )
+        -> [Backlog]
+    {
+        replica.sendAllNews(waking: &rpc.effects.wokenOutboxes)
+        overdue.removeAll { backlog in
+            ownership.outbox(of: backlog.outbox.peer) !== backlog.outbox
+                || backlog.outbox.isAcknowledged(upTo: backlog.position, at: now)
+        }
+        var backlogs: [Backlog] = []
+        for case let outbox? in ownership.outboxes where !isOverdue(outbox) {
+            backlogs.append(Backlog(outbox: outbox, position: outbox.endPosition))
+        }
+        return backlogs
+    }
+
+    private func isOverdue(_ outbox: Outbox) -> Bool { overdue.contains { $0.outbox === outbox } }
+}

@@ -1,0 +1,224 @@
+import GridCollections
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridPlacement
+import GridReplication
+import GridWire
+
+/// Holds notices back until every write before them is visible to a read at any member.
+///
+/// In a *round* every member that can own slots drains its outboxes (``OutboxDrain``). One round is under way at a time, and
+/// serves all notices that came before it. A write can take two hops: to an owner, and from there as an invalidation to a near
+/// copy, or relayed to a new owner. So a notice waits for two rounds, unless every member owns every slot.
+struct VisibilityBarrier: ~Copyable {
+    private struct Round: Sendable {
+        var local: OutboxDrain.Wait
+        var isLocalDrained = false
+        var peers: PeerRound
+        /// A member with another placement: it may serve a slot whose changes are no longer sent to it.
+        var dissenter: NodeAddress?
+    }
+
+    /// A round of a peer.
+    private struct Request: Sendable {
+        let link: LinkID
+        let number: UInt64
+        var wait: OutboxDrain.Wait
+    }
+
+    /// From here on, senders that can wait should do so.
+    static let congestionByteCount = 1 << 20
+    /// From here on, the messages of senders that cannot wait are dropped.
+    private static let maximumByteCount = 64 << 20
+    /// How much is released at once, so that a backlog does not overflow the connections.
+    private static let burstByteCount = 1 << 20
+    /// The least average time between rounds for each member asked; it bounds their CPU cost at any cluster size.
+    private static let intervalPerMember = Duration.microseconds(250)
+    /// How many rounds may follow each other without that interval.
+    private static let burstRoundCount = 4
+    /// How often outboxes are looked at; other data planes receive their acknowledgements.
+    private static let pollInterval = Duration.milliseconds(1)
+    private static let disagreementInterval = Duration.milliseconds(10)
+
+    private let replica: Replica
+    private let configuration: DataPlaneConfiguration
+    private var drain: OutboxDrain
+    private var held = HeldNotices()
+    private var round: Round?
+    private var completedRoundCount: UInt64 = 0
+    private var nextRoundAt = Instant.zero
+    /// Since when every round has found members with different placements.
+    private var disagreesSince: Instant?
+    private var requests: [Request] = []
+    private var alarm = Instant.distantFuture
+
+    init(replica: Replica, configuration: DataPlaneConfiguration) {
+        self.replica = replica
+        self.configuration = configuration
+        drain = OutboxDrain(replica: replica, configuration: configuration)
+    }
+
+    var heldByteCount: Int { held.byteCount }
+
+    var isFull: Bool { held.byteCount >= Self.maximumByteCount }
+
+    /// Passes a notice on after the writes that any member has made so far, and after all earlier notices.
+    mutating func hold(_ notice: Notice, over rpc: inout PeerRPC, at now: Moment) {
+        let ownership = replica.ownership
+        guard !held.isEmpty || ownership.addresses.count > 1 else {
+            return release(notice, over: &rpc, at: now)
+        }
+        let roundCount: UInt64 =
+            PlantedDefect.earlyNotice.isPlanted
+            ? 0 : ownership.addresses.count > ownership.table.ownerCount ? 2 : 1
+        let isIdle = held.isEmpty
+        held.append(notice, until: completedRoundCount + (round == nil ? 0 : 1) + roundCount)
+        if isIdle { advance(over: &rpc, at: now) }
+    }
+
+    /// Begins this node's part of a peer's round.
+    mutating func serve(_ message: PeerMessage, over rpc: inout PeerRPC, at now: Moment) {
+        // The peer's round then ends at its timeout.
+        guard requests.count < configuration.maximumOperationCount else { return }
+        advance(
+            Request(link: message.link, number: message.header.request, wait: drain.begin(at: now.instant)),
+            over: &rpc, at: now)
+    }
+
+    /// A member has drained its outboxes under the placement with this fingerprint; `nil` when it cannot answer.
+    mutating func receive(_ placement: UInt64?, from node: UInt16, over rpc: inout PeerRPC, at now: Moment) {
+        guard var round = round.take() else { return }
+        let ownership = round.local.ownership
+        if let placement {
+            round.peers.noteAnswer(from: node, over: rpc)
+            if placement != ownership.ordering.fingerprint {
+                round.dissenter = ownership.addresses[Int(node)]
+            }
+        } else {
+            round.peers.giveUp(node, over: &rpc)
+        }
+        self.round = round
+        if round.peers.isOver { advance(over: &rpc, at: now) }
+    }
+
+    /// Does what is due at a ``PeerRPC/Alarm/visibility``.
+    mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
+        guard alarm <= now.instant else { return }
+        alarm = .distantFuture
+        for request in exchange(&requests, with: []) { advance(request, over: &rpc, at: now) }
+        advance(over: &rpc, at: now)
+    }
+
+    func checkInvariants() {
+        precondition(held.isEmpty && requests.isEmpty || alarm != .distantFuture, "a notice has no deadline")
+    }
+
+    // MARK: Rounds
+
+    private mutating func advance(over rpc: inout PeerRPC, at now: Moment) {
+        // A notice waits for at most three rounds, and one that does not count delays the next.
+        while round != nil || held.needsRound(after: completedRoundCount) && nextRoundAt <= now.instant {
+            var current = round.take() ?? beginRound(over: rpc, at: now.instant)
+            guard advance(&current, over: &rpc, at: now) else {
+                round = current
+                break
+            }
+            finish(current, over: &rpc, at: now.instant)
+        }
+        var byteCount = 0
+        while byteCount < Self.burstByteCount, let notice = held.takeDue(after: completedRoundCount) {
+            byteCount += notice.byteCount
+            release(notice, over: &rpc, at: now)
+        }
+        guard !held.isEmpty else { return }
+        let isPaused = round == nil && !held.hasDue(after: completedRoundCount)
+        setAlarm(at: isPaused ? nextRoundAt : now.instant + Self.pollInterval, over: &rpc)
+    }
+
+    private mutating func beginRound(over rpc: borrowing PeerRPC, at now: Instant) -> Round {
+        let wait = drain.begin(at: now)
+        let ownership = wait.ownership
+        var asked: [UInt16] = []
+        for member in ownership.hosts
+        where member != ownership.localIndex && rpc.member(member, of: ownership, supports: .visibility) {
+            asked.append(member)
+        }
+        let interval = Self.intervalPerMember * asked.count
+        let credit = min(now.elapsed(since: nextRoundAt), interval * Self.burstRoundCount)
+        nextRoundAt = Instant(nanoseconds: now.nanoseconds - credit.wholeNanoseconds) + interval
+        return Round(local: wait, peers: PeerRound(asking: asked, in: ownership))
+    }
+
+    /// Returns whether the round is over.
+    private mutating func advance(_ round: inout Round, over rpc: inout PeerRPC, at now: Moment) -> Bool {
+        let age = now.instant.elapsed(since: round.local.beganAt)
+        let addresses = round.local.ownership.addresses
+        round.peers.advance(isOverdue: age >= configuration.probeDelay, over: &rpc, at: now) { node, rpc in
+            let purpose = PeerRequest.Purpose.visibility(node: node)
+            let request = rpc.ask(addresses[Int(node)], kind: DataKind.drain, purpose: purpose, at: now) {
+                _ in
+            }
+            return request.map { [$0] }
+        }
+        if !round.isLocalDrained { round.isLocalDrained = drain.advance(&round.local, over: &rpc, at: now) }
+        if age >= configuration.batchTimeout + configuration.patience { round.peers.giveUp(over: &rpc) }
+        return round.isLocalDrained && round.peers.isOver
+    }
+
+    /// Counts a round, unless the placement is changing; a disagreement that outlasts the write timeout is a fault.
+    private mutating func finish(_ round: Round, over rpc: inout PeerRPC, at now: Instant) {
+        let isAgreed =
+            round.dissenter == nil
+            && round.local.ownership.ordering.fingerprint == replica.ownership.ordering.fingerprint
+        disagreesSince = isAgreed ? nil : disagreesSince ?? now
+        // The others place the slots without a leaving node as soon as it has announced that, and it never follows.
+        guard let start = disagreesSince, now < start + configuration.writeTimeout, !replica.isLeaving else {
+            return completedRoundCount += 1
+        }
+        if let dissenter = round.dissenter { rpc.effects.dissenter = dissenter }
+        nextRoundAt = max(nextRoundAt, now + Self.disagreementInterval)
+    }
+
+    private mutating func advance(_ request: Request, over rpc: inout PeerRPC, at now: Moment) {
+        var request = request
+        guard drain.advance(&request.wait, over: &rpc, at: now) else {
+            requests.append(request)
+            return setAlarm(at: now.instant + Self.pollInterval, over: &rpc)
+        }
+        // Under a new placement the changes may have moved to other outboxes, so the round must not count.
+        let placement = request.wait.ownership.ordering.fingerprint
+        let isCurrent = placement == replica.ownership.ordering.fingerprint
+        rpc.reply(kind: DataKind.drainAnswer, to: request.number, on: request.link, at: now) {
+            $0.write(isCurrent ? placement : 0)
+        }
+    }
+
+    private mutating func setAlarm(at instant: Instant, over rpc: inout PeerRPC) {
+        guard instant < alarm else { return }
+        alarm = instant
+        rpc.set(.visibility, at: instant)
+    }
+
+    // MARK: Releasing
+
+    /// A message is lost for a member that cannot be reached now.
+    private func release(_ notice: Notice, over rpc: inout PeerRPC, at now: Moment) {
+        switch notice {
+        case .answer(let survey): rpc.effects.surveyed.append(survey)
+        case .message(let message, let receiver):
+            // By its name, because a node that rejoins takes a new epoch.
+            if receiver?.hasSameName(as: rpc.links.local.node) ?? true {
+                rpc.effects.messages.append(message)
+            }
+            let ownership = replica.ownership
+            let kind = message.isSharded ? DataKind.publishToShard : DataKind.publish
+            for index in ownership.others
+            where (receiver == nil || receiver == ownership.table.members[Int(index)].id)
+                && (!message.isSharded || rpc.member(index, of: ownership, supports: .shardChannels))
+            {
+                rpc.tell(ownership.addresses[Int(index)], kind: kind, at: now) { $0.write(message) }
+            }
+        }
+    }
+}

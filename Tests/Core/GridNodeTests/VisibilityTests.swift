@@ -1,0 +1,209 @@
+import GridDeterminism
+import GridIdentity
+import GridLink
+import GridReplication
+import GridStore
+import GridVersioning
+import Testing
+
+@testable import GridNode
+
+@Suite("Data planes: a read after a notice")
+struct VisibilityTests {
+    /// The messages that each member has got, with the times.
+    private final class Subscribers {
+        var messages: [Int: [(content: String, at: Instant)]] = [:]
+
+        init(in cluster: PlaneCluster) {
+            for (index, station) in cluster.wire.stations.enumerated() {
+                let perform = station.onEffects
+                station.onEffects = { [self, unowned cluster] effects in
+                    for message in effects.messages {
+                        let content = String(decoding: message.content.prefix(8), as: UTF8.self)
+                        messages[index, default: []].append((content, cluster.wire.now))
+                    }
+                    perform?(effects)
+                }
+            }
+        }
+
+        func contents(at member: Int) -> [String] { messages[member, default: []].map(\.content) }
+    }
+
+    /// Four members with a batch window of a minute, in which the second write of a key waits.
+    private func lazyCluster(hotCacheCapacity: Int = 0, limits: Outbox.Limits = Outbox.Limits())
+        -> (PlaneCluster, key: [UInt8])
+    {
+        let cluster = PlaneCluster(4, limits: limits, hotCacheCapacity: hotCacheCapacity) {
+            $0.batchWindow = .seconds(60)
+        }
+        let key = cluster.key(ownedBy: [0, 1])
+        _ = cluster.write("old", key, at: 0)
+        return (cluster, key)
+    }
+
+    @discardableResult
+    private func publish(_ content: String, at member: Int, in cluster: PlaneCluster) -> Bool {
+        let message = ChannelMessage(channel: bytes("changed"), content: bytes(content))
+        return cluster.wire.run(member) { $0.publish(message, at: $1, into: &$2) }
+    }
+
+    /// Lets time pass in steps of a millisecond until `isDone`; returns how many.
+    @discardableResult
+    private func wait(in cluster: PlaneCluster, until isDone: () -> Bool) -> Int {
+        var milliseconds = 0
+        while milliseconds < 20_000, !isDone() {
+            cluster.wire.advance(by: .milliseconds(1))
+            milliseconds += 1
+        }
+        return milliseconds
+    }
+
+    @Test(
+        "A message follows a write that any member has made, without waiting for the batch window",
+        arguments: 0..<4)
+    func message(publisher: Int) {
+        let (cluster, key) = lazyCluster()
+        let subscribers = Subscribers(in: cluster)
+        _ = cluster.write("new", key, at: 0)
+        #expect(cluster.read(key, at: 1) == "old")
+
+        publish("a", at: publisher, in: cluster)
+
+        #expect(wait(in: cluster) { !subscribers.messages.isEmpty } <= 3)
+        #expect((0..<4).map { cluster.read(key, at: $0) } == ["new", "new", "new", "new"])
+        #expect((0..<4).map(subscribers.contents) == [["a"], ["a"], ["a"], ["a"]])
+        #expect(cluster.leftovers == [0, 0, 0, 0])
+    }
+
+    @Test(
+        "A message follows the invalidation of a near copy, also of a write that its entry node carries",
+        arguments: [0, 3])
+    func nearCopy(writer: Int) {
+        let (cluster, key) = lazyCluster(hotCacheCapacity: 100)
+        let subscribers = Subscribers(in: cluster)
+        _ = cluster.write("other", cluster.key(ownedBy: [0, 2]), at: 0)
+        cluster.wire.advance(by: .seconds(61))
+        for _ in 0..<3 { _ = cluster.read(key, at: 2) }
+        _ = cluster.write("again", cluster.key(ownedBy: [0, 2]), at: 0)
+        _ = cluster.write("new", key, .local, at: writer)
+        #expect(cluster.read(key, at: 2) == "old")
+
+        publish("a", at: 1, in: cluster)
+        wait(in: cluster) { !subscribers.messages.isEmpty }
+
+        #expect(cluster.read(key, at: 2) == "new")
+    }
+
+    @Test("A message follows the changes that have overflowed an outbox")
+    func overflow() {
+        var limits = Outbox.Limits()
+        limits.keyCount = 2
+        let (cluster, _) = lazyCluster(limits: limits)
+        let subscribers = Subscribers(in: cluster)
+        let keys = (0..<6).map { cluster.key(ownedBy: [0, 1], "many-\($0)") }
+        for key in keys { _ = cluster.write("new", key, at: 0) }
+
+        publish("a", at: 2, in: cluster)
+        wait(in: cluster) { !subscribers.messages.isEmpty }
+
+        #expect(keys.map { cluster.held($0, at: 1) } == Array(repeating: "new", count: 6))
+    }
+
+    @Test("A read after an invalidation is not hedged to an owner that lacks the change")
+    func invalidation() throws {
+        let (cluster, key) = lazyCluster()
+        _ = cluster.write("new", key, at: 0)
+        let metadata = cluster.replicas[0].store.metadata(forKey: key.span, in: KeySlot(of: key.span))
+        let held = try #require(metadata)
+        #expect(cluster.read(key, at: 2) == "new")
+        cluster.wire.stations[0].isDeaf = true
+
+        AnnouncedChanges(at: cluster.replicas[2]).note(held.version, ofKey: key.span)
+        let read = cluster.begin(.read(key: key, level: .one), at: 2)
+        cluster.wire.advance(by: .milliseconds(200))
+        cluster.wire.undeafen(0)
+
+        #expect(cluster.text(cluster.answer(to: read, at: 2)) == "new")
+    }
+
+    @Test("A watcher starts only when the writes before it are visible")
+    func watcher() throws {
+        let (cluster, key) = lazyCluster()
+        _ = cluster.write("new", key, at: 0)
+        var hub = ChangeHub()
+        _ = hub.add(ChangeFilter(key, isPrefix: false, wantsValues: false), after: nil)
+        let next = hub.nextQuestion(at: cluster.wire.moment(of: 1).wall)
+        let question = try #require(next)
+
+        let survey = cluster.wire.run(1) { $0.begin(.changes(question), at: $1, into: &$2) }
+        wait(in: cluster) { cluster.surveyed[1]?[survey] != nil }
+
+        #expect(cluster.read(key, at: 1) == "new")
+    }
+
+    @Test("A silent owner delays only the first message, by the time in which silence shows")
+    func silentOwner() {
+        let (cluster, key) = lazyCluster()
+        let subscribers = Subscribers(in: cluster)
+        publish("a", at: 2, in: cluster)
+        cluster.wire.advance(by: .seconds(1))
+        cluster.wire.stations[1].isDeaf = true
+        _ = cluster.write("new", key, at: 0)
+
+        publish("b", at: 2, in: cluster)
+        let first = wait(in: cluster) { subscribers.contents(at: 3).count == 2 }
+        _ = cluster.write("newer", key, at: 0)
+        publish("c", at: 2, in: cluster)
+        let second = wait(in: cluster) { subscribers.contents(at: 3).count == 3 }
+
+        #expect((350...360).contains(first))
+        #expect(second <= 3)
+    }
+
+    @Test("Messages that wait keep their order, and ask their sender to wait beyond a mebibyte")
+    func order() {
+        let (cluster, _) = lazyCluster()
+        let subscribers = Subscribers(in: cluster)
+        cluster.wire.stations[1].isDeaf = true
+        let padding = String(repeating: " ", count: 400_000)
+
+        let isCongested = (0..<8).map { publish("number \($0)" + padding, at: 0, in: cluster) }
+        #expect(subscribers.messages.isEmpty)
+        cluster.wire.undeafen(1)
+        cluster.wire.advance(by: .milliseconds(20))
+
+        #expect(isCongested == [false, false, true, true, true, true, true, true])
+        for member in 0..<4 { #expect(subscribers.contents(at: member) == (0..<8).map { "number \($0)" }) }
+    }
+
+    @Test(
+        "A message waits while members place the slots differently, but no longer than a write would",
+        arguments: [true, false])
+    func disagreement(isResolved: Bool) {
+        let (cluster, _) = lazyCluster()
+        let subscribers = Subscribers(in: cluster)
+        cluster.place(1, on: 3)
+
+        publish("a", at: 0, in: cluster)
+        cluster.wire.advance(by: .milliseconds(100))
+        #expect(subscribers.messages.isEmpty)
+        #expect(cluster.dissenters[0]?.first == identity(1).address)
+        if isResolved { cluster.place(1, on: 4) }
+        let rest = wait(in: cluster) { !subscribers.messages.isEmpty }
+
+        #expect((isResolved ? 0...15 : 900...915).contains(rest))
+    }
+
+    @Test("A member of an earlier release is not asked, and gets the message")
+    func earlierRelease() {
+        let cluster = PlaneCluster(3, legacy: [2])
+        let subscribers = Subscribers(in: cluster)
+
+        publish("a", at: 0, in: cluster)
+        cluster.wire.advance(by: .milliseconds(5))
+
+        #expect(subscribers.contents(at: 2) == ["a"])
+        #expect(cluster.wire.stations[2].machine.statistics.skippedMessageCount == 0)
+    }
+}
