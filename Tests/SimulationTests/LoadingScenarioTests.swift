@@ -10,5 +10,6 @@ struct LoadingScenarioTests {
         #expect(report.violations == [])
         #expect(report.coverage[.singleFlight].checked > 0)
         #expect(report.coverage[.overtakenLoad].checked > 0)
+        #expect(report.coverage[.notice].checked > 0)
     }
 }

@@ -98,7 +98,7 @@ extension Violation.Rule {
         // Only scenarios with a near cache have these.
         case .nearCopy: 0
         // Only scenarios with loaders have these.
-        case .singleFlight, .overtakenLoad, .changes: 0
+        case .singleFlight, .overtakenLoad, .changes, .notice: 0
         // Only scenarios with collections have these.
         case .collectionOrder, .collectionMerge, .collectionTraffic, .collectionChanges, .removalRecords,
             .transfers, .locks:

@@ -57,6 +57,7 @@ package struct Violation: Hashable, Sendable {
         case transfers = "transfers between keys of different primaries keep their sum"
         case locks = "a coordinator that has ended blocks no key for longer than the write timeout"
         case nearCopy = "a near copy outlasts its owner's entry by no more than its lease"
+        case notice = "a read that follows a notice sees the write before it"
     }
 
     package let rule: Rule

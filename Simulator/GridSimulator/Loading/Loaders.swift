@@ -7,6 +7,7 @@ package struct Loaders: Hashable, Sendable {
     package var keyCount = 8
     package var tagCount = 2
     package var watcherCount = 1
+    package var announcerCount = 0
     /// How long a client waits between two calls, and how long a load takes, on average.
     package var pause: Duration = .milliseconds(60)
     package var loadTime: Duration = .milliseconds(30)
@@ -19,6 +20,9 @@ package struct Loaders: Hashable, Sendable {
         Field("tags", \.tagCount, .count(in: 1...100_000), "Number of tags; each key has one."),
         Field("watchers", \.watcherCount, .count(in: 0...100), "Number of clients that watch these keys."),
         Field(
+            "announcers", \.announcerCount, .count(in: 0...100),
+            "Number of clients that change a key, announce that by a message or a watcher, and read it."),
+        Field(
             "pause", \.pause, .duration(in: .milliseconds(1) ... .seconds(3_600)),
             "Average pause of a client between two calls."),
         Field(
@@ -30,7 +34,7 @@ package struct Loaders: Hashable, Sendable {
         [
             "\(clientCount) clients load \(keyCount) keys with \(tagCount) tags, delete and invalidate them",
             "\(watcherCount) clients watch the changes",
-        ]
+        ] + (announcerCount > 0 ? ["\(announcerCount) clients read after messages and change events"] : [])
     }
 
     /// The clients live in the events of the world from now on.
@@ -45,6 +49,9 @@ package struct Loaders: Hashable, Sendable {
                 .rest(for: world.scenario.workload.beginning, in: world)
         }
         for watcher in watchers { watcher.start(among: watchers, in: world) }
+        for number in 0..<announcerCount {
+            NoticeClient(number, chance: world.random.stream(.loading, 2, UInt64(number))).start(in: world)
+        }
     }
 }
 

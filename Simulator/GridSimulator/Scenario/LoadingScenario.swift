@@ -23,6 +23,7 @@ extension Scenario {
         loaders.keyCount = [2, 8, 40][chance.next(below: 3)]
         loaders.tagCount = 1 + chance.next(below: 4)
         loaders.watcherCount = 1 + chance.next(below: 2)
+        loaders.announcerCount = 2
         loaders.pause = .milliseconds(10) * loaders.clientCount
         loaders.loadTime = chance.duration(in: .milliseconds(1) ... .milliseconds(100))
         scenario.workload.loaders = loaders

@@ -166,7 +166,10 @@ extension World {
         where !sequences.take(completed, from: life, plane: number, in: self) && !box.calls.take(completed) {
             finish(completed)
         }
-        for message in effects.messages { for observer in life.channelObservers { observer(message) } }
+        for message in effects.messages {
+            for observer in life.channelObservers { observer(message) }
+            for observer in messageObservers { observer(message, life, self) }
+        }
         if let dissenter = effects.dissenter {
             queue.schedule(.dissent(life, dissenter), at: now + Self.mailTime)
         }

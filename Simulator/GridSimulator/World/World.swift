@@ -5,6 +5,7 @@ import GridLink
 import GridMembership
 import GridNode
 import GridPlacement
+import GridReplication
 import GridStore
 import GridVersioning
 
@@ -61,6 +62,8 @@ package final class World {
     /// The latest request of code outside of the world.
     var outside: OutsideRequest?
     var outsideSurvey: OutsideSurvey?
+    /// Called within the event in which a process gets a message to a channel.
+    var messageObservers: [(ChannelMessage, MemberLife, World) -> Void] = []
     /// The keys that code outside of the world has changed.
     var changedKeys = OrderedKeyMap<Bool>()
 
