@@ -4,7 +4,16 @@ import argparse
 import time
 from pathlib import Path
 
-from Tests.System.cases import bitmaps, churn, commands, eviction, large_collections, membership, scripts
+from Tests.System.cases import (
+    bitmaps,
+    churn,
+    commands,
+    eviction,
+    large_collections,
+    membership,
+    reads_after_notices,
+    scripts,
+)
 from Tests.System.cases.stage import Stage
 from Tests.System.faults.cases import TRANSPORTS
 from Tests.System.rig import program
@@ -33,6 +42,9 @@ CASES = {
         eviction.tag_indexes,
         large_collections.large_collections,
         bitmaps.bloom_filter,
+        reads_after_notices.read_after_message,
+        reads_after_notices.read_after_invalidation,
+        reads_after_notices.watch_then_read,
         membership.expired_events,
         membership.one_way_cut,
         membership.overlapping_joins,
