@@ -31,3 +31,18 @@ package enum OperationFailure: Error, Hashable, Sendable {
     /// The primary is full, and its eviction policy lets it make no room. Nothing changed.
     case outOfMemory
 }
+
+extension OperationFailure {
+    /// Whether a write that failed so may have been applied by an owner.
+    package var leavesWriteInDoubt: Bool {
+        switch self {
+        case .timedOut: true
+        // What no owner confirmed waits in outboxes, and is applied when an owner comes back.
+        case .ownersUnreachable: true
+        case .clockTooFarAhead: true
+        case .stalenessUnproven, .outdated, .invalidKey, .valueTooLarge, .overloaded, .shuttingDown,
+            .notReady, .needsUpgrade, .notAString, .outOfMemory:
+            false
+        }
+    }
+}

@@ -100,21 +100,6 @@ extension CommandError {
     }
 }
 
-extension OperationFailure {
-    /// Whether a write that failed so may have been applied by an owner.
-    fileprivate var leavesWriteInDoubt: Bool {
-        switch self {
-        case .timedOut: true
-        // What no owner confirmed waits in outboxes, and is applied when an owner comes back.
-        case .ownersUnreachable: true
-        case .clockTooFarAhead: true
-        case .stalenessUnproven, .outdated, .invalidKey, .valueTooLarge, .overloaded, .shuttingDown,
-            .notReady, .needsUpgrade, .notAString, .outOfMemory:
-            false
-        }
-    }
-}
-
 extension [CacheRequest] {
     /// Why the first of these requests that names an impossible key will be refused; `nil` when all keys are possible.
     var firstInvalidKey: OperationFailure? {
