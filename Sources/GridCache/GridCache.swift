@@ -36,6 +36,9 @@ public final class GridCache: Sendable {
     let lockQueues = LockQueues()
     package let options: Options
     let clock: MemberClock
+    /// Where locks and the leases of loaders are kept; apart, so that storing many results delays no renewal of a lock.
+    let lockExecutor: (any TaskExecutor)?
+    let loadExecutor: (any TaskExecutor)?
 
     /// Starts a member: claims its port, starts its threads and begins to look for the cluster.
     ///
@@ -57,6 +60,8 @@ public final class GridCache: Sendable {
         self.options = options
         replica = host.replica
         clock = host.clock
+        lockExecutor = host.makeDedicatedExecutor(named: "grid-locks")
+        loadExecutor = host.makeDedicatedExecutor(named: "grid-loads")
         changeFeed = ChangeFeed(of: host.replica)
         host.observeMembers { [eventFeed] in eventFeed.publish($0) }
         host.observeChannels { [subscriptions] in subscriptions.deliver($0) }

@@ -2,6 +2,8 @@ internal import GridIdentity
 internal import GridReplication
 
 /// Why the cache could not do what it was asked to; a failure is never reported as a missing key.
+///
+/// "Nothing changed" refers to the key that failed; a call that writes many keys is not atomic.
 @nonexhaustive
 public enum GridCacheError: Error, Hashable, Sendable {
     /// The options contradict one another or are out of range; one sentence for each problem.
@@ -30,6 +32,8 @@ public enum GridCacheError: Error, Hashable, Sendable {
     /// The member has not found its cluster yet. Nothing changed; see ``GridCache/waitUntilReady(timeout:)``.
     case notReady
     /// The member was shut down, is shutting down, or another process took its name. Nothing changed.
+    ///
+    /// The body of a lock or a loader that the shutdown has cancelled may have done a part of its work.
     case shutDown
     /// The value under the key is not UTF-8, although a `String` was asked for.
     case notText(byteCount: Int)

@@ -21,4 +21,16 @@ struct LockShutdownTests {
         #expect(try await members[1].withLock("l") { _ in true })
         for member in members { await member.shutdown(timeout: .zero) }
     }
+
+    @Test("A body that finishes after the shutdown returns its result")
+    func finishedBody() async throws {
+        let cache = try await startSingle()
+
+        let result = try await cache.withLock("l", leaseDuration: .seconds(3_600)) { _ in
+            await cache.shutdown(timeout: .zero)
+            return Task.isCancelled ? "finished although cancelled" : "not cancelled"
+        }
+
+        #expect(result == "finished although cancelled")
+    }
 }

@@ -7,7 +7,7 @@ extension GridCache {
     /// **A partition can give each side a holder, and a full cache can evict the lock.** Where two holders would do harm, have
     /// the guarded resource refuse a token below the greatest that it has seen.
     ///
-    /// - Returns: what `body` returns.
+    /// - Returns: what `body` returns, also if the member is shut down meanwhile.
     /// - Throws: what `body` throws, ``CacheLockError``, `CancellationError`, and ``GridCacheError``.
     public func withLock<Output: Sendable>(
         _ name: String, leaseDuration: Duration = .seconds(10),

@@ -1,68 +1,105 @@
 private import GridCollections
+private import GridDeterminism
 
-/// A lock from its grant to its release: runs the body, renews beside it, and cancels it when the lock is lost.
+/// Runs a body under a lock: renews the lock beside it, cancels it when the lock is lost, and releases the lock.
+///
+/// Only the body runs on the caller's executor. Everything from the claim to the release runs on the member's lock executor,
+/// so no step between them waits for the cooperative pool.
 final class LockHold: Sendable {
-    private enum Fate {
-        case held, finished, lost, shutDown
+    typealias Body<Output> = @Sendable (_ fencingToken: Int64) async throws -> Output
+
+    private enum Fate: Equatable {
+        case held
+        case finished(at: WallTime)
+        case lost
     }
 
     private struct State {
         var fate = Fate.held
+        /// `nil` until the body may begin.
+        var fencingToken: Int64?
+        var isShutDown = false
         var renewer: CheckedContinuation<Void, Never>?
     }
 
     private let entry: LockEntry
-    private let grant: LockEntry.Grant
     private let state = Locked(State())
+    private let granted = Alarm()
+    /// Rings when the body has returned or is to be cancelled.
     private let ended = Alarm()
 
     private var fate: Fate { state.withLock { $0.fate } }
+    private var isShutDown: Bool { state.withLock { $0.isShutDown } }
 
-    init(of entry: LockEntry, _ grant: LockEntry.Grant) {
-        self.entry = entry
-        self.grant = grant
+    init(of entry: LockEntry) { self.entry = entry }
+
+    /// Runs `body` once `acquire` has returned, and returns only after `body` has.
+    ///
+    /// It leaves the caller's actor, which could be busy when the body is to be cancelled.
+    @concurrent
+    func run<Output: Sendable>(
+        _ body: @escaping Body<Output>, once acquire: @Sendable () async throws -> LockEntry.Grant
+    ) async throws -> Output {
+        try await withThrowingTaskGroup(of: Output.self) { group in
+            // Added first, so that it inherits the caller's executor preference.
+            group.addTask { try await self.runWhenGranted(body) }
+            return try await withTaskExecutorPreference(entry.cache.lockExecutor) {
+                try await supervise(&group, under: acquire())
+            }
+        }
     }
 
-    /// Returns only after `body` has; a busy actor of the caller does not delay the cancellation.
-    @concurrent
-    func run<Output: Sendable>(_ body: @escaping @Sendable (Int64) async throws -> Output) async throws
-        -> Output
-    {
+    /// Cancels the body, because the member is about to stop; the lock is renewed for as long as the member runs.
+    func shutDown() {
+        state.withLock { $0.isShutDown = true }
+        ended.ring()
+    }
+
+    private func runWhenGranted<Output>(_ body: Body<Output>) async throws -> Output {
+        defer { end(as: .finished(at: entry.cache.wall)) }
+        await granted.wait()
+        guard let token = state.withLock({ $0.fencingToken }), !isShutDown, !Task.isCancelled else {
+            throw CancellationError()
+        }
+        return try await body(token)
+    }
+
+    /// Holds the lock until the body, the one task of `group`, has returned.
+    private func supervise<Output: Sendable>(
+        _ group: inout ThrowingTaskGroup<Output, any Error>, under grant: LockEntry.Grant
+    ) async throws -> Output {
         let held = entry.cache.lockQueues.held
         held.add(self)
         defer { held.remove(self) }
-        let result = await withThrowingTaskGroup(of: Output.self) { group in
-            async let renewal: Void = keepRenewing()
-            group.addTask { [self] in
-                defer { end(as: .finished) }
-                try Task.checkCancellation()
-                guard fate != .shutDown else { throw GridCacheError.shutDown }
-                return try await body(grant.fencingToken)
-            }
-            await ended.wait()
-            group.cancelAll()
-            await renewal
-            return await group.nextResult()
-        }
-        // A lock that cannot be released expires.
-        let wasHeld = (try? await entry.release(grant)) ?? true
-        guard fate != .shutDown else { throw GridCacheError.shutDown }
-        guard wasHeld, fate == .finished, let result else { throw CacheLockError.lost(name: entry.name) }
+        async let renewed = keepRenewing(grant)
+        state.withLock { $0.fencingToken = grant.fencingToken }
+        granted.ring()
+        await ended.wait()
+        group.cancelAll()
+        let (latest, result) = await (renewed, group.nextResult())
+        // A lock that cannot be released expires. It has covered the body if that returned within the lease.
+        let wasHeld = try? await entry.release(latest)
+        guard case .finished(let time) = fate, wasHeld ?? (time < latest.askedAt + entry.leaseDuration),
+            let result
+        else { throw CacheLockError.lost(name: entry.name) }
+        if case .failure(is CancellationError) = result, isShutDown { throw GridCacheError.shutDown }
         return try result.get()
     }
 
-    /// Cancels the body, because the member is about to stop.
-    func shutDown() { end(as: .shutDown) }
-
-    /// Ignores cancellation: a body that does so too still needs its lock.
-    private func keepRenewing() async {
+    /// Returns the latest grant when the hold ends.
+    ///
+    /// It ignores cancellation: a body that does so too still needs its lock.
+    private func keepRenewing(_ grant: LockEntry.Grant) async -> LockEntry.Grant {
         let lease = entry.leaseDuration
         var (latest, cancelLoss) = (grant, scheduleLoss(after: grant))
         defer { cancelLoss() }
         var pause = entry.time(until: lease / 3, after: latest)
         while await isHeld(after: pause) {
             do {
-                guard let renewed = try await entry.renew(latest) else { return end(as: .lost) }
+                guard let renewed = try await entry.renew(latest) else {
+                    end(as: .lost)
+                    break
+                }
                 cancelLoss()
                 (latest, cancelLoss) = (renewed, scheduleLoss(after: renewed))
                 pause = entry.time(until: lease / 3, after: renewed)
@@ -70,6 +107,7 @@ final class LockHold: Sendable {
                 pause = lease / 10
             }
         }
+        return latest
     }
 
     /// A timer of its own, so that a renewal that hangs does not delay it.

@@ -5,7 +5,7 @@ internal import GridNode
 ///     queue in LockQueues ──► claim ──► LockHold
 ///                              ▲ └────► taken ──► wait for news, or for the expiry
 ///                              └──────────────────┘
-struct LockWaiter {
+struct LockWaiter: Sendable {
     /// A waiter looks again in any case, because news can be lost, but not at once when clocks disagree about an expiry.
     private static let pauses = Duration.milliseconds(50)...Duration.seconds(2)
     private static let pauseAfterFailure = Duration.milliseconds(250)
@@ -29,7 +29,7 @@ struct LockWaiter {
     {
         cache.lockQueues.add(alarm, for: entry.key)
         defer { cache.lockQueues.remove(alarm, for: entry.key) }
-        return try await LockHold(of: entry, acquire()).run(body)
+        return try await LockHold(of: entry).run(body) { try await acquire() }
     }
 
     private func acquire() async throws -> LockEntry.Grant {

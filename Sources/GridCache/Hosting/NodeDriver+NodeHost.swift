@@ -37,9 +37,17 @@ extension NodeDriver: NodeHost {
         }
     }
 
+    package func makeDedicatedExecutor(named name: String) -> (any TaskExecutor)? {
+        DedicatedExecutor(named: name)
+    }
+
     package func waitForNews(_ alarm: Alarm) async { await alarm.wait() }
 
-    package func cacheWasReleased() { stop() }
+    package func cacheWasReleased() {
+        // A cancelled timer may have held the last reference, and a loop cannot wait for its own end.
+        guard loops[0].isCurrent else { return stop() }
+        Task { stop() }
+    }
 }
 
 extension GridCache.Options {

@@ -61,6 +61,9 @@ package protocol NodeHost: AnyObject, Sendable {
     /// - Returns: what cancels the call.
     func schedule(after delay: Duration, _ body: @escaping @Sendable () -> Void) -> @Sendable () -> Void
 
+    /// Makes an executor for tasks that have to keep up with the clock; `nil` leaves them on that of their caller.
+    func makeDedicatedExecutor(named name: String) -> (any TaskExecutor)?
+
     /// Waits for an alarm that a message of another member may ring.
     func waitForNews(_ alarm: Alarm) async
 
@@ -86,6 +89,9 @@ extension NodeHost {
         await waitForNews(alarm)
         cancel()
     }
+
+    /// Virtual time does not pass because the cooperative pool is busy.
+    package func makeDedicatedExecutor(named name: String) -> (any TaskExecutor)? { nil }
 
     /// Where no disk is, nothing is saved.
     package var snapshots: SnapshotService? { nil }

@@ -53,6 +53,9 @@ struct LoadRun: Sendable {
     }
 
     /// Loads, gives the permit back, and stores the results or passes the turns on.
+    ///
+    /// Call it on the member's load executor, so that the leases are renewed and filled while the cooperative pool is busy. The
+    /// loader has a task of its own, which runs in that pool.
     consuming func carryOut() async -> Result<[Finding], any Error> {
         let state = entries.state
         guard let basis = turns.map(\.label.basis).max() else {

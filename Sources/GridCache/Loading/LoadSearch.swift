@@ -170,7 +170,7 @@ struct LoadSearch {
         guard !run.indices.isEmpty else { return permits.giveBack() }
         loading = run.indices
         flights.remove(caller, for: keys(at: loading))
-        flights.run { [caller] in caller.finish(with: await run.carryOut()) }
+        flights.run(on: entries.cache.loadExecutor) { [caller] in caller.finish(with: await run.carryOut()) }
     }
 
     /// Has the caller woken by one of the busy keys; it needs them all, so one is enough.

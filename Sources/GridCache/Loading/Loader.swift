@@ -80,7 +80,7 @@ final class Loader: Sendable {
             var run = LoadRun(of: self)
             for case (let index, .granted(let lease)) in zip(due, replies) { run.add(lease, at: index) }
             // A failure is counted, and a later read tries again.
-            _ = await run.carryOut()
+            _ = await withTaskExecutorPreference(cache.loadExecutor) { [run] in await run.carryOut() }
             flights.endRefresh(of: due.map { keys[$0] })
         }
     }
