@@ -21,7 +21,7 @@ struct LockTests {
                     let (cache, hour) = (cluster[number % 4].cache, Duration.seconds(3_600))
                     try await cache.withLock("l", leaseDuration: hour, waitingAtMost: hour) {
                         token in
-                        let earlier = try await cache.get("tokens", as: String.self, level: .all) ?? ""
+                        let earlier = try await cache.get("tokens", as: String.self) ?? ""
                         await Task.yield()
                         try await cache.set("tokens", to: "\(earlier) \(token)")
                     }
@@ -246,6 +246,54 @@ struct LockTests {
 
         #expect(try holder.call.value() == holder.token)
         #expect(LockHolder(at: owners[0], in: steps, waitingAtMost: .zero).isRunning)
+    }
+
+    @Test(
+        "A body that outlasts its member returns its result, unless it has outlasted its lease too",
+        arguments: [3, 11])
+    func shutDownHolder(seconds: Int) throws {
+        let holder = LockHolder(at: 0, in: steps, ignoresCancellation: true)
+
+        let shutdown = steps.start { await cluster[0].cache.shutdown() }
+        steps.advance(by: .seconds(seconds))
+        #expect(shutdown.isDone && holder.isCancelled)
+        holder.finish()
+
+        if seconds < 10 {
+            #expect(try holder.call.value() == holder.token)
+        } else {
+            #expect(holder.lockError == .lost(name: "l"))
+        }
+    }
+
+    @Test("A shutdown renews the lock while it waits for the body, and then passes it on")
+    func patientShutdown() throws {
+        let steps = Lockstep(
+            try TestCluster.ofFour { ($0.writeTimeout, $0.leaveTimeout) = (.seconds(20), .seconds(20)) })
+        let holder = LockHolder(at: 0, in: steps, ignoresCancellation: true)
+        let waiter = LockHolder(at: 1, in: steps)
+
+        steps.start { await steps.cluster[0].cache.shutdown() }
+        steps.advance(by: .seconds(15))
+        #expect(waiter.token == nil)
+        holder.finish()
+
+        #expect(try #require(waiter.token) > holder.call.value())
+    }
+
+    @Test("A write that is under way when its member ends has an unknown outcome", arguments: [false, true])
+    func interruptedWrite(isInvalidation: Bool) async {
+        let cache = cluster[0].cache
+        for member in 1..<4 { cluster[member].pause(for: .seconds(1)) }
+        cluster[0].crash(after: .milliseconds(20))
+
+        await #expect(throws: GridCacheError.timedOut(answered: 0, required: 1, silentMembers: [])) {
+            if isInvalidation {
+                try await cache.invalidate(tag: "t")
+            } else {
+                try await cache.set("k", to: "v", concern: .all)
+            }
+        }
     }
 
     @Test("A lease out of range, and a member that is shut down, are errors at once")

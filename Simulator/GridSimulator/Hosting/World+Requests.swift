@@ -33,7 +33,7 @@ extension World {
         let patience = life.configuration.dataPlane.readTimeout + life.configuration.dataPlane.writeTimeout
         live(until: now + patience + .seconds(1)) { self.outside?.answer != nil || life.isOver }
         waitOutPause(of: member)
-        let answer = self.outside?.answer ?? .failed(.shuttingDown)
+        let answer = self.outside?.answer ?? .failed(.interrupted(writes: request.isUpdate))
         remember(request)
         note("\(members[member].name): \(request.sentence): \(answer.account)", .other, by: member)
         return answer

@@ -24,7 +24,7 @@ extension World {
         }
         live(until: now + Self.surveyPatience) { outsideSurvey?.result != nil || life.isOver }
         waitOutPause(of: member)
-        return outsideSurvey?.result ?? .failure(.shuttingDown)
+        return outsideSurvey?.result ?? .failure(.interrupted(writes: survey.isUpdate))
     }
 
     /// Takes the end of a survey; whoever asked for another one has given up on it.

@@ -21,7 +21,8 @@ package final class PlaneDriver: @unchecked Sendable {
     @safe @exclusivity(unchecked) private var isGathering = false
     /// The keys name the operations.
     @safe @exclusivity(unchecked) private var waiting = GenerationalTable<Waiter>()
-    private var waitingForSurveys: [SurveyID: (Result<SurveyFindings, OperationFailure>) -> Void] = [:]
+    private var waitingForSurveys:
+        [SurveyID: (writes: Bool, completion: (Result<SurveyFindings, OperationFailure>) -> Void)] = [:]
 
     /// Who waits for an answer.
     private struct Waiter: @unchecked Sendable {
@@ -141,7 +142,7 @@ package final class PlaneDriver: @unchecked Sendable {
         guard let driver else { return completion(.failure(.shuttingDown)) }
         driver.run { plane, now, effects in
             // Before the effects are performed, which may bring the answer already.
-            waitingForSurveys[plane.begin(survey, at: now, into: &effects)] = completion
+            waitingForSurveys[plane.begin(survey, at: now, into: &effects)] = (survey.isUpdate, completion)
         }
     }
 
@@ -181,14 +182,13 @@ package final class PlaneDriver: @unchecked Sendable {
         driver?.close()
         driver = nil
         for waiter in waiting.keys.compactMap({ waiting.remove($0) }) {
-            // An update may have reached an owner.
-            waiter.receiver.receive(
-                .failed(waiter.isUpdate ? .timedOut(answered: 0, required: 1, silent: []) : .shuttingDown),
-                for: waiter.ticket)
+            waiter.receiver.receive(.failed(.interrupted(writes: waiter.isUpdate)), for: waiter.ticket)
         }
         let unansweredSurveys = waitingForSurveys
         waitingForSurveys.removeAll()
-        for completion in unansweredSurveys.values { completion(.failure(.shuttingDown)) }
+        for (writes, completion) in unansweredSurveys.values {
+            completion(.failure(.interrupted(writes: writes)))
+        }
     }
 
     /// Has the open request batches sent at the end of the iteration.

@@ -30,8 +30,14 @@ struct OrderForwarder: ~Copyable {
         /// The member whose connection broke during the last attempt; there is no time to wait for it twice.
         fileprivate var cutOff: NodeID?
 
+        /// Whether a write that is harmless to repeat, and so needs no doubt, may have been carried out.
+        fileprivate var isRepeated = false
+
         /// Whether the primary was passed over.
         fileprivate(set) var hasDetoured = false
+
+        /// Whether an attempt that has not been answered may have changed something.
+        var mayHaveWritten: Bool { isRepeated || doubt != nil }
 
         /// The doubt that a decision has to heed: the earlier one, of the sender or of this node.
         func doubt(inheriting terms: OrderTerms) -> OrderTerms.Doubt? { terms.doubt ?? doubt }
@@ -258,6 +264,15 @@ struct OrderForwarder: ~Copyable {
         return true
     }
 
+    /// The answer to an order that may have written: a refusal of its last attempt must not say that nothing has changed.
+    @inline(never)
+    func doubtful(_ answer: OrderAnswer, to order: Order) -> OrderAnswer {
+        guard case .decided(.failed(let failure), _) = answer, !failure.leavesWriteInDoubt else {
+            return answer
+        }
+        return .timedOut(silent: silentMembers(of: order))
+    }
+
     /// An order has been answered.
     mutating func forget(_ history: History, over rpc: inout PeerRPC) {
         if let key = history.abandoned, case .abandoned(let request, _) = attempts.remove(key) {
@@ -458,7 +473,10 @@ struct OrderForwarder: ~Copyable {
     /// The order as it may go elsewhere although its attempt may have been carried out; `nil` when nobody could tell there.
     private func doubting(_ sent: Sent) -> Order? {
         var order = sent.order
-        guard !order.decision.isRepeatable else { return order }
+        guard !order.decision.isRepeatable else {
+            order.history.isRepeated = order.decision.isUpdate
+            return order
+        }
         let suspect = OriginTag(of: sent.ownership.table.members[Int(sent.node)].id)
         guard sent.dialect.hasTerms, sent.node == sent.ownership.ordering.primary(of: order.slot),
             order.history.doubt(inheriting: order.terms)?.suspect ?? suspect == suspect
@@ -506,8 +524,12 @@ struct OrderForwarder: ~Copyable {
     }
 
     private func timeOut(_ order: Order) -> OrderStep {
+        .answer(order, .timedOut(silent: silentMembers(of: order)))
+    }
+
+    private func silentMembers(of order: Order) -> [NodeID] {
         // Whoever passed the order on has answered; the member in doubt has not.
         let suspect = order.history.doubt.flatMap { replica.ownership.member(withOrigin: $0.suspect) }
-        return .answer(order, .timedOut(silent: (suspect ?? order.history.target).map { [$0] } ?? []))
+        return (suspect ?? order.history.target).map { [$0] } ?? []
     }
 }

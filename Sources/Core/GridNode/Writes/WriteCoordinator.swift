@@ -275,7 +275,8 @@ struct WriteCoordinator: ~Copyable {
                 next = forwarder.retry(order, after: answer, at: now)
             case .pace(let order, let answer):
                 pace(order, answer, over: &rpc, at: now)
-            case .answer(let order, let answer):
+            case .answer(let order, var answer):
+                if order.history.mayHaveWritten { answer = forwarder.doubtful(answer, to: order) }
                 finish(order, answer, isDecidedHere: false, over: &rpc, at: now)
             }
         }

@@ -33,6 +33,11 @@ package enum OperationFailure: Error, Hashable, Sendable {
 }
 
 extension OperationFailure {
+    /// Why an operation that was under way fails when its node stops; one that `writes` may have reached other members.
+    package static func interrupted(writes: Bool) -> OperationFailure {
+        writes ? .timedOut(answered: 0, required: 1, silent: []) : .shuttingDown
+    }
+
     /// Whether a write that failed so may have been applied by an owner.
     package var leavesWriteInDoubt: Bool {
         switch self {
