@@ -42,7 +42,7 @@ struct RateLimiterTests {
         #expect(try await limiter.acquire("k").remaining == 2)
     }
 
-    @Test("Contending callers get exactly the limit, for one write each")
+    @Test("Contending callers get exactly the limit, and only what they get is counted")
     func contention() async throws {
         let limiters = (0..<4).map { limiter(at: $0, limit: 150) }
 
@@ -52,7 +52,7 @@ struct RateLimiterTests {
         }
 
         #expect(decisions.filter(\.isAllowed).map(\.remaining).sorted() == Array(0..<150))
-        #expect(try await cluster[0].cache.get("%rate:1:r:7", as: String.self, level: .all) == "400")
+        #expect(try await cluster[0].cache.get("%rate:1:r:7", as: String.self, level: .all) == "150")
     }
 
     @Test("A request that costs more than is left leaves that to smaller ones")
@@ -66,6 +66,51 @@ struct RateLimiterTests {
         #expect(decisions.map(\.remaining) == [3, 3, 0, 0])
         cluster.advance(by: .seconds(600))
         #expect(try await limiter(at: 0, limit: 10).acquire("k", cost: 10).isAllowed)
+    }
+
+    @Test("Contending callers with mixed costs get every permit")
+    func mixedCosts() async throws {
+        let limiters = (0..<4).map { limiter(at: $0, limit: 100) }
+        #expect(try await limiters[0].acquire("k", cost: 40).isAllowed)
+
+        let granted = try await withThrowingTaskGroup(of: Int.self) { group in
+            for number in 0..<120 {
+                let (limiter, cost) = (limiters[number / 2 % 4], number % 2 == 0 ? 61 : 1)
+                group.addTask { try await limiter.acquire("k", cost: cost).isAllowed ? cost : 0 }
+            }
+            return try await group.reduce(0, +)
+        }
+
+        #expect(granted == 60)
+    }
+
+    @Test("Refusals do not use up a limit that is raised later, and a lowered one leaves nothing")
+    func changedLimit() async throws {
+        #expect(try await allowedCount(of: 20, at: 0) == 3)
+
+        let raised = try await limiter(at: 1, limit: 10).acquire("k", cost: 6)
+        let lowered = try await limiter(at: 2, limit: 5).acquire("k")
+
+        #expect(raised.isAllowed && raised.remaining == 1)
+        #expect(!lowered.isAllowed && lowered.remaining == 0)
+    }
+
+    @Test("A counter that refuses requests stays in a full cache")
+    func fullCache() async throws {
+        var options = GridCache.Options()
+        (options.memoryLimitInBytes, options.compressionThresholdInBytes) = (4 << 20, nil)
+        let cache = try TestCluster(memberCount: 1, options: options)[0].cache
+        let limiter = cache.rateLimiter("r", limit: 1, per: .seconds(600))
+        let value = [UInt8](repeating: 7, count: 8_000)
+
+        var allowedCount = 0
+        for number in 0..<2_000 {
+            if try await limiter.acquire("k").isAllowed { allowedCount += 1 }
+            try await cache.set("\(number)", to: value)
+            _ = try await cache.get("\(number)")
+        }
+
+        #expect(allowedCount == 1)
     }
 
     @Test("No two limiters or keys share a counter")

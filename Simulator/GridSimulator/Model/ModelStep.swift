@@ -73,6 +73,7 @@ struct ModelStep {
         case .ifExpiry(.earlier): before < after
         case .ifExpiry(.later): before > after
         case .ifExpiry(.presentAndLater): current.expiry != nil && before > after
+        case .ifAtMost: preconditionFailure("no workload bounds a counter")
         }
     }
 

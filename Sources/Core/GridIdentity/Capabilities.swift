@@ -53,6 +53,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let shardChannels = Capabilities(rawValue: 524_288)
     /// Deltas of several pieces.
     package static let scatteredDeltas = Capabilities(rawValue: 1_048_576)
+    /// Updates with an upper bound on a counter as their condition.
+    package static let counterBounds = Capabilities(rawValue: 16_777_216)
     /// Requests to drain the outboxes, which precede a notice.
     package static let visibility = Capabilities(rawValue: 8_388_608)
 
@@ -61,6 +63,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .requestBatches, .deltas,
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
-        .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .visibility,
+        .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments,
+        .counterBounds, .visibility,
     ]
 }

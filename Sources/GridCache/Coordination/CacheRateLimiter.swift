@@ -1,6 +1,5 @@
 private import GridCollections
 internal import GridDeterminism
-internal import GridReplication
 
 /// Allows each key a number of permits per window, in the whole cluster; see <doc:LocksAndRateLimits>.
 ///
@@ -9,7 +8,7 @@ internal import GridReplication
 ///     guard decision.isAllowed else { throw TooManyRequests(retryAfter: decision.retryAfter) }
 ///
 /// A window begins with the first request of a key and lasts for the period, so twice the limit can pass around its end. A
-/// decision is one atomic increment at the key's primary, and is never repeated, however many callers contend.
+/// decision is one atomic step at the key's primary, however many callers contend, and a refused request takes nothing.
 ///
 /// **During a partition each side allows the limit, and a counter that a full cache evicts begins a new window.**
 public struct CacheRateLimiter: Sendable {
@@ -46,24 +45,13 @@ public struct CacheRateLimiter: Sendable {
     public func acquire(_ key: some CacheKey, cost: Int = 1) async throws -> Decision {
         try check(cost: cost)
         let name = prefix + key.withKeyBytes { [UInt8](copying: $0) }
-        let increment = EntryUpdate(
-            key: name, value: .edit(.add(Int64(cost))), expiry: .keepOrBegin(at: cache.wall + period),
-            reportsPrevious: true)
-        let result = try await cache.decide(increment, .one)
-        guard case .number(let sum) = result.edit, let version = result.version, sum >= cost else {
-            throw GridCacheError.notAnInteger
+        let counter = PermitCounter(cache: cache, key: name, limit: Int64(limit), period: period)
+        let outcome = try await counter.take(Int64(cost))
+        let remaining = limit - min(max(Int(outcome.count), 0), limit)
+        guard !outcome.isGranted else {
+            return Decision(isAllowed: true, remaining: remaining, retryAfter: .zero)
         }
-        guard sum > limit else {
-            return Decision(isAllowed: true, remaining: limit - Int(sum), retryAfter: .zero)
-        }
-        var remaining = max(limit - (Int(sum) - cost), 0)
-        if remaining > 0 {
-            // Smaller requests may have the rest. Only over this version is it certain that the window is still the same.
-            let refund = EntryUpdate(
-                key: name, condition: .ifVersion(version), value: .edit(.add(Int64(-cost))), expiry: .keep)
-            if (try? await cache.decide(refund, .one).isApplied) != true { remaining = 0 }
-        }
-        let rest = result.previous?.expiry?.elapsed(since: cache.wall) ?? period
+        let rest = outcome.windowEnd?.elapsed(since: cache.wall) ?? period
         return Decision(isAllowed: false, remaining: remaining, retryAfter: max(rest, .milliseconds(1)))
     }
 

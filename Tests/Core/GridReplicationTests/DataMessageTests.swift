@@ -144,6 +144,7 @@ private enum Message: CaseIterable, CustomTestStringConvertible {
             EntryUpdate(key: bytes("k"), value: .delete),
             EntryUpdate(key: bytes("k"), condition: .ifVersion(version(7)), value: .delete),
             EntryUpdate(key: bytes("k"), value: .edit(.add(.min)), expiry: .keepOrBegin(at: start)),
+            EntryUpdate(key: bytes("k"), condition: .ifAtMost(-7), value: .edit(.add(3)), expiry: .keep),
             EntryUpdate(key: bytes("k"), value: .edit(.addDecimal(decimal("-0.5"))), expiry: .keep),
             EntryUpdate(key: bytes("k"), value: .edit(.append(bytes("more"))), expiry: .keep),
             EntryUpdate(key: bytes("k"), value: .edit(.overwrite([], offset: 300)), expiry: .keep),
@@ -377,8 +378,8 @@ struct DataMessageTests {
         #expect(
             Message.updateAnswer.rewritten([9]) == .failure(.invalidValue(field: "update answer", value: 9)))
         #expect(
-            Message.update.rewritten([1, 65, 5])
-                == .failure(.invalidValue(field: "update condition", value: 5)))
+            Message.update.rewritten([1, 65, 6])
+                == .failure(.invalidValue(field: "update condition", value: 6)))
     }
 
     @Test("A failure names at most 64 nodes on the wire")

@@ -131,6 +131,7 @@ struct RequestBatch: Sendable {
             fields.write(rule, operand: operand)
             if rule.hasOperand { operandByteCount = operand.count }
             if rule.editsBits { capabilities.insert(.bitFields) }
+            if rule.boundsCounter { capabilities.insert(.counterBounds) }
             if rule.labelling != .none { capabilities.insert(.copyLeases) }
         case .script(let isReadOnly, _):
             task = isReadOnly ? .readOnlyScript : wantsCopy ? .scriptAndCopy : .script

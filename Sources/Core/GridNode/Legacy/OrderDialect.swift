@@ -31,6 +31,7 @@ enum OrderDialect: Hashable, Sendable {
         if decision.labelling != .none && !rpc.member(node, of: ownership, supports: .labels)
             || decision.needsCollections && !rpc.member(node, of: ownership, supports: .collections)
             || decision.editsBits && !rpc.member(node, of: ownership, supports: .bitFields)
+            || decision.boundsCounter && !rpc.member(node, of: ownership, supports: .counterBounds)
         {
             return .decided(.failed(.needsUpgrade(members: ownership.nodes([node]))))
         }

@@ -355,6 +355,9 @@ package struct Executor: Sendable {
                         ? operand : operand.extracting(first: store.configuration.maximumValueByteCount),
                     readsValue: rule.readsValue, compresses: rule.stores, within: holding
                 ) { change(&decision, ofKey: key, in: slot, $0, $1, operand, authority, &obstacle) }
+                if rule.boundsCounter, decision.written == nil {
+                    noteUse(ofKey: key, fingerprint, at: wall, within: holding)
+                }
             } else {
                 try LabelledEntries(of: store).update(
                     forKey: key, fingerprint, at: wall, operand: operand,
@@ -386,6 +389,16 @@ package struct Executor: Sendable {
         }
         if decision.effect.isVisible { replica.endAbsence(ofKey: key, in: slot) }
         return change
+    }
+
+    /// A counter at its bound is no longer written, and must not look idle to the eviction policy while it refuses requests.
+    @inline(never)
+    private func noteUse(
+        ofKey key: Span<UInt8>, _ fingerprint: KeyFingerprint, at wall: WallTime, within holding: HeldShard?
+    ) {
+        replica.store.visitStoredEntry(
+            forKey: key, fingerprint, readAt: wall, extent: .outline, within: holding
+        ) { _, _ in }
     }
 
     @inline(never)

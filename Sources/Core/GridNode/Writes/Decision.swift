@@ -107,6 +107,10 @@ enum Decision: Hashable, Sendable {
 
     var editsBits: Bool { (0..<stepCount).contains { update(atStep: $0)?.rule.editsBits == true } }
 
+    var boundsCounter: Bool {
+        if case .update(let update) = self { update.rule.boundsCounter } else { false }
+    }
+
     /// Whether it is a read that any owner may answer when the primary does not.
     var isPlainRead: Bool {
         if case .read(_, isThorough: false) = self { true } else { false }

@@ -145,6 +145,7 @@ package struct UpdateDecision {
             var number: Int64? = 0
             if let value { number = Int64(decimal: value) }
             guard let number else { return leave(.notAnInteger) }
+            if case .ifAtMost(let bound) = rule.condition, number > bound { return .none }
             let (sum, overflows) = number.addingReportingOverflow(difference)
             guard !overflows else { return leave(.overflow) }
             result.edit = .number(sum)
@@ -207,7 +208,8 @@ package struct UpdateDecision {
 
     private func isConditionMet(by live: EntryMetadata?, newExpiry: WallTime?) -> Bool {
         switch rule.condition {
-        case .always: return true
+        // A bound is checked where the number is parsed.
+        case .always, .ifAtMost: return true
         case .ifPresent: return live != nil
         case .ifAbsent: return live == nil
         case .ifVersion(let version): return live?.version == version

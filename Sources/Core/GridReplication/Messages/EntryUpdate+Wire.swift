@@ -55,6 +55,9 @@ extension WireWriter {
         case .ifExpiry(let condition):
             write(UInt8(4))
             write(condition.rawValue)
+        case .ifAtMost(let bound):
+            write(UInt8(5))
+            write(UInt64(bitPattern: bound))
         }
     }
 }
@@ -104,6 +107,7 @@ extension WireReader {
                 throw .invalidValue(field: "expiry condition", value: UInt64(rawValue))
             }
             return .ifExpiry(condition)
+        case 5: return .ifAtMost(Int64(bitPattern: try readUInt64()))
         default: throw .invalidValue(field: "update condition", value: UInt64(tag))
         }
     }

@@ -63,6 +63,8 @@ package struct EntryUpdate: Hashable, Sendable {
         case ifVersion(Version)
         /// A live entry exists whose expiry is like this.
         case ifExpiry(ExpiryCondition)
+        /// The integer that ``ValueEdit/add(_:)`` adds to is no greater than this; other changes ignore it.
+        case ifAtMost(Int64)
     }
 
     /// How the expiry of the current entry must be, compared with the one that the change gives it.

@@ -58,6 +58,8 @@ package struct UpdateRule: Hashable, Sendable {
 
     package var editsBits: Bool { if case .editBits = action { true } else { false } }
 
+    package var boundsCounter: Bool { if case .ifAtMost = condition { true } else { false } }
+
     /// Whether it only reads a collection.
     @inlinable package var isRead: Bool { if case .operate(true) = action { true } else { false } }
 

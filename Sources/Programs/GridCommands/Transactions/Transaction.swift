@@ -83,7 +83,8 @@ struct Transaction: Sendable {
         switch (update.condition, watched.version) {
         case (.always, let version?), (.ifPresent, let version?): update.condition = .ifVersion(version)
         case (.always, nil): update.condition = .ifAbsent
-        case (.ifPresent, nil), (.ifAbsent, _), (.ifVersion, _), (.ifExpiry, _): return request
+        case (.ifPresent, nil), (.ifAbsent, _), (.ifVersion, _), (.ifExpiry, _), (.ifAtMost, _):
+            return request
         }
         isConditional = true
         return .update(update, concern: concern)

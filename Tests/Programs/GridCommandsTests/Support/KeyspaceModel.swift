@@ -78,6 +78,7 @@ struct KeyspaceModel {
         case .ifVersion(let version): guard current?.version == version else { return result }
         case .ifExpiry(let condition):
             guard let current, allows(condition, current.expiry, update.expiry) else { return result }
+        case .ifAtMost: preconditionFailure("no command bounds a counter")
         }
         let value: [UInt8]
         switch update.value {
