@@ -2,7 +2,7 @@ extension GridCache {
     /// Runs `body` under the cluster-wide lock `name`, which is renewed meanwhile; see <doc:LocksAndRateLimits>.
     ///
     /// `body` gets a fencing token that is greater than that of every earlier holder, and is cancelled when the lock is lost.
-    /// The lock of a crashed holder is free after `leaseDuration`. It is not reentrant.
+    /// Its reads see what earlier holders wrote. The lock of a crashed holder is free after `leaseDuration`. It is not reentrant.
     ///
     /// **A partition can give each side a holder, and a full cache can evict the lock.** Where two holders would do harm, have
     /// the guarded resource refuse a token below the greatest that it has seen.

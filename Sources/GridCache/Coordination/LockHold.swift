@@ -1,5 +1,6 @@
 private import GridCollections
 private import GridDeterminism
+private import GridReplication
 
 /// Runs a body under a lock: renews the lock beside it, cancels it when the lock is lost, and releases the lock.
 ///
@@ -16,8 +17,8 @@ final class LockHold: Sendable {
 
     private struct State {
         var fate = Fate.held
-        /// `nil` until the body may begin.
-        var fencingToken: Int64?
+        /// The fencing token, or why the body must not run; `nil` until it may begin.
+        var admission: Result<Int64, GridCacheError>?
         var isShutDown = false
         var renewer: CheckedContinuation<Void, Never>?
     }
@@ -58,10 +59,10 @@ final class LockHold: Sendable {
     private func runWhenGranted<Output>(_ body: Body<Output>) async throws -> Output {
         defer { end(as: .finished(at: entry.cache.wall)) }
         await granted.wait()
-        guard let token = state.withLock({ $0.fencingToken }), !isShutDown, !Task.isCancelled else {
+        guard let admission = state.withLock({ $0.admission }), !isShutDown, !Task.isCancelled else {
             throw CancellationError()
         }
-        return try await body(token)
+        return try await body(admission.get())
     }
 
     /// Holds the lock until the body, the one task of `group`, has returned.
@@ -72,7 +73,8 @@ final class LockHold: Sendable {
         held.add(self)
         defer { held.remove(self) }
         async let renewed = keepRenewing(grant)
-        state.withLock { $0.fencingToken = grant.fencingToken }
+        let admission = await admit(grant)
+        state.withLock { $0.admission = admission }
         granted.ring()
         await ended.wait()
         group.cancelAll()
@@ -84,6 +86,18 @@ final class LockHold: Sendable {
         else { throw CacheLockError.lost(name: entry.name) }
         if case .failure(is CancellationError) = result, isShutDown { throw GridCacheError.shutDown }
         return try result.get()
+    }
+
+    /// Waits until reads at this member see every earlier write.
+    ///
+    /// Waiting before the release instead would miss a holder that has lost its lock, and a next holder that was silent then.
+    private func admit(_ grant: LockEntry.Grant) async -> Result<Int64, GridCacheError> {
+        do throws(GridCacheError) {
+            _ = try await entry.cache.find(.visibility)
+            return .success(grant.fencingToken)
+        } catch {
+            return .failure(error)
+        }
     }
 
     /// Returns the latest grant when the hold ends.

@@ -65,7 +65,7 @@ package final class PlaneDriver: @unchecked Sendable {
             for request in effects.traced { onTraced(request) }
             if !effects.messages.isEmpty { channels.pass(effects.messages) }
             for completed in effects.surveyed {
-                waitingForSurveys.removeValue(forKey: completed.survey)?(completed.result)
+                waitingForSurveys.removeValue(forKey: completed.survey)?.completion(completed.result)
             }
         }
     }

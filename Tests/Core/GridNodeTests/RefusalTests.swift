@@ -1,4 +1,5 @@
 import GridIdentity
+import GridLink
 import GridReplication
 import GridStore
 import Testing
