@@ -79,6 +79,8 @@ extension GridCache {
         public var abandonedCopyCount: UInt64 = 0
         /// Entries whose local replica was found to differ from another owner's.
         public var repairedEntryCount: UInt64 = 0
+        /// Slots sent whole, because a member of an older release could not compare them.
+        public var uncomparedSlotCount: UInt64 = 0
         /// What this member adds to its wall clock, because that is behind the clocks of the others.
         public var clockCorrection = Duration.zero
         /// Of 16,384 slots, how many this member owns.
@@ -179,6 +181,7 @@ extension GridCache {
         statistics.slowedWriteCount = replica.slowedWriteCount
         statistics.abandonedCopyCount = replica.abandonedCopyCount
         statistics.repairedEntryCount = replica.repairedEntryCount
+        statistics.uncomparedSlotCount = replica.uncomparedSlotCount
         statistics.clockCorrection = self.replica.clusterTime.correction
         statistics.ownedSlotCount = self.replica.slots.ownedCount
         statistics.settledSlotCount = self.replica.slots.settledCount

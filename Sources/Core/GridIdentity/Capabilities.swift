@@ -53,6 +53,10 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let shardChannels = Capabilities(rawValue: 524_288)
     /// Deltas of several pieces.
     package static let scatteredDeltas = Capabilities(rawValue: 1_048_576)
+    /// Comparisons of a slot key by key, and requests for the entries of one page.
+    package static let keyComparisons = Capabilities(rawValue: 2_097_152)
+    /// The receipt for entries that were dropped because of an eviction stamp.
+    package static let evictionReceipts = Capabilities(rawValue: 4_194_304)
     /// Updates with an upper bound on a counter as their condition.
     package static let counterBounds = Capabilities(rawValue: 16_777_216)
     /// Requests to drain the outboxes, which precede a notice.
@@ -64,6 +68,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
         .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments,
+        .keyComparisons, .evictionReceipts, .counterBounds, .visibility,
         .counterBounds, .visibility,
     ]
 }

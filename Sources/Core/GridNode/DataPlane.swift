@@ -614,8 +614,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .news(let outbox, let number) where kind == DataKind.recallAnswer:
             outbox.acknowledgeNews(upTo: number)
         case .barrier(let wait, let node) where kind == DataKind.barrierAnswer:
-            let isDelivered = reader.remainingByteCount > 0 ? try reader.readUInt8() == 1 : false
-            queries.receive(isDelivered, from: node, at: wait, over: &rpc, at: now)
+            queries.receive(try reader.readBarrierAnswer(), from: node, at: wait, over: &rpc, at: now)
         case .survey(let survey) where kind == DataKind.surveyAnswer:
             queries.receive(try reader.readMemberAnswer(), for: survey, over: &rpc, at: now)
         case .batch(let outbox, let isIndirect) where kind == DataKind.replicated:
@@ -663,7 +662,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .visibility(let node): barrier.receive(nil, from: node, over: &rpc, at: now)
         case .news(let outbox, _): outbox.acknowledgeNews(upTo: nil)
         case .barrier(let wait, let node):
-            queries.receive(false, from: node, at: wait, over: &rpc, at: now)
+            queries.receive(.unknown, from: node, at: wait, over: &rpc, at: now)
         case .survey(let survey): queries.receive(nil, for: survey, over: &rpc, at: now)
         case .batch(let outbox, let isIndirect):
             sender.fail(key, of: outbox, isIndirect: isIndirect, over: &rpc, at: now)

@@ -150,7 +150,7 @@ struct Daemon {
             case .started, .ready, .changed, .clockCorrected, .keptOut, .refused, .distrusted, .foreign,
                 .crowded,
                 .notAccepted,
-                .traced, .troubled, .unfinished, .lacksCopies, .snapshot:
+                .traced, .troubled, .unfinished, .lacksCopies, .uncompared, .snapshot:
                 occurrences.write(occurrence)
             }
             if case .ready(let count) = occurrence, count < options.minimumInitialMemberCount {

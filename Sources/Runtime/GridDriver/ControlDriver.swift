@@ -43,6 +43,7 @@ final class ControlDriver: @unchecked Sendable {
     private var wasStarted = false
     private var isClockBehind = false
     private var lacksCopies = false
+    private var uncomparedSlotCount: UInt64 = 0
     private var listener: (any PeerListener)?
     private var sweepTimer: LoopTimer?
     private var pulseTimer: LoopTimer?
@@ -389,14 +390,21 @@ final class ControlDriver: @unchecked Sendable {
             let now = Moment(instant: loop.now, wall: replica.wall)
             if replica.sweep(budget: Self.sweepBudget, at: now).didCompleteRound {
                 sweepBeganAt = nil
-                if lacksCopies != (replica.slots.incompleteCount > 0) {
-                    lacksCopies.toggle()
-                    observer(.lacksCopies(lacksCopies))
-                }
+                reportProblems(of: replica)
                 remainingSweepRestCount = max(0, Self.sweepIntervalCount - intervalCount - 1)
                 return remainingSweepRestCount == 0 ? Self.sweepTime : Self.sweepInterval
             }
         }
         return intervalCount < Self.sweepIntervalCount ? Self.sweepTime : Self.sweepTime / 4
+    }
+
+    private func reportProblems(of replica: Replica) {
+        if lacksCopies != (replica.slots.incompleteCount > 0) {
+            lacksCopies.toggle()
+            observer(.lacksCopies(lacksCopies))
+        }
+        let count = replica.statistics.uncomparedSlotCount
+        if count > uncomparedSlotCount { observer(.uncompared(slotCount: count - uncomparedSlotCount)) }
+        uncomparedSlotCount = count
     }
 }

@@ -32,6 +32,8 @@ package enum NodeOccurrence: Hashable, Sendable {
     case unfinished(UnfinishedHandOver)
     /// The node has begun to refuse copies because it is full and may not evict, or has them all again.
     case lacksCopies(Bool)
+    /// So many slots were sent whole since the last report, because an older member could not compare them.
+    case uncompared(slotCount: UInt64)
     /// The wall clock is behind the cluster's, and the node adds so much to it; zero when that has ended.
     case clockCorrected(by: Duration)
     /// The node stays unready instead of founding a cluster, because a seed refuses it.

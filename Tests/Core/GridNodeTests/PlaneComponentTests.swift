@@ -59,7 +59,8 @@ struct ReplicationSenderTests {
     @Test(
         "A batch is forgotten only when the owner has dealt with it",
         arguments: [
-            (ReplicationReceipt.merged, 0), (.refusedEntries, 0), (.clockTooFarAhead, 1), (.tooOld, 1),
+            (ReplicationReceipt.merged, 0), (.refusedEntries, 0), (.evicted, 0), (.clockTooFarAhead, 1),
+            (.tooOld, 1),
             (.unreachable, 1),
         ])
     func receipts(receipt: ReplicationReceipt, waitingCount: Int) throws {

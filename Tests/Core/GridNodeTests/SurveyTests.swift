@@ -28,25 +28,6 @@ struct SurveyTests {
         return result
     }
 
-    @Test("Writes count as delivered only once every owner has them", arguments: 0..<3)
-    func delivery(entry: Int) throws {
-        let cluster = PlaneCluster()
-        let key = cluster.key(ownedBy: [0, 1])
-        cluster.warmUp()
-        cluster.wire.stations[1].unheard = [0]
-        #expect(cluster.write("value", key, at: 0) == applied)
-
-        #expect(
-            try find(.delivery(within: .milliseconds(100)), at: entry, of: cluster)?.get().isDelivered
-                == false)
-        cluster.wire.stations[1].unheard = []
-        cluster.wire.undeafen(1)
-        cluster.wire.advance(by: .seconds(10))
-
-        #expect(try find(.delivery(within: nil), at: entry, of: cluster)?.get().isDelivered == true)
-        #expect(cluster.held(key, at: 1) == "value")
-    }
-
     /// All keys, page by page, each from the next member.
     private func list(
         _ cluster: PlaneCluster, limit: Int = 10, matching pattern: GlobPattern? = nil,

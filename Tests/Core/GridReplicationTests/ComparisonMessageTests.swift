@@ -2,6 +2,7 @@ import GridDeterminism
 import GridIdentity
 import GridReplication
 import GridStore
+import GridVersioning
 import GridWire
 import Testing
 
@@ -10,13 +11,19 @@ struct ComparisonMessageTests {
     private static let version = KeyVersion(timestamp: 1 << 60, keyHash: 7, origin: 9)
     private static let symbol = CodedSymbol(timestamp: 5, keyHash: 6, origin: 7, checksum: 8)
     private static let slot = KeySlot(index: 16_383)
+    private static let cursor = ScanCursor(reversedHash: 1 << 62)
+    private static let held = Version(timestamp: HybridTimestamp(packed: 11), origin: OriginTag(rawValue: 12))
 
     private static let questions: [SlotQuestion] = [
-        .digest(slot, .max), .symbols(slot, from: 300, count: 4_096),
+        .digest(slot, .max), .symbols(slot, from: 300, count: 4_096), .keys(slot, [[1], [2, 3]]),
+        .page(slot, from: cursor),
     ]
     private static let answers: [SlotAnswer] = [
         .same, .different, .tooMany, .versions([version], evictedStamp: 0),
         .versions([], evictedStamp: 3), .symbols([symbol, symbol], evictedStamp: .max),
+        .keys([nil, held], evictedStamp: 4),
+        .page(VersionPage(items: [VersionPage.Item(key: [1], version: held)], next: cursor), evictedStamp: 0),
+        .page(VersionPage(items: [], next: nil), evictedStamp: 0),
     ]
     private static let requests = [
         EntryRequest(slot: slot, selection: .everything),
@@ -44,6 +51,23 @@ struct ComparisonMessageTests {
                 read(write { $0.write(answer) }) { (reader) throws(WireError) in try reader.readDigestAnswer()
                 } == .success(answer))
         }
+    }
+
+    @Test("Requests keep their pages, behind what an older member reads")
+    func pages() {
+        let paged =
+            Self.requests
+            + [nil, Self.cursor].map {
+                EntryRequest(
+                    slot: Self.slot, selection: .versions([1]), range: ScanRange(from: .start, to: $0))
+            }
+        let bytes = write { $0.write(paged) }
+
+        #expect(
+            read(bytes) { (reader) throws(WireError) in try reader.readEntryRequests() } == .success(paged))
+        #expect(
+            bytes.starts(
+                with: write { $0.write(paged.map { EntryRequest(slot: $0.slot, selection: $0.selection) }) }))
     }
 
     @Test("A message that ends too early is refused, at whatever length")

@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridIdentity
 import Testing
 
@@ -67,9 +68,26 @@ struct RepairQueueTests {
         var queue = RepairQueue()
         let evicted = (1...120).map { KeySlot(index: $0) }
 
-        let taken = (0..<60).flatMap { _ in queue.finishCheck(differing: SlotSet(), evicted: evicted).sorted }
+        let taken = (0..<60).flatMap { _ in
+            queue.finishCheck(differing: SlotSet(), evicted: evicted, at: WallTime(milliseconds: 0)).due
+                .sorted
+        }
 
         #expect(taken == evicted)
+    }
+
+    @Test("A check that passes a differing slot over counts only as of that slot's last comparison")
+    func pause() {
+        var queue = RepairQueue()
+        queue.pause(
+            ComparisonPause(of: KeySlot(index: 7), keyCount: 50_000, comparedAt: WallTime(milliseconds: 1)))
+
+        let times = (0..<3).map { _ in
+            queue.finishCheck(differing: slots(7), evicted: [], at: WallTime(milliseconds: 9)).comparedAt
+        }
+
+        #expect(times.map(\.milliseconds) == [1, 1, 9])
+        #expect(drain(&queue) == ["repair [7]"])
     }
 
     @Test("A suspected slot does not wait for its turn, once a check has begun after the suspicion")
@@ -77,12 +95,16 @@ struct RepairQueueTests {
         var queue = RepairQueue()
         let evicted = (1...60).map { KeySlot(index: $0) }
         queue.insert(slots(40), for: .suspicion)
-        #expect(queue.finishCheck(differing: SlotSet(), evicted: evicted) == slots(1))
+        #expect(
+            queue.finishCheck(differing: SlotSet(), evicted: evicted, at: WallTime(milliseconds: 0)).due
+                == slots(1))
 
         queue.requestCheck()
         _ = queue.takeCheck()
 
-        #expect(queue.finishCheck(differing: slots(99), evicted: evicted) == slots(2, 40))
+        #expect(
+            queue.finishCheck(differing: slots(99), evicted: evicted, at: WallTime(milliseconds: 0)).due
+                == slots(2, 40))
         #expect(drain(&queue) == ["repair [1, 2, 40, 99]"])
         #expect(!queue.hasSuspicions)
     }

@@ -96,23 +96,21 @@ struct SlotComparisonTests {
         #expect(compare(own, with: newcomer, isHandOver: true)?.toSend == .everything)
     }
 
-    @Test("Slots that have next to nothing in common end, with everything sent both ways")
+    @Test("The difference of slots that have next to nothing in common is unknown, and not empty")
     func foreignCopies() {
-        let own = Copy(versions: (0..<20_000).map { held($0, 10) })
+        let own = Copy(versions: (0..<20_000).map { held($0, 10) }, evictedStamp: 5)
         let other = Copy(versions: (0..<20_000).map { held($0, 11) })
 
-        #expect(compare(own, with: other) == SlotDifference(toSend: .everything, toRequest: .everything))
+        #expect(compare(own, with: other) == .unknown)
     }
 
-    @Test(
-        "Answers that do not fit the questions end the comparison, and a new owner gets the slots all the same"
-    )
+    @Test("Answers that do not fit the questions leave the difference unknown")
     func misfits() {
         var comparison = ReplicaComparison()
         comparison.begin(repairing: SlotSet([slot]))
         _ = comparison.ask()
         let repaired = comparison.receive([], ownEvictedStamp: { _ in 0 }, ownVersions: { _ in [] })
-        #expect(repaired.map(\.difference) == [SlotDifference()])
+        #expect(repaired.map(\.difference) == [.unknown])
         #expect(comparison.isEmpty)
     }
 
@@ -151,11 +149,7 @@ struct ReplicaComparisonTests {
             comparing: slots, digests: digests, isHandOver: true,
             hottest: [3, 9, 1, 3].map { KeySlot(index: $0) })
 
-        let order = comparison.ask().map { question -> UInt16 in
-            switch question {
-            case .digest(let slot, _), .symbols(let slot, _, _): slot.index
-            }
-        }
+        let order = comparison.ask().map(\.slot.index)
 
         #expect(order.prefix(2) == [3, 1])
         #expect(order.sorted() == [0, 1, 2, 3, 4])

@@ -82,6 +82,9 @@ struct SafetyReportTests {
                     "'\(members[1].name)' has refused replicas because it is out of memory",
                     "'\(members[2].name)' may not evict, and has no memory for its share of this node's keys",
                 ])
+        #expect(
+            obstacles([custody(0), custody(1) { $0.hasOverflow = true }, custody(2)])
+                == ["'\(members[1].name)' has writes that another owner has missed; try again shortly"])
         for change in [{ $0.placement = 8 }, { $0.expectsChange = true }] as [(inout Custody) -> Void] {
             #expect(
                 obstacles([custody(0), custody(1), custody(2, change)])

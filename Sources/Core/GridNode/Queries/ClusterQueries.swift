@@ -46,7 +46,7 @@ struct ClusterQueries: ~Copyable {
 
     /// Begins a survey; its answer is a ``CompletedSurvey``.
     mutating func begin(_ id: SurveyID, _ survey: ClusterSurvey, over rpc: inout PeerRPC, at now: Moment) {
-        if case .delivery(let time) = survey { return barrier.begin(id, within: time, over: &rpc, at: now) }
+        if case .delivery(let question) = survey { return barrier.begin(id, question, over: &rpc, at: now) }
         let ownership = replica.ownership
         var (survey, share) = (survey, SlotSet?.none)
         if case .share(let whole, let slots) = survey {
@@ -81,10 +81,10 @@ struct ClusterQueries: ~Copyable {
 
     /// A member has passed a barrier, or cannot.
     mutating func receive(
-        _ isDelivered: Bool, from node: UInt16, at wait: DeliveryBarrier.Key, over rpc: inout PeerRPC,
+        _ answer: ReplicaCount, from node: UInt16, at wait: DeliveryBarrier.Key, over rpc: inout PeerRPC,
         at now: Moment
     ) {
-        let survey = barrier.receive(isDelivered, from: node, for: wait, over: &rpc, at: now)
+        let survey = barrier.receive(answer, from: node, for: wait, over: &rpc, at: now)
         resume(survey, over: &rpc, at: now)
     }
 

@@ -2,13 +2,16 @@ import GridCollections
 import GridDeterminism
 import GridIdentity
 import GridLink
+import GridPlacement
 import GridReplication
+import GridStore
+import GridVersioning
 import GridWire
 
-/// Waits until every owner has the writes that have been acknowledged: each member answers once its outboxes have delivered what is in them now.
+/// Waits until owners have writes that have been acknowledged: each member that is asked answers from its own ``ReplicaTally``.
 ///
-/// `WAIT` asks for that. So does a list of keys where owners evict, because it then takes the keys of all of them and not only those of
-/// the primaries, and must not name a deleted one. A list does not wait for an owner that takes long.
+/// `WAIT` asks the members that made a client's writes. A list of keys asks all members where owners evict, because it then takes the
+/// keys of all owners and not only those of the primaries, and must not name a deleted one. A list does not wait for an owner that takes long.
 struct DeliveryBarrier: ~Copyable {
     typealias Key = GenerationalTable<Wait>.Key
 
@@ -20,16 +23,49 @@ struct DeliveryBarrier: ~Copyable {
         case peer(LinkID, request: UInt64)
     }
 
-    struct Wait: Sendable {
-        let waiter: Waiter
-        let endsAt: Instant
-        var marks: [(outbox: Outbox, mark: UInt64)]
-        var round: PeerRound
-        /// Whether every member that has answered has delivered everything.
-        var isDelivered = true
+    /// What one member is asked about a client's writes.
+    struct Question: Sendable {
+        let node: UInt16
+        let terms: ReplicaTally.Terms
+        /// How many replicas hold them, whatever the member says.
+        let knownCount: Int
     }
 
-    private static let pause = Duration.milliseconds(1)
+    /// What this node waits for itself.
+    enum LocalPart: Sendable {
+        /// Without terms, it waits until its outboxes have delivered their keys, stored or refused.
+        case keys([(outbox: Outbox, mark: UInt64)])
+        case replicas(ReplicaTally, wantedCount: Int)
+        case finished
+    }
+
+    struct Wait: Sendable {
+        let waiter: Waiter
+        /// When members answer at the latest.
+        let endsAt: Instant
+        /// When those that have not are given up.
+        let givesUpAt: Instant
+        var local: LocalPart
+        let questions: [Question]
+        var round: PeerRound
+        /// Of the members that have answered.
+        var result: ReplicaCount
+
+        mutating func note(_ answer: ReplicaCount, of node: UInt16?) {
+            let knownCount = questions.first { $0.node == node }?.knownCount ?? 0
+            result = result.combined(
+                with: ReplicaCount(count: max(answer.count, knownCount), isFinal: answer.isFinal))
+        }
+
+        var pause: Duration {
+            if case .replicas(let tally, _) = local, tally.awaitsSlots {
+                .milliseconds(20)
+            } else {
+                .milliseconds(1)
+            }
+        }
+    }
+
     private static let longestWait = Duration.seconds(10)
 
     private let replica: Replica
@@ -55,19 +91,40 @@ struct DeliveryBarrier: ~Copyable {
     {
         let ownership = replica.ownership
         let others = ownership.others.filter { rpc.member($0, of: ownership, supports: .ordering) }
-        let waiter = Waiter.survey(survey, removalCount: replica.recentWrites.removalCount)
-        return begin(waiter, asking: others, in: ownership, for: patience, over: &rpc, at: now)
+        let (removalCount, end) = (replica.recentWrites.removalCount, now.instant + patience)
+        let wait = Wait(
+            waiter: .survey(survey, removalCount: removalCount), endsAt: end, givesUpAt: end,
+            local: localPart(nil), questions: [], round: PeerRound(asking: others, in: ownership),
+            result: .everything)
+        return begin(wait, over: &rpc, at: now)
     }
 
     /// Begins to wait for a user, whose answer is a ``CompletedSurvey``.
-    mutating func begin(_ id: SurveyID, within time: Duration?, over rpc: inout PeerRPC, at now: Moment) {
-        let (ownership, time) = (replica.ownership, min(time ?? Self.longestWait, Self.longestWait))
-        let others = ownership.hosts.filter { $0 != ownership.localIndex }
-        guard others.allSatisfy({ rpc.member($0, of: ownership, supports: .ordering) }) else {
-            return rpc.effects.surveyed.append(
-                CompletedSurvey(survey: id, result: .success(SurveyFindings())))
+    mutating func begin(_ id: SurveyID, _ question: ReplicaQuestion, over rpc: inout PeerRPC, at now: Moment)
+    {
+        let ownership = replica.ownership
+        var questions: [Question] = []
+        var result = ReplicaCount(count: 0, isFinal: true)
+        if let planned = plan(question, in: ownership),
+            planned.allSatisfy({
+                $0.node == ownership.localIndex || rpc.member($0.node, of: ownership, supports: .ordering)
+            })
+        {
+            let allCount = max(0, ownership.table.ownerCount - 1)
+            questions = planned.filter { $0.knownCount < question.wantedCount }
+            let knownCount = planned.map(\.knownCount).filter { $0 >= question.wantedCount }.reduce(
+                allCount, min)
+            result = ReplicaCount(count: knownCount, isFinal: knownCount == allCount)
         }
-        _ = begin(.user(id), asking: others, in: ownership, for: time, over: &rpc, at: now)
+        let own = questions.first { $0.node == ownership.localIndex }
+        let others = questions.map(\.node).filter { $0 != ownership.localIndex }
+        let end = now.instant + min(question.timeout ?? Self.longestWait, Self.longestWait)
+        // Members that wait until the end still have to tell how far they have come.
+        let wait = Wait(
+            waiter: .user(id), endsAt: end, givesUpAt: end + patience,
+            local: own.map { localPart($0.terms) } ?? .finished, questions: questions,
+            round: PeerRound(asking: others, in: ownership), result: result)
+        _ = begin(wait, over: &rpc, at: now)
     }
 
     /// Begins to wait for a peer, as long as that waits itself.
@@ -76,19 +133,20 @@ struct DeliveryBarrier: ~Copyable {
         at now: Moment
     ) throws(WireError) {
         let time = reader.remainingByteCount > 0 ? .milliseconds(try reader.readUInt32()) : patience * 3 / 4
-        _ = begin(
-            .peer(link, request: request), asking: [], in: replica.ownership,
-            for: min(time, Self.longestWait),
-            over: &rpc, at: now)
+        let (terms, end) = (try reader.readTallyTerms(), now.instant + min(time, Self.longestWait))
+        let wait = Wait(
+            waiter: .peer(link, request: request), endsAt: end, givesUpAt: end, local: localPart(terms),
+            questions: [], round: PeerRound(asking: [], in: replica.ownership), result: .everything)
+        _ = begin(wait, over: &rpc, at: now)
     }
 
     /// A member has answered, or cannot; returns the survey if it may go on.
     mutating func receive(
-        _ isDelivered: Bool, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment
+        _ answer: ReplicaCount, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment
     ) -> ClusterQueries.Key? {
         _ = waits.update(key) {
             $0.round.noteAnswer(from: node, over: rpc)
-            if !isDelivered { $0.isDelivered = false }
+            $0.note(answer, of: node)
         }
         return advance(key, over: &rpc, at: now)
     }
@@ -98,58 +156,114 @@ struct DeliveryBarrier: ~Copyable {
         var surveys: [ClusterQueries.Key] = []
         while let key = timetable.takeDue(at: now.instant) {
             if let survey = advance(key, over: &rpc, at: now) { surveys.append(survey) }
-            if waits.contains(key) { timetable.add(key, at: now.instant + Self.pause) }
+            lookAgain(at: key, after: now.instant)
         }
         return surveys
     }
 
-    private mutating func begin(
-        _ waiter: Waiter, asking nodes: [UInt16], in ownership: Ownership, for patience: Duration,
-        over rpc: inout PeerRPC, at now: Moment
-    ) -> ClusterQueries.Key? {
-        let marks = ownership.outboxes.compactMap { $0 }.map { (outbox: $0, mark: $0.mark) }
-        let key = waits.insert(
-            Wait(
-                waiter: waiter, endsAt: now.instant + patience, marks: marks,
-                round: PeerRound(asking: nodes, in: ownership)))
-        defer { if waits.contains(key) { timetable.add(key, at: now.instant + Self.pause) } }
+    /// Whom to ask about the writes of a client; `nil` if some may have been lost with a member that failed.
+    private func plan(_ question: ReplicaQuestion, in ownership: Ownership) -> [Question]? {
+        var questions = [Question?](repeating: nil, count: ownership.addresses.count)
+        let origins = ownership.table.members.map { OriginTag(of: $0.id) }
+        for source in question.sources {
+            let member = origins.firstIndex(of: source.origin)
+            guard member != nil || source.isReplicated || replica.completeness.hasLeft(source.origin) else {
+                return nil
+            }
+            let knownCount = max(source.confirmedCount, holdsCopies(of: source, in: ownership) ? 1 : 0)
+            for node in member.map({ [$0] }) ?? ownership.hosts.map(Int.init) {
+                let other = questions[node]
+                let terms = ReplicaTally.Terms(
+                    wantedCount: question.wantedCount,
+                    since: min(other?.terms.since ?? source.since, source.since),
+                    includesDirectWrites: question.includesDirectWrites,
+                    placement: member == nil ? ownership.ordering.fingerprint : other?.terms.placement)
+                questions[node] = Question(
+                    node: UInt16(node), terms: terms, knownCount: min(other?.knownCount ?? .max, knownCount))
+            }
+        }
+        return questions.compactMap { $0 }
+    }
+
+    /// Whether this node is a replica of all those writes: as an owner, it stores a write that it forwards before it answers the client.
+    private func holdsCopies(of source: ReplicaQuestion.Source, in ownership: Ownership) -> Bool {
+        source.origin != replica.origin && ownership.localSlots.count == KeySlot.count
+            && ownership.placedAt.wall + ReplicaTally.publicationTime < source.since.wall
+            && !replica.store.hasEvicted && replica.statistics.refusedEntryCount == 0
+    }
+
+    private func localPart(_ terms: ReplicaTally.Terms?) -> LocalPart {
+        guard let terms else {
+            return .keys(replica.ownership.outboxes.compactMap { $0 }.map { ($0, $0.mark) })
+        }
+        return .replicas(ReplicaTally(terms, at: replica), wantedCount: terms.wantedCount)
+    }
+
+    private mutating func begin(_ wait: Wait, over rpc: inout PeerRPC, at now: Moment) -> ClusterQueries.Key?
+    {
+        let key = waits.insert(wait)
+        defer { lookAgain(at: key, after: now.instant) }
         return advance(key, over: &rpc, at: now)
+    }
+
+    private mutating func lookAgain(at key: Key, after now: Instant) {
+        if let pause = waits.read(key, { $0.pause }) { timetable.add(key, at: now + pause) }
     }
 
     private mutating func advance(_ key: Key, over rpc: inout PeerRPC, at now: Moment) -> ClusterQueries.Key?
     {
         guard var wait = waits[key] else { return nil }
-        let addresses = wait.round.ownership.addresses
-        let milliseconds = UInt32(wait.endsAt.elapsed(since: now.instant).wholeNanoseconds / 1_000_000)
+        let (addresses, questions) = (wait.round.ownership.addresses, wait.questions)
+        let time = wait.endsAt.elapsed(since: now.instant)
         wait.round.advance(isOverdue: false, over: &rpc, at: now) { node, rpc in
             rpc.ask(addresses[Int(node)], kind: DataKind.barrier, purpose: .barrier(key, node: node), at: now)
-            { $0.write(milliseconds) }.map { [$0] }
+            {
+                $0.write(UInt32(time.wholeNanoseconds / 1_000_000))
+                $0.write(tallyTerms: questions.first { $0.node == node }?.terms)
+            }.map { [$0] }
         }
-        wait.marks.removeAll { $0.outbox.hasDeliveredKeys(before: $0.mark) }
-        guard wait.marks.isEmpty && wait.round.isOver || wait.endsAt <= now.instant else {
+        if let count = advance(&wait.local, isOver: wait.endsAt <= now.instant) {
+            wait.local = .finished
+            wait.note(count, of: wait.round.ownership.localIndex)
+        }
+        guard case .finished = wait.local, wait.round.isOver || wait.givesUpAt <= now.instant else {
             waits[key] = wait
             return nil
         }
         wait.round.giveUp(over: &rpc)
         waits.remove(key)
-        let isDelivered = wait.isDelivered && wait.marks.isEmpty && wait.round.missed.isEmpty
+        for node in wait.round.missed { wait.note(.unknown, of: node) }
+        let result = wait.result
         switch wait.waiter {
         case .user(let id):
             var findings = SurveyFindings()
-            // A member that has just died may have taken writes with it.
-            findings.isDelivered =
-                isDelivered
-                && (replica.completeness.absentees.isEmpty || !replica.isRebalancing(at: now.instant))
+            findings.replicas = result
             rpc.effects.surveyed.append(CompletedSurvey(survey: id, result: .success(findings)))
             return nil
         case .peer(let link, let request):
             rpc.reply(kind: DataKind.barrierAnswer, to: request, on: link, at: now) {
-                $0.write(UInt8(isDelivered ? 1 : 0))
+                $0.write(barrierAnswer: result)
             }
             return nil
         case .survey(let survey, let removalCount):
             deliveredCount = max(deliveredCount, removalCount)
             return survey
+        }
+    }
+
+    /// Returns this node's count, once it is enough, cannot grow, or the time `isOver`.
+    private func advance(_ part: inout LocalPart, isOver: Bool) -> ReplicaCount? {
+        switch part {
+        case .keys(let marks):
+            let rest = marks.filter { !$0.outbox.hasDeliveredKeys(before: $0.mark) }
+            part = .keys(rest)
+            return rest.isEmpty ? .everything : isOver ? .unknown : nil
+        case .replicas(var tally, let wantedCount):
+            let result = tally.count(at: replica)
+            part = .replicas(tally, wantedCount: wantedCount)
+            return result.count >= wantedCount || result.isFinal || isOver ? result : nil
+        case .finished:
+            return nil
         }
     }
 }

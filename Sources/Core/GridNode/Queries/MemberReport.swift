@@ -48,6 +48,9 @@ struct MemberReport {
             isLeaving: replica.isLeaving || !replica.acceptsRequests,
             expectsChange: replica.isPlacementDue)
         custody.lacksCopies = replica.slots.incompleteCount > 0
+        custody.hasOverflow = replica.ownership.outboxes.contains {
+            $0?.missingSlots(includingHandOvers: false).isEmpty == false
+        }
         // Without one member the others own more, unless each owns everything already.
         let (table, store) = (replica.ownership.table, replica.store)
         let count = table.members.count

@@ -66,9 +66,17 @@ struct RepairResponder {
                 if own[slot] == digest { return .same }
                 guard own[slot] == 0 else { return .different }
                 return .versions([], evictedStamp: evictedStamp(of: slot))
-            case .symbols(let slot, let start, let count):
+            case .symbols where listedCount >= ReplicaComparison.slotsAtOnce, .page where listedCount > 0:
                 // Who asks for more at once is made to ask again.
-                guard listedCount < ReplicaComparison.slotsAtOnce else { return .different }
+                return .different
+            case .keys(let slot, let keys):
+                let versions = keys.map { store.metadata(forKey: $0.span, in: slot)?.version }
+                return .keys(versions, evictedStamp: evictedStamp(of: slot))
+            case .page(let slot, let cursor):
+                listedCount += 1
+                let page = VersionPage(of: slot, from: cursor, asOf: cutoff, in: store)
+                return .page(page, evictedStamp: evictedStamp(of: slot))
+            case .symbols(let slot, let start, let count):
                 listedCount += 1
                 return SlotAnswer(
                     holding: store.keyVersions(
@@ -88,7 +96,8 @@ struct RepairResponder {
         let requests = try reader.readEntryRequests()
         guard let outbox = rpc.outbox(behind: message.link, in: replica.ownership) else { return }
         for request in requests {
-            rpc.effects.wake(outbox, after: outbox.enqueue(request.selection, of: request.slot))
+            rpc.effects.wake(
+                outbox, after: outbox.enqueue(request.selection, of: request.slot, in: request.range))
         }
     }
 
@@ -102,8 +111,9 @@ struct RepairResponder {
     }
 
     func discard(_ request: EntryRequest) {
-        var cursor: ScanCursor? = .start
-        while let position = cursor {
+        let range = request.range ?? ScanRange(from: .start, to: nil)
+        var cursor: ScanCursor? = range.start
+        while let position = cursor, range.contains(position) {
             var doomed: [(key: [UInt8], version: Version)] = []
             cursor = replica.store.scan(slot: request.slot, from: position, limit: 256) { _, _ in
                 .outline

@@ -25,6 +25,9 @@ struct RepairScheduler: Sendable {
         var request: PeerRequest.Key?
         /// The slots that are being compared.
         var slots = ReplicaComparison()
+        /// Those that are compared key by key after the others, the last one first, and when that was decided.
+        var large: [(keys: KeyComparison, beganAt: WallTime)] = []
+        var reason = RepairReason.repair
         /// What this node lacks of them.
         var lacking: [EntryRequest] = []
         /// The slots that are finished when the other owner has discarded what is doubtful.
@@ -34,10 +37,13 @@ struct RepairScheduler: Sendable {
         /// What the latest check is about.
         var checked: (slots: [KeySlot], digest: SharedDigest)?
 
+        var isByKey: Bool { slots.isEmpty && !large.isEmpty }
     }
 
-    /// How many versions of a slot are listed; larger slots are sent as a whole.
+    /// How many versions of a slot are listed at most.
     static let maximumVersionCount = 1 << 18
+    /// A comparison by key waits while more entries than this have been found and not sent.
+    private static let maximumBacklog = 16_384
     /// When a check finds more slots than this, most of them differ by writes that are on their way, and it is repeated.
     static let maximumCertainCount = 32
     /// How long these writes are given to arrive, beside a round trip.
@@ -71,9 +77,13 @@ struct RepairScheduler: Sendable {
         guard replica.store.prepareDigests(at: now.wall) else { return configuration.batchWindow }
         guard comparison.doubted.isEmpty else {
             let requests = comparison.doubted.map {
-                EntryRequest(slot: $0.slot, selection: $0.difference.doubtful)
+                EntryRequest(slot: $0.slot, selection: $0.difference.doubtful, range: $0.range)
             }
             return ask(DataKind.discard, over: &rpc, at: now) { $0.write(requests) }
+        }
+        while comparison.isByKey {
+            guard outbox.namedEntryCount <= Self.maximumBacklog else { return configuration.retryDelay }
+            if let question = nextQuestionByKey() { return ask([question], over: &rpc, at: now) }
         }
         if comparison.slots.isEmpty, !takeUpSlots(at: now) {
             if let firstLook,
@@ -84,14 +94,11 @@ struct RepairScheduler: Sendable {
             }
             return outbox.takeCheck() ? check(over: &rpc, at: now) : nil
         }
-        let (questions, cutoff) = (comparison.slots.ask(), comparison.cutoff)
-        return ask(DataKind.compare, over: &rpc, at: now) { writer in
-            writer.write(cutoff.milliseconds)
-            writer.write(questions)
-        }
+        let questions = comparison.slots.ask()
+        return ask(questions, over: &rpc, at: now)
     }
 
-    /// Takes the answer to the open question; returns `false` when there is none that fits, and all slots wait again.
+    /// Takes the answer to the open question; returns `false` when there is none that fits, and it has to be asked again.
     mutating func receive(_ answer: Answer?, sentAt: Instant, over rpc: inout PeerRPC, at now: Moment) -> Bool
     {
         comparison.request = nil
@@ -99,10 +106,12 @@ struct RepairScheduler: Sendable {
         switch answer {
         case .discarded where !comparison.doubted.isEmpty:
             for outcome in exchange(&comparison.doubted, with: []) { finish(outcome) }
-        case .check(let answer) where comparison.slots.isEmpty && comparison.doubted.isEmpty:
+        case .check(let answer)
+        where comparison.slots.isEmpty && comparison.large.isEmpty && comparison.doubted.isEmpty:
             rpc.statistics.differingSlotCount += UInt64(learn(answer, at: now))
         case .slots(let answers) where comparison.doubted.isEmpty:
-            learn(answers, over: &rpc, at: now)
+            guard let outcomes = outcomes(of: answers, over: rpc, at: now) else { return false }
+            learn(outcomes, over: rpc)
             guard comparison.slots.isEmpty || comparison.lacking.count >= EntryRequest.gatheredCount,
                 !comparison.lacking.isEmpty
             else { break }
@@ -129,6 +138,7 @@ struct RepairScheduler: Sendable {
     /// Takes up the next slots of the outbox; returns whether there are any.
     private mutating func takeUpSlots(at now: Moment) -> Bool {
         while let batch = outbox.beginComparison(at: now.instant) {
+            comparison.reason = batch.reason
             guard batch.reason != .repair else {
                 comparison.cutoff = now.wall + SharedDigest.margin
                 comparison.slots.begin(repairing: batch.slots)
@@ -179,6 +189,37 @@ struct RepairScheduler: Sendable {
         }
     }
 
+    /// The next question about the slot that is compared key by key; without one, that slot is finished.
+    private mutating func nextQuestionByKey() -> SlotQuestion? {
+        guard let last = comparison.large.popLast() else { return nil }
+        var keys = last.keys
+        let slot = keys.slot
+        let needsListing = replica.owns(slot) || replica.store.evictedStamp(in: slot) != 0
+        if let question = keys.ask(of: replica.store, asOf: comparison.cutoff, needsListing: needsListing) {
+            comparison.large.append((keys, last.beganAt))
+            return question
+        }
+        if keys.hasSent || keys.hasRequested {
+            replica.ownership.suspect(evicted.intersection(SlotSet([slot])))
+        } else {
+            outbox.pauseComparisons(
+                ComparisonPause(of: slot, keyCount: keys.keyCount, comparedAt: last.beganAt))
+        }
+        if !keys.hasSent, !keys.hasWithheld { outbox.forgetRefusal(in: slot) }
+        finish(slot, isHandOver: keys.isHandOver, with: SlotDifference(), isRepaired: !keys.hasSent)
+        return nil
+    }
+
+    private mutating func ask(_ questions: [SlotQuestion], over rpc: inout PeerRPC, at now: Moment)
+        -> Duration?
+    {
+        let cutoff = comparison.cutoff
+        return ask(DataKind.compare, over: &rpc, at: now) { writer in
+            writer.write(cutoff.milliseconds)
+            writer.write(questions)
+        }
+    }
+
     private mutating func ask(
         _ kind: UInt8, over rpc: inout PeerRPC, at now: Moment, _ payload: (inout WireWriter) -> Void
     ) -> Duration? {
@@ -192,7 +233,9 @@ struct RepairScheduler: Sendable {
         return nil
     }
 
+    /// Has all slots wait again; a comparison by key goes on where it is, or a bad link would never let it reach the end.
     private mutating func abandon() {
+        guard !comparison.isByKey else { return }
         (comparison, firstLook) = (Comparison(), nil)
         outbox.abandonComparison()
     }
@@ -243,18 +286,56 @@ struct RepairScheduler: Sendable {
         _ = outbox.enqueue(lastComparisons, for: .repair)
     }
 
-    private mutating func learn(_ answers: [SlotAnswer], over rpc: inout PeerRPC, at now: Moment) {
-        let mayDiscard = rpc.links.capabilities(at: outbox.address)?.contains(.discarding) ?? false
-        let (store, cutoff) = (replica.store, comparison.cutoff)
-        let outcomes = comparison.slots.receive(
+    /// The slots and pages whose difference is known with these answers; `nil` if the question has to be repeated.
+    private mutating func outcomes(of answers: [SlotAnswer], over rpc: borrowing PeerRPC, at now: Moment)
+        -> [ReplicaComparison.Outcome]?
+    {
+        let (replica, store, cutoff) = (replica, replica.store, comparison.cutoff)
+        // An owner merges the newer collection into its own; whoever gives the slot up has to send what is to be merged.
+        func sendsOlder(_ slot: KeySlot) -> Bool {
+            replica.collections.isUsed && (replica.isLeaving || !replica.owns(slot))
+        }
+        if comparison.isByKey {
+            guard answers.count == 1 else { return nil }
+            let last = comparison.large.count - 1
+            let withOlder = sendsOlder(comparison.large[last].keys.slot)
+            return comparison.large[last].keys.receive(answers[0], at: store, sendsOlder: withOlder)
+                .map { [$0] }
+        }
+        let limit = configuration.maximumVersionCount
+        var outcomes = comparison.slots.receive(
             answers, ownEvictedStamp: store.evictedStamp(in:),
-            ownVersions: { store.keyVersions(of: $0, asOf: cutoff, limit: Self.maximumVersionCount) },
-            // An owner merges the newer collection into its own; whoever gives the slot up has to send what is to be merged.
-            sendsOlder: { [replica] in replica.collections.isUsed && (replica.isLeaving || !replica.owns($0))
-            })
+            ownVersions: { store.keyVersions(of: $0, asOf: cutoff, limit: limit) },
+            sendsOlder: sendsOlder)
+        let comparesKeys = rpc.member(behind: outbox, in: replica.ownership, supports: .keyComparisons)
+        for index in outcomes.indices where outcomes[index].difference.isUnknown {
+            let (slot, isHandOver) = (outcomes[index].slot, outcomes[index].isHandOver)
+            guard comparesKeys else {
+                outcomes[index].difference = resend(slot, at: now.wall)
+                continue
+            }
+            let latest = comparison.reason == .repair ? replica.clock.latest : nil
+            let keys = KeyComparison(of: slot, isHandOver: isHandOver, lostAt: outbox.lostAt, upTo: latest)
+            comparison.large.append((keys, now.wall))
+        }
+        return outcomes.filter { !$0.difference.isUnknown }
+    }
+
+    /// With an owner that cannot compare by key, both send the whole slot; each refuses what it may have evicted.
+    private func resend(_ slot: KeySlot, at wall: WallTime) -> SlotDifference {
+        replica.counters.count(.slotUncompared)
+        outbox.pauseComparisons(ComparisonPause(afterResending: slot, at: wall))
+        var difference = SlotDifference(toSend: .everything, toRequest: .everything)
+        if replica.store.evictedStamp(in: slot) != 0 { difference.doubtful = .everything }
+        return difference
+    }
+
+    private mutating func learn(_ outcomes: [ReplicaComparison.Outcome], over rpc: borrowing PeerRPC) {
+        let mayDiscard = rpc.links.capabilities(at: outbox.address)?.contains(.discarding) ?? false
         for outcome in outcomes where hasLapsed(outcome) {
             RepairResponder(replica: replica).discard(
-                EntryRequest(slot: outcome.slot, selection: outcome.difference.withheld))
+                EntryRequest(slot: outcome.slot, selection: outcome.difference.withheld, range: outcome.range)
+            )
         }
         let missed = outbox.missed
         for outcome in outcomes {
@@ -271,12 +352,12 @@ struct RepairScheduler: Sendable {
             guard difference.toRequest != .nothing, replica.owns(outcome.slot) else { continue }
             replica.counters.count(.repaired, times: difference.toRequest.count)
             comparison.lacking.append(
-                EntryRequest(slot: outcome.slot, selection: difference.toRequest))
+                EntryRequest(slot: outcome.slot, selection: difference.toRequest, range: outcome.range))
         }
         // The repair may be lost, and a third owner may lack the same.
         let repaired = outcomes.filter {
             ($0.difference.toSend != .nothing || $0.difference.toRequest != .nothing)
-                && evicted.contains($0.slot)
+                && $0.range == nil && evicted.contains($0.slot)
         }
         replica.ownership.suspect(SlotSet(repaired.map(\.slot)))
     }
@@ -291,16 +372,27 @@ struct RepairScheduler: Sendable {
     }
 
     private mutating func finish(_ outcome: ReplicaComparison.Outcome) {
-        if !outcome.isHandOver, outcome.difference.toSend == .nothing, lastComparisons.remove(outcome.slot) {
-            outbox.forgetMissed(SlotSet([outcome.slot]))
+        let (slot, difference) = (outcome.slot, outcome.difference)
+        if let range = outcome.range {
+            return outbox.finishComparison(
+                of: slot, in: range, isHandOver: outcome.isHandOver, lacking: difference.toSend,
+                mayReplace: difference.mayReplace)
         }
+        if difference.toSend == .nothing, difference.withheld == .nothing { outbox.forgetRefusal(in: slot) }
+        // An owner that has discarded the whole slot holds nothing outdated either.
+        let isRepaired = difference.toSend == .nothing || difference.doubtful == .everything
+        finish(slot, isHandOver: outcome.isHandOver, with: difference, isRepaired: isRepaired)
+    }
+
+    /// `isRepaired`: whether the other owner holds no older version of a key than this node.
+    private mutating func finish(
+        _ slot: KeySlot, isHandOver: Bool, with difference: SlotDifference, isRepaired: Bool
+    ) {
+        if !isHandOver, isRepaired, lastComparisons.remove(slot) { outbox.forgetMissed(SlotSet([slot])) }
         // The owner adopts a veto, so that it takes the value from no third one.
-        let hasVeto = outbox.missed.veto(in: outcome.slot, evictedStamp: vetoes.stamp) != 0
-        if outcome.difference.toSend == .nothing, outcome.difference.withheld == .nothing {
-            outbox.forgetRefusal(in: outcome.slot)
-        }
+        let hasVeto = outbox.missed.veto(in: slot, evictedStamp: vetoes.stamp) != 0
         outbox.finishComparison(
-            of: outcome.slot, isHandOver: outcome.isHandOver, lacking: outcome.difference.toSend,
-            mayReplace: outcome.difference.mayReplace, hasVeto: hasVeto)
+            of: slot, isHandOver: isHandOver, lacking: difference.toSend, mayReplace: difference.mayReplace,
+            hasVeto: hasVeto)
     }
 }

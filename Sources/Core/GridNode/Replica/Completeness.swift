@@ -10,7 +10,11 @@ final class Completeness: Sendable {
         var slots = SlotSet()
         var stamp = HybridTimestamp.zero
         var absentees: [NodeID] = []
+        /// The oldest first.
+        var leavers: [OriginTag] = []
     }
+
+    private static let maximumLeaverCount = 1_024
 
     private let state = Locked(State())
 
@@ -31,6 +35,18 @@ final class Completeness: Sendable {
 
     /// Other members own what is not in `slots`.
     func keep(_ slots: SlotSet) { state.withLock { $0.slots = $0.slots.intersection(slots) } }
+
+    /// These members have left gracefully, and so have delivered the writes that they had acknowledged.
+    func noteLeavers(_ members: [NodeID]) {
+        state.withLock { state in
+            for origin in members.map({ OriginTag(of: $0) }) where !state.leavers.contains(origin) {
+                state.leavers.append(origin)
+            }
+            state.leavers.removeFirst(max(0, state.leavers.count - Self.maximumLeaverCount))
+        }
+    }
+
+    func hasLeft(_ origin: OriginTag) -> Bool { state.withLock { $0.leavers.contains(origin) } }
 
     /// Members that were given up, and seeds that never answered: they may accept writes where nobody hears of it.
     var absentees: [NodeID] {

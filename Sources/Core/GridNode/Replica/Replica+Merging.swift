@@ -44,8 +44,18 @@ extension Replica {
         key: Span<UInt8>, in slot: KeySlot? = nil, metadata: EntryMetadata, stored: Span<UInt8>,
         refillsEvicted: Bool = false, at wall: WallTime
     ) -> ReplicationReceipt {
+        let receipt = receive(
+            key: key, in: slot ?? KeySlot(of: key), metadata: metadata, stored: stored,
+            refillsEvicted: refillsEvicted, at: wall)
+        return receipt == .evicted ? .merged : receipt
+    }
+
+    /// The same for an entry of a batch, whose sender has to know if it was dropped.
+    func receive(
+        key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata, stored: Span<UInt8>,
+        refillsEvicted: Bool = false, at wall: WallTime
+    ) -> ReplicationReceipt {
         guard key.count > 0 else { return .refusedEntries }
-        let slot = slot ?? KeySlot(of: key)
         if _slowPath(changedKeys.isRecording) {
             changedKeys.note(key, stamped: metadata.version.timestamp)
         }
@@ -81,7 +91,13 @@ extension Replica {
                     at: wall)
             switch outcome {
             case .lacksBase: return .lacksBase
-            case .alreadyHeld, .superseded: counters.count(.superseded)
+            case .alreadyHeld, .superseded:
+                counters.count(.superseded)
+                if store.hasEvicted(near: slot), !refillsEvicted, metadata.isLive(at: wall),
+                    store.hasDropped(metadata.version, ofKey: key, in: slot)
+                {
+                    return .evicted
+                }
             case .applied, .joined:
                 if case .joined = outcome {
                     CollectionCopies(self).spreadJoin(ofKey: key, in: slot, at: wall)
@@ -96,5 +112,14 @@ extension Replica {
             counters.count(.entryRefused)
             return .refusedEntries
         }
+    }
+}
+
+extension ShardedStore {
+    /// Whether the key is absent, and that version of it is not taken because of the slot's eviction stamp.
+    @inline(never)
+    func hasDropped(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot) -> Bool {
+        version.timestamp.packed <= evictedStamp(in: slot) && metadata(forKey: key, in: slot) == nil
+            && !isFlushed(version, ofKey: key)
     }
 }

@@ -18,6 +18,8 @@ package struct ReplicaStatistics: Hashable, Sendable {
     package var slowedWriteCount: UInt64 = 0
     /// Entries that one of two owners lacked or held an older version of, as this node found; hand-overs to new owners do not count.
     package var repairedEntryCount: UInt64 = 0
+    /// Slots that were sent whole, because they were too large or too different to compare with a member of an older release.
+    package var uncomparedSlotCount: UInt64 = 0
 
     package init() {}
 }
@@ -26,10 +28,11 @@ package struct ReplicaStatistics: Hashable, Sendable {
 final class ReplicaCounters: Sendable {
     enum Event: Int {
         case accepted, applied, superseded, entryRefused, clockRefused, copyAbandoned, writeSlowed, repaired
+        case slotUncompared
     }
 
     /// One for each event.
-    private let counts = InlineArray<8, Atomic<UInt64>> { _ in Atomic(0) }
+    private let counts = InlineArray<9, Atomic<UInt64>> { _ in Atomic(0) }
 
     @inline(__always)
     func count(_ event: Event, times: Int = 1) {
@@ -48,6 +51,7 @@ final class ReplicaCounters: Sendable {
         statistics.abandonedCopyCount = self[.copyAbandoned]
         statistics.slowedWriteCount = self[.writeSlowed]
         statistics.repairedEntryCount = self[.repaired]
+        statistics.uncomparedSlotCount = self[.slotUncompared]
         return statistics
     }
 }

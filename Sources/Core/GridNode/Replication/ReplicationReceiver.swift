@@ -28,8 +28,10 @@ struct ReplicationReceiver: ~Copyable {
     mutating func reachedDeadline(over rpc: inout PeerRPC, at now: Moment) {
         while let batch = awaited.takeDue(from: replica.store, at: now.instant) {
             var told = batch.answer
-            told.missing = batch.references.map { Self.refusal(of: $0.key.span, at: replica) }
-            if !told.missing.isEmpty { told.receipt = .lacksBase }
+            if !batch.references.isEmpty {
+                let missing = batch.references.map { Self.refusal(of: $0.key.span, at: replica) }
+                (told.receipt, told.missing) = (.lacksBase, told.receipt == .merged ? missing : [])
+            }
             answer(batch.request, on: batch.link, with: told, over: &rpc, at: now)
         }
     }
@@ -44,7 +46,7 @@ struct ReplicationReceiver: ~Copyable {
         let relay = Relay(from: sender, placedBy: try reader.readUInt64(), replica.ownership)
         var relayed: [Outbox] = []
         var receipt = isClockAcceptable ? ReplicationReceipt.merged : .clockTooFarAhead
-        var isOwner = true
+        var (isOwner, hasDropped) = (true, false)
         var late: [KeySlot] = []
 
         let (replica, relayLimit) = (replica, configuration.writeTimeout)
@@ -54,7 +56,8 @@ struct ReplicationReceiver: ~Copyable {
         var (missing, references): ([RefusedDelta], [AwaitedReferences.Reference]) = ([], [])
         if message.kind == DataKind.replicateWithDeltas {
             missing = try mergeDeltas(
-                &reader, relay, if: isClockAcceptable, at: now.wall, awaiting: &references, waking: &relayed)
+                &reader, relay, if: isClockAcceptable, at: now.wall, awaiting: &references, waking: &relayed,
+                hasDropped: &hasDropped)
         }
         let crossesZones = rpc.spansZones && relay.crossesZones
         let entries = reader.rest
@@ -87,9 +90,16 @@ struct ReplicationReceiver: ~Copyable {
                 if slotStart == nil { slotStart = WireReader.firstSlotEntry(inBatch: entries) }
                 if let slotStart, position < slotStart { replica.changedKeys.note(key) }
             }
-            let outcome = replica.merge(key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)
-            if case .lacksBase = outcome { return missing.append(Self.refusal(of: key, at: replica)) }
-            if outcome.rawValue > receipt.rawValue { receipt = outcome }
+            var outcome = replica.receive(
+                key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)
+            switch outcome {
+            case .merged: break
+            case .lacksBase: return missing.append(Self.refusal(of: key, at: replica))
+            // It is passed on like any other.
+            case .evicted: (outcome, hasDropped) = (.merged, true)
+            case .refusedEntries, .clockTooFarAhead, .unreachable, .tooOld:
+                if outcome.rawValue > receipt.rawValue { receipt = outcome }
+            }
             if metadata.version.timestamp.wall < lateBound, replica.isSettled(slot) { late.append(slot) }
             if _slowPath(crossesZones), case .merged = outcome,
                 metadata.isCollection || stored.count >= PriorVersion.minimumReferencedByteCount
@@ -123,10 +133,11 @@ struct ReplicationReceiver: ~Copyable {
                 metadata.isCollection ? base : metadata.version, isOfCollection: metadata.isCollection)
             relayed += relay.passOn(key, metadata.version, as: delta, isNews: isNews)
         }
+        if hasDropped, receipt == .merged { receipt = .evicted }
         if !missing.isEmpty {
-            // Without names all of the batch is sent again.
+            // Without names all of the batch is sent again; names would tell the sender that the other entries are held.
             missing =
-                receipt.isForNow
+                receipt != .merged
                 ? [] : missing + references.map { Self.refusal(of: $0.key.span, at: replica) }
             receipt = .lacksBase
         }
@@ -196,7 +207,8 @@ struct ReplicationReceiver: ~Copyable {
     /// Merges the deltas of a batch; returns those that do not apply.
     private func mergeDeltas(
         _ reader: inout WireReader, _ relay: Relay, if isWelcome: Bool, at wall: WallTime,
-        awaiting references: inout [AwaitedReferences.Reference], waking woken: inout [Outbox]
+        awaiting references: inout [AwaitedReferences.Reference], waking woken: inout [Outbox],
+        hasDropped: inout Bool
     ) throws(WireError) -> [RefusedDelta] {
         var missing: [RefusedDelta] = []
         let crossesZones = relay.crossesZones
@@ -210,6 +222,8 @@ struct ReplicationReceiver: ~Copyable {
                 if !AwaitedReferences.needsNothing(version, ofKey: key, in: slot, replica.store) {
                     references.append(
                         AwaitedReferences.Reference(key: [UInt8](copying: key), version: version))
+                } else if replica.store.hasDropped(version, ofKey: key, in: slot) {
+                    hasDropped = true
                 }
                 continue
             }
@@ -269,8 +283,10 @@ struct ReplicationReceiver: ~Copyable {
         _ request: UInt64, on link: LinkID, with answer: BatchAnswer, by deadline: Instant? = nil,
         over rpc: inout PeerRPC, at now: Moment
     ) {
+        let isUnknown =
+            answer.receipt == .evicted && !rpc.links.capabilities(of: link).contains(.evictionReceipts)
         rpc.reply(kind: DataKind.replicated, to: request, on: link, by: deadline, at: now) {
-            $0.write(answer.receipt.rawValue)
+            $0.write((isUnknown ? .merged : answer.receipt).rawValue)
             $0.write(ownerMark: answer.isOwner)
             guard !answer.missing.isEmpty else { return $0.write(pause: answer.pause) }
             // What follows needs a pause in front of it.

@@ -5,6 +5,7 @@ import GridLink
 import GridPlacement
 import GridReplication
 import GridStore
+import GridVersioning
 import GridWire
 
 /// Drains the outboxes that are assigned to one data plane: batches, retries, detours and the pace of handoffs.
@@ -116,11 +117,8 @@ struct ReplicationSender: ~Copyable {
     ) {
         let index = index(of: outbox)
         switch answer.receipt {
-        case .merged, .refusedEntries:
-            // What could be evicted here may as well be lost on its way.
-            if answer.receipt == .refusedEntries, replica.store.evictionScope != .allKeys {
-                outbox.noteRefusal(of: batch.rawValue) { [replica] in replica.isLeaving || !replica.owns($0) }
-            }
+        case .merged, .refusedEntries, .evicted:
+            if answer.receipt != .merged { noteRefusal(answer.receipt, of: batch, in: outbox) }
             outbox.confirm(batch.rawValue, at: now.wall)
             replica.backPressure.observe(outbox, at: now.wall)
             if !answer.isOwner { rpc.effects.dissenter = outbox.address }
@@ -223,6 +221,15 @@ struct ReplicationSender: ~Copyable {
 
     /// `nil` when the outbox belongs to nobody any more.
     private func index(of outbox: Outbox) -> Int? { flushes.firstIndex { $0.outbox === outbox } }
+
+    @inline(never)
+    private func noteRefusal(_ receipt: ReplicationReceipt, of batch: PeerRequest.Key, in outbox: Outbox) {
+        // A node that stays does not keep a slot for entries that it could evict at any time.
+        let keepsSlots = replica.store.evictionScope != .allKeys
+        outbox.noteRefusal(of: batch.rawValue, at: replica.clock.latest) { [replica] slot in
+            receipt == .refusedEntries && (replica.isLeaving || keepsSlots && !replica.owns(slot))
+        }
+    }
 
     /// Sends as many batches as may be in flight.
     private mutating func flush(_ index: Int, over rpc: inout PeerRPC, at now: Moment) {

@@ -111,8 +111,9 @@ struct WriteConfirmer: ~Copyable {
         }
         if receipt?.isForNow ?? true {
             leaveToOutbox(write, key: name, nodes: [node], into: &rpc.effects)
-        } else {
-            write.ownership.outboxes[Int(node)]?.noteArrival(of: write.version, at: now.wall)
+        } else if let outbox = write.ownership.outboxes[Int(node)] {
+            outbox.noteArrival(of: write.version, at: now.wall)
+            if receipt != .merged { outbox.noteRefusal(of: write.version) }
         }
         if !isOwner {
             let isCurrent = write.ownership === replica.ownership

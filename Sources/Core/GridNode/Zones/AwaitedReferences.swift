@@ -19,7 +19,7 @@ struct AwaitedReferences: Sendable {
     struct Batch: Sendable {
         let request: UInt64
         let link: LinkID
-        let answer: BatchAnswer
+        var answer: BatchAnswer
         var references: ArraySlice<Reference>
         let receivedAt: Instant
     }
@@ -54,21 +54,26 @@ struct AwaitedReferences: Sendable {
 
     /// Returns a batch that has waited enough, with the references that are still missing.
     mutating func takeDue(from store: ShardedStore, at now: Instant) -> Batch? {
+        var hasDropped = false
         func hasCome(_ reference: Reference) -> Bool {
-            let key = reference.key
-            return Self.needsNothing(reference.version, ofKey: key.span, in: KeySlot(of: key.span), store)
+            let (key, version) = (reference.key, reference.version)
+            let slot = KeySlot(of: key.span)
+            guard Self.needsNothing(version, ofKey: key.span, in: slot, store) else { return false }
+            if store.hasDropped(version, ofKey: key.span, in: slot) { hasDropped = true }
+            return true
         }
         while var batch = timetable.takeDue(at: now) {
             let (link, count) = (batch.link, batch.references.count)
+            hasDropped = false
             batch.references = batch.references.drop(while: hasCome)
             let hasProgressed = batch.references.count < count
             progress.removeAll { $0.at + Self.patience <= now || hasProgressed && $0.link == link }
             if hasProgressed { progress.append((link, now)) }
             let time = progress.contains { $0.link == link } ? Self.maximumWait : Self.patience
-            guard !batch.references.isEmpty, now < batch.receivedAt + time else {
-                batch.references.removeAll(where: hasCome)
-                return batch
-            }
+            let isOver = batch.references.isEmpty || batch.receivedAt + time <= now
+            if isOver { batch.references.removeAll(where: hasCome) }
+            if hasDropped, batch.answer.receipt == .merged { batch.answer.receipt = .evicted }
+            guard !isOver else { return batch }
             add(batch, at: now)
         }
         return nil

@@ -66,9 +66,9 @@ package enum DataKind {
     package static let flush: UInt8 = 60
     /// The answer to that.
     package static let flushAnswer: UInt8 = 61
-    /// Asks for an answer once the other owners have the changes that the receiver has made so far; it has no content.
+    /// Asks for an answer once the other owners have the changes that the receiver has made so far.
     package static let barrier: UInt8 = 62
-    /// The answer to that, without content.
+    /// The answer to that: how many of them do.
     package static let barrierAnswer: UInt8 = 63
     /// Entries that the receiver is to evict, each slot as an ``EntryRequest``.
     package static let discard: UInt8 = 64
@@ -192,6 +192,8 @@ package enum ReplicationReceipt: UInt8, Hashable, Sendable, CaseIterable {
     case tooOld = 4
     /// A delta does not apply to what the owner holds: it needs the whole value.
     case lacksBase = 5
+    /// At least one value was dropped, because the owner may have evicted a newer one; the others were merged.
+    case evicted = 6
 
     /// Whether the owner may take the same a little later: clocks may agree again, and trust comes back.
     package var isForNow: Bool { self == .clockTooFarAhead || self == .tooOld || self == .lacksBase }

@@ -32,6 +32,8 @@ struct BatchComposer {
     private(set) var finishedSlots = SlotSet()
     /// The stamp of the oldest change; what is sent again, or of whole slots, does not count.
     private(set) var oldestChange: HybridTimestamp?
+    /// The stamp of the newest change that was evicted before it could be sent.
+    private(set) var evictedChange = HybridTimestamp.zero
 
     /// Bytes that are only referred to count, too: their batch is confirmed only when they have come another way.
     private var byteLimit: Int
@@ -116,6 +118,7 @@ struct BatchComposer {
         guard !isHeld else { return }
         content.remarks.gaps.insert(change.slot)
         guard let version = change.version, !store.isFlushed(version, ofKey: key) else { return }
+        evictedChange = max(evictedChange, version.timestamp)
         // The change is gone from here, and the owner must not go on serving what it replaced.
         entries.writeEntry(key: key, metadata: .tombstone(version: version.predecessor), stored: Span())
         entryCount += 1
@@ -173,10 +176,10 @@ struct BatchComposer {
             let change = KeyChange(slot: slot, version: form.metadata.version, isRepetition: isRepetition)
             addWhole(change, ofKey: key.span, form.metadata, form.bytes.span)
             content.keyCount += 1
-        case .slot(let delivery, let cursor):
+        case .slot(let delivery, let cursor, let sentCount):
             let start = entries.count
             byteLimit = min(byteLimit, start + deltas.count + slotByteLimit)
-            add(delivery, from: cursor, store)
+            add(delivery, from: cursor, after: sentCount, store)
             content.remarks.slotByteCount += entries.count - start
         case .complete(let slots):
             finishedSlots.formUnion(slots)
@@ -204,8 +207,10 @@ struct BatchComposer {
         oldestChange = min(oldestChange ?? version.timestamp, version.timestamp)
     }
 
-    private mutating func add(_ delivery: SlotDelivery, from start: ScanCursor, _ store: ShardedStore) {
-        let (selection, countBefore) = (delivery.selection, entryCount)
+    private mutating func add(
+        _ delivery: SlotDelivery, from start: ScanCursor, after sentCount: Int, _ store: ShardedStore
+    ) {
+        let (selection, countBefore) = (delivery.selection, entryCount - sentCount)
         var cursor = selection == .nothing ? nil : start
         while let position = cursor, !isFull {
             stepCount += 1
@@ -216,6 +221,7 @@ struct BatchComposer {
                 write(key, metadata, stored)
                 entryCount += 1
             }
+            if let next = cursor, delivery.range?.contains(next) == false { cursor = nil }
         }
         if cursor == nil, delivery.mayReplace, selection != .everything,
             entryCount - countBefore < selection.count,
@@ -224,8 +230,8 @@ struct BatchComposer {
             shortSlots.insert(delivery.slot)
         }
         if let cursor {
-            scan = .slot(delivery, from: cursor)
-        } else if delivery.isHandOver {
+            scan = .slot(delivery, from: cursor, sentCount: entryCount - countBefore)
+        } else if delivery.isHandOver, delivery.range == nil {
             finishedSlots.insert(delivery.slot)
         } else if delivery.hasVeto {
             content.finishedSlots.insert(delivery.slot)

@@ -101,8 +101,10 @@ package final class Outbox: Sendable {
     package func cancelHandOvers() { state.withLock { $0.cancelHandOvers() } }
 
     /// Remembers that the owner asked for entries of a slot.
-    package func enqueue(_ selection: SlotSelection, of slot: KeySlot) -> Admission {
-        state.withLock { $0.enqueue(selection, of: slot) }
+    package func enqueue(_ selection: SlotSelection, of slot: KeySlot, in range: ScanRange? = nil)
+        -> Admission
+    {
+        state.withLock { $0.enqueue(selection, of: slot, in: range) }
     }
 
     // MARK: News for a member that keeps copies
@@ -181,12 +183,20 @@ package final class Outbox: Sendable {
     /// - Returns: which of the latter.
     package func finishCheck(differing: SlotSet, evicted: [KeySlot], at wall: WallTime) -> SlotSet {
         state.withLock { state in
-            state.record.latestCheck = wall
-            let due = state.slots.finishCheck(differing: differing, evicted: evicted)
+            // Overflowed slots that have been repaired are forgotten before they wait for another reason.
+            _ = state.missingSlots(includingHandOvers: false)
+            let (due, comparedAt) = state.slots.finishCheck(differing: differing, evicted: evicted, at: wall)
+            state.record.latestCheck = comparedAt
             if !differing.isEmpty || !due.isEmpty { _ = state.wake() }
             return due
         }
     }
+
+    /// Has the next checks pass a slot over.
+    package func pauseComparisons(_ pause: ComparisonPause) { state.withLock { $0.slots.pause(pause) } }
+
+    /// How many entries that comparisons have named wait to be sent.
+    package var namedEntryCount: Int { state.withLock { $0.namedEntryCount } }
 
     /// When the owner last answered a check whose repairs have been delivered; see ``watermark(at:_:)``.
     package func checkedAt(asOf now: HybridTimestamp, _ writes: DirectWrites) -> WallTime {
@@ -226,13 +236,16 @@ package final class Outbox: Sendable {
     }
 
     /// It is known what the owner lacks of a slot: it will be sent.
+    ///
+    /// With a `range` only that page is finished, and the comparison of the slot goes on.
     package func finishComparison(
-        of slot: KeySlot, isHandOver: Bool, lacking selection: SlotSelection, mayReplace: Bool = true,
+        of slot: KeySlot, in range: ScanRange? = nil, isHandOver: Bool, lacking selection: SlotSelection,
+        mayReplace: Bool = true,
         hasVeto: Bool = false
     ) {
         let delivery = SlotDelivery(
-            slot: slot, selection: selection, isHandOver: isHandOver, mayReplace: mayReplace, hasVeto: hasVeto
-        )
+            slot: slot, selection: selection, isHandOver: isHandOver, mayReplace: mayReplace,
+            hasVeto: hasVeto, range: range)
         state.withLock { $0.finishComparison(with: delivery) }
     }
 
@@ -297,6 +310,7 @@ package final class Outbox: Sendable {
             state.composed(
                 batch, oldestChange: content.remarks.allowsDelay ? nil : composer.oldestChange,
                 rest: composer.scan)
+            state.lostChange = max(state.lostChange, composer.evictedChange)
             state.missed.insert(composer.shortSlots.subtracting(state.missed.slots), since: .zero)
             state.slots.insert(composer.shortSlots, for: .repair)
         }
@@ -308,9 +322,26 @@ package final class Outbox: Sendable {
         state.withLock { $0.confirm(batch, at: wall) }
     }
 
-    /// The owner has refused entries of a batch that is yet to be confirmed; remembers its slots that this node gives up.
-    package func noteRefusal(of batch: UInt64, where isGivenUp: (KeySlot) -> Bool) {
-        state.withLock { $0.noteRefusal(of: batch, where: isGivenUp) }
+    /// The owner has refused entries of a batch that is yet to be confirmed; it does not say which.
+    ///
+    /// All changes of the batch count as lost, and those of its slots are remembered that this node gives up. `now` is the latest stamp.
+    package func noteRefusal(of batch: UInt64, at now: HybridTimestamp, where isGivenUp: (KeySlot) -> Bool) {
+        state.withLock { $0.noteRefusal(of: batch, at: now, where: isGivenUp) }
+    }
+
+    /// The owner has refused a change that was sent to it directly.
+    package func noteRefusal(of version: Version) {
+        state.withLock { $0.lostChange = max($0.lostChange, version.timestamp) }
+    }
+
+    /// Whether the owner may lack a change after `stamp` that is not sent again: it was refused, evicted here, or found no room here.
+    package func hasLostChange(after stamp: HybridTimestamp) -> Bool {
+        state.withLock { $0.lostChange > stamp }
+    }
+
+    /// The slots of which the owner has yet to confirm changes that overflowed, and with `includingHandOvers` their handoff.
+    package func missingSlots(includingHandOvers: Bool) -> SlotSet {
+        state.withLock { $0.missingSlots(includingHandOvers: includingHandOvers) }
     }
 
     /// A comparison has found that the owner lacks nothing of a slot.

@@ -6,8 +6,8 @@ import GridVersioning
 enum OutboxItem: Hashable, Sendable {
     /// An entry that this node does not own.
     case carried(key: [UInt8], KeySlot, StoredForm, isRepetition: Bool)
-    /// What the owner lacks of a slot.
-    case slot(SlotDelivery, from: ScanCursor)
+    /// What the owner lacks of a slot, of which earlier batches have taken `sentCount` entries.
+    case slot(SlotDelivery, from: ScanCursor, sentCount: Int)
     /// The news that the owner lacks nothing of these slots, which were handed over to it.
     case complete(SlotSet)
     /// The news that there are gaps in these slots.
@@ -24,4 +24,6 @@ struct SlotDelivery: Hashable, Sendable {
     var mayReplace = true
     /// Whether the owner is told this node's veto afterwards, as it is after a handoff.
     var hasVeto = false
+    /// The page in which the entries are, if the slot is compared in pages; such a delivery completes nothing.
+    var range: ScanRange?
 }

@@ -53,10 +53,14 @@ struct OutboxState: Sendable {
     private var deliveries = Deliveries()
     /// The slots that were handed over, and of which the owner lacks nothing; it does not know yet.
     private var complete = SlotSet()
-    /// The slots of a handoff that this node had not synced when it compared them: what has arrived since may not be sent.
+    /// The slots of a handoff that this node had not synced when it compared them: what has arrived since might not be sent.
     private(set) var comparedUnsynced = SlotSet()
     /// The slots that this node gives up, and of which the owner may have refused entries for lack of memory.
     var refused = SlotSet()
+    /// The stamp of the newest change that the owner has refused, or will not get from here.
+    var lostChange = HybridTimestamp.zero
+    /// The slots with changes that found no room, and some that have been repaired since.
+    private var overflowed = SlotSet()
     /// When the owner last confirmed a batch.
     private(set) var confirmedAt = WallTime(milliseconds: 0)
     /// What has changed of the keys that the member copied.
@@ -214,6 +218,24 @@ struct OutboxState: Sendable {
         carriedEntries.isEmpty ? .max : carriedEntries.firstValue?.number ?? .max
     }
 
+    /// The slots of which the owner has yet to confirm changes that overflowed, and with `includingHandOvers` their handoff.
+    mutating func missingSlots(includingHandOvers: Bool) -> SlotSet {
+        guard includingHandOvers || !overflowed.isEmpty else { return SlotSet() }
+        var (unfinished, handOvers) = (slots.unfinished, slots.handOvers)
+        var sending = Array(deliveries.elements)
+        for case .slot(let delivery, _, _) in flights.flatMap(\.items) { sending.append(delivery) }
+        if case .slot(let delivery, _, _) = scan { sending.append(delivery) }
+        for delivery in sending {
+            unfinished.insert(delivery.slot)
+            if delivery.isHandOver { handOvers.insert(delivery.slot) }
+        }
+        overflowed = overflowed.intersection(unfinished)
+        return includingHandOvers ? overflowed.union(handOvers) : overflowed
+    }
+
+    /// How many entries that comparisons have named wait to be sent.
+    var namedEntryCount: Int { deliveries.entryCount }
+
     // MARK: Adding
 
     mutating func enqueue(_ key: Span<UInt8>, _ change: KeyChange) -> Outbox.Admission {
@@ -240,6 +262,7 @@ struct OutboxState: Sendable {
         joined.isRepetition = joined.isRepetition && isRepetition
         let growth = joined.form.bytes.count - (current?.form.bytes.count ?? -(key.count + Carried.overhead))
         guard wasAdmitted || growth <= 0 || carriedByteCount + growth <= limits.carriedByteCount else {
+            if !isRepetition { lostChange = max(lostChange, form.metadata.version.timestamp) }
             return .full
         }
         carriedByteCount += growth
@@ -261,16 +284,18 @@ struct OutboxState: Sendable {
         isHandOverCancelled = true
         slots.removeHandOvers()
         deliveries.removeHandOvers()
-        if case .slot(let delivery, _) = scan, delivery.isHandOver { scan = nil }
+        if case .slot(let delivery, _, _) = scan, delivery.isHandOver { scan = nil }
     }
 
     /// The owner asks for these entries of a slot.
-    mutating func enqueue(_ selection: SlotSelection, of slot: KeySlot) -> Outbox.Admission {
+    mutating func enqueue(_ selection: SlotSelection, of slot: KeySlot, in range: ScanRange?)
+        -> Outbox.Admission
+    {
         guard selection != .nothing else { return .queued }
         if deliveries.entryCount + selection.count > limits.keyCount {
             slots.insert(slot, for: .repair)
         } else {
-            deliveries.append(SlotDelivery(slot: slot, selection: selection, isHandOver: false))
+            deliveries.append(SlotDelivery(slot: slot, selection: selection, isHandOver: false, range: range))
         }
         return wake()
     }
@@ -280,6 +305,7 @@ struct OutboxState: Sendable {
         overflowCount += 1
         if PlantedDefect.silentOverflow.isPlanted { return wake() }
         missed.insert(slot)
+        overflowed.insert(slot)
         // By then the entry may have been evicted here.
         slots.insert(slot, for: .gap)
         slots.insert(slot, for: .repair)
@@ -313,11 +339,12 @@ struct OutboxState: Sendable {
     }
 
     mutating func finishComparison(with delivery: SlotDelivery) {
-        slots.finish(delivery.slot)
+        if delivery.range == nil { slots.finish(delivery.slot) }
         if delivery.isHandOver, isHandOverCancelled { return }
         if delivery.selection != .nothing || delivery.hasVeto && !delivery.isHandOver {
             deliveries.append(delivery)
-        } else if delivery.isHandOver {
+        } else if delivery.isHandOver, delivery.range == nil, !slots[.handOver].contains(delivery.slot) {
+            // A slot that waits again may have lost the batch of an earlier page.
             complete.insert(delivery.slot)
         }
     }
@@ -383,7 +410,9 @@ struct OutboxState: Sendable {
             scan = nil
             return item
         }
-        if let delivery = deliveries.popFirst() { return .slot(delivery, from: .start) }
+        if let delivery = deliveries.popFirst() {
+            return .slot(delivery, from: delivery.range?.start ?? .start, sentCount: 0)
+        }
         guard !complete.isEmpty else { return nil }
         defer { complete = SlotSet() }
         return .complete(complete)
@@ -471,10 +500,20 @@ struct OutboxState: Sendable {
         scan = rest
     }
 
-    mutating func noteRefusal(of batch: UInt64, where isGivenUp: (KeySlot) -> Bool) {
+    mutating func noteRefusal(of batch: UInt64, at now: HybridTimestamp, where isGivenUp: (KeySlot) -> Bool) {
         guard let flight = flights.first(where: { $0.batch == batch }) else { return }
         var sent = flight.keys.map { log[$0].slot }
-        for case .slot(let delivery, _) in flight.items { sent.append(delivery.slot) }
+        var stamps = flight.keys.map { log[$0].version?.timestamp ?? now }
+        for item in flight.items {
+            switch item {
+            case .carried(_, _, let form, _): stamps.append(form.metadata.version.timestamp)
+            case .slot(let delivery, _, _):
+                sent.append(delivery.slot)
+                if delivery.isHandOver || overflowed.contains(delivery.slot) { stamps.append(now) }
+            case .complete, .gaps: break
+            }
+        }
+        lostChange = stamps.reduce(lostChange, max)
         refused.formUnion(SlotSet(sent.filter(isGivenUp)))
     }
 
@@ -519,7 +558,7 @@ struct OutboxState: Sendable {
         }
             != nil
             || flight.items.contains {
-                if case .slot(let sent, _) = $0 { sent.slot == change.slot } else { false }
+                if case .slot(let sent, _, _) = $0 { sent.slot == change.slot } else { false }
             }
     }
 
@@ -529,8 +568,9 @@ struct OutboxState: Sendable {
         switch item {
         case .carried(let key, let slot, let form, let isRepetition):
             carry(key, in: slot, form, isRepetition: isRepetition)
-        case .slot(let delivery, _):
-            if case .slot(delivery, _) = scan { scan = nil }
+        case .slot(let delivery, _, _):
+            if case .slot(delivery, _, _) = scan { scan = nil }
+            if delivery.isHandOver { complete.remove(delivery.slot) }
             // What the owner has received of it does not differ any more.
             slots.insert(delivery.slot, for: delivery.isHandOver ? .handOver : .repair)
             _ = wake()

@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridIdentity
 
 /// Why a slot is to be compared with the copy of another owner; the earlier reason is taken up first.
@@ -32,6 +33,8 @@ struct RepairQueue: Sendable {
     /// The slot with evictions whose turn it was last.
     private var lastTurn: UInt16 = 0
     private var current = (slots: SlotSet(), reason: RepairReason.repair)
+    /// At most one for each slot.
+    private var pauses: [ComparisonPause] = []
 
     private(set) subscript(reason: RepairReason) -> SlotSet {
         get { waiting[reason.rawValue] }
@@ -57,6 +60,15 @@ struct RepairQueue: Sendable {
     /// The slots whose entries the owner is yet to be sent, as far as they differ.
     var undelivered: SlotSet { self[.handOver].union(self[.laterHandOver]).union(self[.repair]) }
 
+    /// The slots that wait to be compared for a handoff, or are being compared for one.
+    var handOvers: SlotSet {
+        let waiting = self[.handOver].union(self[.laterHandOver])
+        return current.reason == .handOver ? waiting.union(current.slots) : waiting
+    }
+
+    /// The same for a handoff or a repair.
+    var unfinished: SlotSet { undelivered.union(current.slots) }
+
     mutating func insert(_ slot: KeySlot, for reason: RepairReason) { self[reason].insert(slot) }
 
     mutating func insert(_ slots: SlotSet, for reason: RepairReason) { self[reason].formUnion(slots) }
@@ -75,16 +87,30 @@ struct RepairQueue: Sendable {
         return exchange(&isCheckDue, with: false)
     }
 
-    /// A check found differences; returns those of the `evicted` slots, which ascend, that are compared this time.
-    mutating func finishCheck(differing: SlotSet, evicted: [KeySlot]) -> SlotSet {
-        var due = SlotSet(evicted).intersection(exchange(&checkedSuspicions, with: SlotSet()))
+    mutating func pause(_ pause: ComparisonPause) {
+        pauses.removeAll { $0.slot == pause.slot }
+        pauses.append(pause)
+    }
+
+    /// A check at `wall` found differences; `evicted` ascends.
+    ///
+    /// - Returns: those of the `evicted` slots that are compared this time, and as of when the `differing` ones will have been compared.
+    mutating func finishCheck(differing: SlotSet, evicted: [KeySlot], at wall: WallTime)
+        -> (due: SlotSet, comparedAt: WallTime)
+    {
+        let suspected = exchange(&checkedSuspicions, with: SlotSet())
+        pauses.removeAll { $0.checkCount == 0 || $0.endsOnSuspicion && suspected.contains($0.slot) }
+        for index in pauses.indices { pauses[index].checkCount -= 1 }
+        var due = SlotSet(evicted).intersection(suspected)
         let start = evicted.firstIndex { $0.index > lastTurn } ?? 0
         for position in start..<start + (evicted.count + Self.roundCount - 1) / Self.roundCount {
             due.insert(evicted[position % evicted.count])
             lastTurn = evicted[position % evicted.count].index
         }
-        insert(differing.union(due), for: .repair)
-        return due
+        let paused = SlotSet(pauses.map(\.slot))
+        insert(differing.union(due).subtracting(paused), for: .repair)
+        let times = pauses.filter { differing.contains($0.slot) }.map(\.comparedAt)
+        return (due.subtracting(paused), times.reduce(wall, min))
     }
 
     // MARK: Comparisons
@@ -126,6 +152,8 @@ struct Deliveries: Sendable {
     private(set) var entryCount = 0
 
     var count: Int { waiting.count - first }
+
+    var elements: ArraySlice<SlotDelivery> { waiting[first...] }
 
     mutating func append(_ delivery: SlotDelivery) {
         waiting.append(delivery)

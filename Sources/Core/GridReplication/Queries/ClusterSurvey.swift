@@ -26,8 +26,8 @@ package enum ClusterSurvey: Hashable, Sendable {
     case invalidate([TagID])
     /// What has changed; it goes to all owners at once.
     case changes(ChangeQuestion)
-    /// Whether all owners get, within that time, every write that has been acknowledged; it goes to all members at once.
-    case delivery(within: Duration?)
+    /// How many owners hold some writes; it goes to the members that made them, all at once.
+    case delivery(ReplicaQuestion)
     /// Ends when every write that any member has made so far is visible to a read at any member that is not silent.
     case visibility
 
@@ -74,8 +74,8 @@ package struct SurveyFindings: Hashable, Sendable {
     ///
     /// Nothing is flushed while a member of wire 1.0 takes part, and a share is not counted by a node that does not own it.
     package var isUnsupported = false
-    /// Whether every owner has every write that was acknowledged before the question, if that was asked.
-    package var isDelivered = false
+    /// How many owners hold the writes, if that was asked.
+    package var replicas = ReplicaCount.unknown
     /// What has changed, if that was asked.
     package var changes: ChangePage?
 

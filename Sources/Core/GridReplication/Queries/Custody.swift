@@ -19,6 +19,8 @@ package struct Custody: Hashable, Sendable {
     package var lacksCopies = false
     /// Whether what it cannot evict leaves no room for its part of what another member holds.
     package var lacksRoom = false
+    /// Whether one of its outboxes has overflowed, and that owner has yet to get the writes.
+    package var hasOverflow = false
 
     package init(
         placement: UInt64, ownedSlotCount: Int, settledSlotCount: Int, wasSettled: Bool = true,

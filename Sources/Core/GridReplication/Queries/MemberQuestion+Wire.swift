@@ -31,6 +31,7 @@ private enum Flag {
     static let expectsChange: UInt8 = 4
     static let lacksCopies: UInt8 = 8
     static let lacksRoom: UInt8 = 16
+    static let hasOverflow: UInt8 = 32
 }
 
 extension MemberAnswer {
@@ -63,12 +64,13 @@ extension Custody {
             wasSettled: flags & Flag.wasSettled != 0, isLeaving: flags & Flag.isLeaving != 0,
             expectsChange: flags & Flag.expectsChange != 0)
         (lacksCopies, lacksRoom) = (flags & Flag.lacksCopies != 0, flags & Flag.lacksRoom != 0)
+        hasOverflow = flags & Flag.hasOverflow != 0
     }
 
     fileprivate var flags: UInt8 {
         (wasSettled ? Flag.wasSettled : 0) | (isLeaving ? Flag.isLeaving : 0)
             | (expectsChange ? Flag.expectsChange : 0) | (lacksCopies ? Flag.lacksCopies : 0)
-            | (lacksRoom ? Flag.lacksRoom : 0)
+            | (lacksRoom ? Flag.lacksRoom : 0) | (hasOverflow ? Flag.hasOverflow : 0)
     }
 }
 

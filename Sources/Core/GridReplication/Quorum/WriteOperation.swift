@@ -70,7 +70,7 @@ package struct WriteOperation: Sendable {
         switch receipt {
         case .merged where concern.demandsOwners && !isOwner: strangers.append(node)
         case .merged: confirmedCount += 1
-        case .refusedEntries, .unreachable, .tooOld, .lacksBase: unreachable.append(node)
+        case .refusedEntries, .evicted, .unreachable, .tooOld, .lacksBase: unreachable.append(node)
         case .clockTooFarAhead: refusal = .clockTooFarAhead
         }
         return decide()

@@ -1,19 +1,23 @@
 package import GridIdentity
+package import GridStore
 package import GridWire
 
 /// Entries of one slot that an owner wants from another.
 package struct EntryRequest: Hashable, Sendable {
     package let slot: KeySlot
     package let selection: SlotSelection
+    /// The page of the receiver's store in which they are; `nil` for anywhere in the slot.
+    package let range: ScanRange?
 
     /// How many requests are gathered before they are sent; a message may hold twice as many.
     package static let gatheredCount = 256
     /// How many versions one request may name.
     static let maximumCount = 1 << 18
 
-    package init(slot: KeySlot, selection: SlotSelection) {
+    package init(slot: KeySlot, selection: SlotSelection, range: ScanRange? = nil) {
         self.slot = slot
         self.selection = selection
+        self.range = range
     }
 }
 
@@ -28,6 +32,13 @@ extension WireWriter {
             }
             writeCount(names.count)
             for name in names { write(name) }
+        }
+        guard requests.contains(where: { $0.range != nil }) else { return }
+        for request in requests {
+            write(UInt8(request.range == nil ? 0 : 1))
+            guard let range = request.range else { continue }
+            write(range.start.reversedHash)
+            write(end: range.end)
         }
     }
 }
@@ -51,6 +62,13 @@ extension WireReader {
             requests.append(
                 EntryRequest(
                     slot: KeySlot(index: index), selection: names.isEmpty ? .everything : .versions(names)))
+        }
+        guard remainingByteCount > 0 else { return requests }
+        for index in requests.indices {
+            guard try readUInt8() != 0 else { continue }
+            let range = ScanRange(from: ScanCursor(reversedHash: try readUInt64()), to: try readScanEnd())
+            requests[index] = EntryRequest(
+                slot: requests[index].slot, selection: requests[index].selection, range: range)
         }
         return requests
     }

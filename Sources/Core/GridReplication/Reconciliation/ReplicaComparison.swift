@@ -7,11 +7,13 @@ package import GridVersioning
 /// Whether a slot is the same at both is asked for many at once, because it costs no look at the entries. For those that
 /// differ both sides list what they hold, so only ``slotsAtOnce`` of them are taken up together.
 package struct ReplicaComparison: Sendable {
-    /// A slot of which the difference is known.
+    /// What has been found out about a slot, or about one page of it.
     package struct Outcome: Hashable, Sendable {
         package let slot: KeySlot
         package let isHandOver: Bool
-        package let difference: SlotDifference
+        package var difference: SlotDifference
+        /// The page: in this node's store for what is to be sent or withheld, and in the other owner's for the rest.
+        package var range: ScanRange?
     }
 
     /// How many slots' versions are listed for one message, here and at the other owner.
@@ -103,7 +105,7 @@ package struct ReplicaComparison: Sendable {
 
     /// Takes the answers to the latest questions, in their order; returns the slots that are done.
     ///
-    /// Answers that do not fit the questions are worth nothing: the slots are done without a difference. `sendsOlder` tells of
+    /// Answers that do not fit the questions leave the differences unknown. `sendsOlder` tells of
     /// which slots the other owner also gets the versions that are older than its own.
     package mutating func receive(
         _ answers: [SlotAnswer], ownEvictedStamp: (KeySlot) -> UInt64,
@@ -123,7 +125,7 @@ package struct ReplicaComparison: Sendable {
                 ? comparison.receive(
                     answers[index], ownEvictedStamp: ownEvictedStamp(slot), ownVersions: { ownVersions(slot) }
                 )
-                : comparison.unanswered
+                : .unknown
             guard let difference else {
                 unfinished.append(comparison)
                 continue

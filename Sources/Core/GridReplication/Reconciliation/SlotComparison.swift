@@ -16,6 +16,14 @@ package struct SlotDifference: Hashable, Sendable {
     package var withheld = SlotSelection.nothing
     /// The latest stamp that the other one has evicted, if anything is withheld.
     package var evictedStamp = HybridTimestamp.zero
+    /// Whether coded symbols could not tell, so that the other fields say nothing; see ``KeyComparison``.
+    package private(set) var isUnknown = false
+
+    package static var unknown: SlotDifference {
+        var difference = SlotDifference()
+        difference.isUnknown = true
+        return difference
+    }
 
     package init(toSend: SlotSelection = .nothing, toRequest: SlotSelection = .nothing) {
         self.toSend = toSend
@@ -36,13 +44,15 @@ package struct SlotComparison: Sendable {
         case decoding(SymbolDecoder, SymbolEncoder?)
     }
 
-    /// Beyond so many symbols it is cheaper to send all entries than to find out which.
+    /// Beyond so many symbols it is cheaper to compare key by key.
     private static let maximumSymbolCount = 8_192
+    /// From so many entries on, listing the slot for another round costs more than symbols that turn out to be too many.
+    private static let largeVersionCount = 16_384
 
     package let slot: KeySlot
     /// Whether the other one has become an owner and is to get all of the slot.
     package let isHandOver: Bool
-    /// That something later was evicted is not believed; as a packed stamp.
+    /// The other one is sent the keys above this packed stamp that it lacks, whatever it has evicted.
     private let greatestEvictedStamp: UInt64
     /// Whether versions are sent of which the other one holds a newer one, because collections merge with what is older.
     var sendsOlder = false
@@ -79,7 +89,9 @@ package struct SlotComparison: Sendable {
             return .digest(slot, digest)
         case .decoding(let decoder, _):
             let count = decoder.symbolCount
-            askedSymbolCount = count == 0 ? firstSymbolCount : max(2, count / 5)
+            let least = own.map { $0.count < Self.largeVersionCount ? 2 : $0.count / 128 } ?? 2
+            askedSymbolCount = min(
+                count == 0 ? firstSymbolCount : max(least, count / 5), SlotQuestion.maximumSymbolCount)
             return .symbols(slot, from: count, count: askedSymbolCount)
         }
     }
@@ -102,25 +114,20 @@ package struct SlotComparison: Sendable {
         case .different:
             stage = .decoding(SymbolDecoder(), nil)
             return nil
-        case .tooMany:
-            return giveUp(isEvicting: ownEvictedStamp != 0, hasEvicted: ownEvictedStamp != 0)
+        case .tooMany, .keys, .page:
+            return .unknown
         case .versions(let versions, let stamp):
             if versions.isEmpty, isHandOver, min(stamp, greatestEvictedStamp) == 0 {
                 return SlotDifference(toSend: .everything)
             }
-            guard let own = own ?? ownVersions() else {
-                return giveUp(isEvicting: stamp != 0, hasEvicted: ownEvictedStamp != 0)
-            }
+            guard let own = own ?? ownVersions() else { return .unknown }
             let sorted = versions.sorted()
             let (mine, theirs) = (Self.missing(from: sorted, own), Self.missing(from: own, sorted))
             return difference(mine, theirs, evictedStamp: stamp, ownEvictedStamp: ownEvictedStamp)
         case .symbols(let symbols, let stamp):
-            guard case .decoding(var decoder, let known) = stage, symbols.count == askedSymbolCount else {
-                return unanswered
-            }
-            guard let own = own ?? ownVersions() else {
-                return giveUp(isEvicting: stamp != 0, hasEvicted: ownEvictedStamp != 0)
-            }
+            guard case .decoding(var decoder, let known) = stage, symbols.count == askedSymbolCount,
+                let own = own ?? ownVersions()
+            else { return .unknown }
             self.own = own
             var encoder = known ?? SymbolEncoder(own)
             decoder.receive(symbols, encoder.next(symbols.count))
@@ -131,23 +138,8 @@ package struct SlotComparison: Sendable {
                 let mine = Self.missing(from: theirs, found)
                 return difference(mine, theirs, evictedStamp: stamp, ownEvictedStamp: ownEvictedStamp)
             }
-            guard !decoder.isContradictory, decoder.symbolCount < Self.maximumSymbolCount else {
-                return giveUp(
-                    isEvicting: stamp != 0 || ownEvictedStamp != 0, hasEvicted: ownEvictedStamp != 0)
-            }
-            return nil
+            return decoder.isContradictory || decoder.symbolCount >= Self.maximumSymbolCount ? .unknown : nil
         }
-    }
-
-    /// What to do when an answer makes no sense: a new owner needs the slot all the same.
-    package var unanswered: SlotDifference { SlotDifference(toSend: isHandOver ? .everything : .nothing) }
-
-    /// Sends everything both ways, unless that would bring back what one of them has evicted.
-    private func giveUp(isEvicting: Bool, hasEvicted: Bool) -> SlotDifference {
-        let selection = isHandOver || !isEvicting ? SlotSelection.everything : .nothing
-        var difference = SlotDifference(toSend: selection, toRequest: selection)
-        if hasEvicted { difference.doubtful = .everything }
-        return difference
     }
 
     /// The versions of `others` that are not in `versions`; both ascend.
@@ -198,10 +190,16 @@ package struct SlotComparison: Sendable {
                 let isBelow = byKey[middle].keyHash < version.keyHash
                 range = isBelow ? middle + 1..<range.upperBound : range.lowerBound..<middle
             }
-            guard range.lowerBound < byKey.count, byKey[range.lowerBound].keyHash == version.keyHash else {
-                return version.timestamp > floor
-            }
-            return withOlder || byKey[range.lowerBound] < version
+            let held = byKey[range.lowerBound...].first.flatMap { $0.keyHash == version.keyHash ? $0 : nil }
+            return version.isWanted(over: held, floor: floor, withOlder: withOlder)
         }
+    }
+}
+
+extension KeyVersion {
+    /// Whether an owner is to get this version, if it holds another one of the key, or none and has evicted up to `floor`.
+    func isWanted(over held: KeyVersion?, floor: UInt64, withOlder: Bool) -> Bool {
+        guard let held else { return timestamp > floor }
+        return withOlder || held < self
     }
 }

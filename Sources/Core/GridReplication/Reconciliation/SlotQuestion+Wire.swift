@@ -1,5 +1,6 @@
 import GridIdentity
 import GridStore
+import GridVersioning
 package import GridWire
 
 extension KeyVersion {
@@ -12,8 +13,14 @@ extension CodedSymbol {
     static let wireByteCount = 18
 }
 
-/// How a slot is marked when symbols are asked for: slots take fourteen bits.
-private let symbolsFlag: UInt16 = 1 << 15
+/// How each ``SlotQuestion`` is marked, above the fourteen bits of its slot.
+private enum QuestionTag {
+    static let digest: UInt16 = 0
+    static let keys: UInt16 = 1 << 14
+    static let symbols: UInt16 = 2 << 14
+    static let page: UInt16 = 3 << 14
+    static let mask: UInt16 = 3 << 14
+}
 
 /// How each ``SlotAnswer`` is marked.
 private enum AnswerTag {
@@ -22,6 +29,8 @@ private enum AnswerTag {
     static let tooMany: UInt8 = 2
     static let versions: UInt8 = 3
     static let symbols: UInt8 = 4
+    static let keys: UInt8 = 5
+    static let page: UInt8 = 6
     /// Added when the stamp of the latest eviction follows.
     static let evicted: UInt8 = 0x80
 }
@@ -43,9 +52,16 @@ extension WireWriter {
                 write(slot.index)
                 write(digest)
             case .symbols(let slot, let start, let count):
-                write(slot.index | symbolsFlag)
+                write(slot.index | QuestionTag.symbols)
                 writeCount(start)
                 writeCount(count)
+            case .keys(let slot, let keys):
+                write(slot.index | QuestionTag.keys)
+                writeCount(keys.count)
+                for key in keys { writeCountedBytes(key.span) }
+            case .page(let slot, let cursor):
+                write(slot.index | QuestionTag.page)
+                write(cursor.reversedHash)
             }
         }
     }
@@ -70,9 +86,27 @@ extension WireWriter {
                             timestamp: symbol.timestamp, keyHash: symbol.keyHash, origin: symbol.origin))
                     write(symbol.checksum)
                 }
+            case .keys(let versions, let stamp):
+                write(AnswerTag.keys, evictedStamp: stamp)
+                writeCount(versions.count)
+                for version in versions {
+                    write(UInt8(version == nil ? 0 : 1))
+                    if let version { write(version) }
+                }
+            case .page(let page, let stamp):
+                write(AnswerTag.page, evictedStamp: stamp)
+                writeCount(page.items.count)
+                for item in page.items {
+                    writeCountedBytes(item.key.span)
+                    write(item.version)
+                }
+                write(end: page.next)
             }
         }
     }
+
+    /// No stretch ends where slots begin, so that cursor stands for the end of the slot.
+    mutating func write(end: ScanCursor?) { write((end ?? .start).reversedHash) }
 
     private mutating func write(_ tag: UInt8, evictedStamp: UInt64) {
         write(evictedStamp == 0 ? tag : tag | AnswerTag.evicted)
@@ -91,22 +125,30 @@ extension WireReader {
     package mutating func readSlotQuestions() throws(WireError) -> [SlotQuestion] {
         let count = try readCount(of: "slot questions", maximum: SlotQuestion.maximumCount)
         var questions: [SlotQuestion] = []
-        for _ in 0..<count {
-            let word = try readUInt16()
-            let index = word & ~symbolsFlag
-            guard index < UInt16(KeySlot.count) else {
-                throw .invalidValue(field: "slot in question", value: UInt64(word))
-            }
-            let slot = KeySlot(index: index)
-            guard word & symbolsFlag != 0 else {
-                questions.append(.digest(slot, try readUInt64()))
-                continue
-            }
+        for _ in 0..<count { questions.append(try readSlotQuestion()) }
+        return questions
+    }
+
+    @_lifetime(self: copy self)
+    private mutating func readSlotQuestion() throws(WireError) -> SlotQuestion {
+        let word = try readUInt16()
+        let slot = KeySlot(index: word & ~QuestionTag.mask)
+        switch word & QuestionTag.mask {
+        case QuestionTag.digest:
+            return .digest(slot, try readUInt64())
+        case QuestionTag.symbols:
             let start = try readCount(of: "first symbol", maximum: SlotQuestion.maximumSymbolNumber)
             let count = try readCount(of: "symbols", maximum: SlotQuestion.maximumSymbolCount)
-            questions.append(.symbols(slot, from: start, count: count))
+            return .symbols(slot, from: start, count: count)
+        case QuestionTag.keys:
+            var keys: [[UInt8]] = []
+            for _ in 0..<(try readCount(of: "compared keys", maximum: 2 * VersionPage.keyCount)) {
+                keys.append(try readComparedKey())
+            }
+            return .keys(slot, keys)
+        default:
+            return .page(slot, from: ScanCursor(reversedHash: try readUInt64()))
         }
-        return questions
     }
 
     @_lifetime(self: copy self)
@@ -143,9 +185,32 @@ extension WireReader {
                         checksum: try readUInt32()))
             }
             return .symbols(symbols, evictedStamp: stamp)
+        case AnswerTag.keys:
+            var versions: [Version?] = []
+            for _ in 0..<count { versions.append(try readUInt8() == 0 ? nil : try readVersion()) }
+            return .keys(versions, evictedStamp: stamp)
+        case AnswerTag.page:
+            var items: [VersionPage.Item] = []
+            for _ in 0..<count {
+                items.append(VersionPage.Item(key: try readComparedKey(), version: try readVersion()))
+            }
+            return .page(VersionPage(items: items, next: try readScanEnd()), evictedStamp: stamp)
         default:
             throw .invalidValue(field: "slot answer", value: UInt64(tag))
         }
+    }
+
+    @_lifetime(self: copy self)
+    mutating func readScanEnd() throws(WireError) -> ScanCursor? {
+        let cursor = ScanCursor(reversedHash: try readUInt64())
+        return cursor == .start ? nil : cursor
+    }
+
+    @_lifetime(self: copy self)
+    private mutating func readComparedKey() throws(WireError) -> [UInt8] {
+        let key = try readKey()
+        guard !key.isEmpty else { throw .invalidValue(field: "length of a compared key", value: 0) }
+        return key
     }
 
     @_lifetime(self: copy self)

@@ -1,5 +1,6 @@
 package import GridIdentity
 package import GridStore
+package import GridVersioning
 
 /// What one owner asks another about a slot.
 package enum SlotQuestion: Hashable, Sendable {
@@ -7,10 +8,14 @@ package enum SlotQuestion: Hashable, Sendable {
     case digest(KeySlot, UInt64)
     /// Give me these coded symbols of your versions.
     case symbols(KeySlot, from: Int, count: Int)
+    /// Which versions of these keys do you hold?
+    case keys(KeySlot, [[UInt8]])
+    /// Give me the page of your keys that begins here.
+    case page(KeySlot, from: ScanCursor)
 
     package var slot: KeySlot {
         switch self {
-        case .digest(let slot, _), .symbols(let slot, _, _): slot
+        case .digest(let slot, _), .symbols(let slot, _, _), .keys(let slot, _), .page(let slot, _): slot
         }
     }
 }
@@ -25,6 +30,9 @@ package enum SlotAnswer: Hashable, Sendable {
     case symbols([CodedSymbol], evictedStamp: UInt64)
     /// It holds more than it can list.
     case tooMany
+    /// What it holds of each key that was named.
+    case keys([Version?], evictedStamp: UInt64)
+    case page(VersionPage, evictedStamp: UInt64)
 }
 
 extension SlotAnswer {

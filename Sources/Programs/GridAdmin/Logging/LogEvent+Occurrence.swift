@@ -53,6 +53,13 @@ extension LogEvent {
                 .with("remedy", "raise storage.max_memory_mb, add a node or delete keys")
         case .lacksCopies(false):
             self = LogEvent(.info, "node.memory_recovered")
+        case .uncompared(let slotCount):
+            self = LogEvent(.warn, "node.slots_uncompared").with("slots", slotCount)
+                .with(
+                    "reason",
+                    "a member of an older release cannot compare large slots, so they were sent whole"
+                )
+                .with("remedy", "upgrade all members")
         case .unfinished(let handOver) where handOver.refusedSlotCount > 0:
             self = LogEvent(.warn, "node.hand_over_unfinished").with("member", handOver.owner.name)
                 .with("keys", handOver.keyCount).with("slots", handOver.slotCount + handOver.refusedSlotCount)
@@ -130,7 +137,7 @@ extension LogEvent {
         case .notAccepted:
             return "not accepted"
         case .started, .clockCorrected, .keptOut, .ready, .changed, .traced, .unfinished, .lacksCopies,
-            .snapshot, .failed:
+            .uncompared, .snapshot, .failed:
             return nil
         }
     }

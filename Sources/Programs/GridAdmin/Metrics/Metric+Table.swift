@@ -176,6 +176,10 @@ extension Metric {
             "Entries whose local replica was found to differ from another owner's."
         ) { .count($0.cache.repairedEntryCount) },
         Metric(
+            .counter, "gridcache_uncompared_slots_total",
+            "Slots sent whole, because a member of an older release could not compare them."
+        ) { .count($0.cache.uncomparedSlotCount) },
+        Metric(
             .gauge, "gridcache_replication_queue_length", by: "peer",
             "Changes, and slots to hand off or compare, queued for a peer."
         ) { $0.cache.peers.map { ($0.memberName, .count($0.waitingCount)) } },

@@ -70,6 +70,9 @@ struct SafetyReport {
     private func obstacle(in member: MemberCustody) -> String? {
         let custody = member.custody
         if custody.isLeaving { return "'\(member.node.name)' is leaving" }
+        if custody.hasOverflow {
+            return "'\(member.node.name)' has writes that another owner has missed; try again shortly"
+        }
         // What the node itself lacks, the others have.
         guard member.node.name != nodeName else { return nil }
         if custody.lacksCopies {

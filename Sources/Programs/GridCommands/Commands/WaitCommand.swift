@@ -14,17 +14,25 @@ enum WaitCommand {
             throw CommandError("ERR timeout is not an integer or out of range")
         }
         guard timeout >= 0 else { throw CommandError("ERR timeout is negative") }
-        let ownerCount = max(1, client.facilities.replica?.ownership.table.ownerCount ?? 1)
-        let confirmed = max(1, client.weakestConcern.requiredCopies(ownerCount: ownerCount)) - 1
+        let replica = client.facilities.replica
+        let ownerCount = max(1, replica?.ownership.table.ownerCount ?? 1)
+        let guaranteed = max(1, client.weakestConcern.requiredCopies(ownerCount: ownerCount)) - 1
         // As in Redis, it does not wait within a transaction.
-        guard count > confirmed, confirmed < ownerCount - 1, !client.transaction.isQueueing,
+        guard let replica, count > guaranteed, guaranteed < ownerCount - 1, !client.transaction.isQueueing,
             !client.transaction.isExecuting, client.rehearsedMicroseconds == nil
         else {
-            client.reply.writeInteger(Int64(confirmed))
+            client.reply.writeInteger(Int64(guaranteed))
             return .replied
         }
-        return .survey(.delivery(within: timeout == 0 ? nil : .milliseconds(timeout))) { findings, client in
-            client.reply.writeInteger(Int64(findings.isDelivered ? ownerCount - 1 : confirmed))
+        let (wanted, ownership) = (min(Int(count), ownerCount - 1), replica.ownership)
+        let sources = client.writes.beginWait(asCommand: client.commandNumber, at: replica, under: ownership)
+        let question = ReplicaQuestion(
+            sources: sources, wantedCount: wanted, includesDirectWrites: client.writes.includesDirectWrites,
+            timeout: timeout == 0 ? nil : .milliseconds(timeout))
+        let placement = ownership.ordering.fingerprint
+        return .survey(.delivery(question)) { findings, client in
+            client.writes.endWait(for: wanted, with: findings.replicas, under: placement)
+            client.reply.writeInteger(Int64(max(guaranteed, findings.replicas.count)))
             return .replied
         }
     }

@@ -31,10 +31,14 @@ struct ClientState: Sendable {
             if setupCommandCount != nil || writeConcern.rawValue < weakestConcern.rawValue {
                 weakestConcern = writeConcern
             }
+            if writeConcern.demandsOwners { writes.includesDirectWrites = true }
         }
     }
     /// What holds for all writes of the connection.
     private(set) var weakestConcern: WriteConcern
+    var writes: WriteTrail
+    /// Which of the connection's commands is in progress, unless it is one that has bypassed the command table.
+    var commandNumber: UInt64 = 0
     /// How many commands the client has sent, while all of them were about the connection and so have written nothing.
     var setupCommandCount: UInt64? = 0
     /// The name that the client gave the connection; empty when it gave none.
@@ -71,6 +75,8 @@ struct ClientState: Sendable {
         self.configuration = configuration
         self.facilities = facilities
         (writeConcern, weakestConcern) = (configuration.writeConcern, configuration.writeConcern)
+        writes = WriteTrail(at: facilities.replica)
+        writes.includesDirectWrites = configuration.writeConcern.demandsOwners
         now = connection.openedAt
         random = SeededRandom(
             seed: facilities.nodeSeed ^ UInt64(connection.id) ^ connection.openedAt.milliseconds << 20)

@@ -74,6 +74,14 @@ package struct CommandSession: ~Copyable {
     /// The number of the connection.
     package var connectionID: Int64 { client.connection.id }
 
+    package var speaksRedis: Bool { client.configuration.dialect == .redis }
+
+    /// Which members have made the client's writes.
+    package var writes: WriteTrail {
+        get { client.writes }
+        _modify { yield &client.writes }
+    }
+
     /// Ends everything that the client listens to, because it is gone; returns what that changes.
     package mutating func stopListening() -> [SubscriptionChange] { client.subscriptions.removeAll() }
 
@@ -227,7 +235,7 @@ package struct CommandSession: ~Copyable {
     private mutating func beginCommand(by replica: Replica?, at now: WallTime) -> SessionStep? {
         (commandCount, blockCount) = (commandCount + 1, 0)
         if client.isRestricted, isAnonymous { client.anonymousCommandCount += 1 }
-        client.now = now
+        (client.now, client.commandNumber) = (now, commandCount)
         client.latestCommand = CommandPlace()
         client.scriptNanoseconds = 0
         if client.mutedCommandCount > 0 {
@@ -368,7 +376,8 @@ package struct CommandSession: ~Copyable {
 
     /// Takes the answer to a request that was dispatched; returns whether to go on with ``next(at:using:)``.
     package mutating func resume(with answer: consuming CacheAnswer, for ticket: Int) -> Bool {
-        pipeline.receive(answer, for: ticket)
+        client.writes.note(answer)
+        return pipeline.receive(answer, for: ticket)
     }
 
     /// Tries a blocked command again, or ends it: when its time is over, or with an `interruption` by another client.
@@ -392,6 +401,7 @@ package struct CommandSession: ~Copyable {
     /// - Precondition: ``next(at:)`` returned ``SessionStep/performAll(_:)``, and `answers` are as many.
     package mutating func resume(with answers: [CacheAnswer]) {
         let awaited = exchange(&phase, with: .ready)
+        client.writes.note(answers)
         guard !givesUpTransaction(after: answers[0]) else { return }
         switch awaited {
         case .awaitingAnswer(let reply):

@@ -104,5 +104,6 @@ final class ConnectionRoster: @unchecked Sendable {
     private func lookAtAll() {
         timer?.arm(at: SystemClock().monotonic + Self.period)
         for connection in Array(connections.values) { connection.look() }
+        ReplicationAudit.run(for: connections.values)
     }
 }

@@ -173,6 +173,15 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
         if isOver { cutOff() } else { backlog.trimIfWorkedOff(waitingByteCount: session.bufferedByteCount) }
     }
 
+    /// Which members have made the client's writes.
+    var writes: WriteTrail {
+        get { session.writes }
+        _modify { yield &session.writes }
+    }
+
+    /// Where the ``ReplicationAudit`` asks about them; `nil` for a client of memcached, which has no `WAIT`.
+    var auditing: (plane: PlaneDriver, replica: Replica)? { session.speaksRedis ? (plane, replica) : nil }
+
     /// Ends the connection; if the client itself asked for that, after its reply.
     func endByRequest(of clientID: Int64) {
         if clientID == id { endsAfterReply = true } else { cutOff() }

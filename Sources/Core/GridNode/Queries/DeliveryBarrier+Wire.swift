@@ -1,0 +1,54 @@
+import GridReplication
+import GridVersioning
+import GridWire
+
+extension ReplicaCount {
+    /// All owners, however many there are.
+    static let everything = ReplicaCount(count: Int(UInt16.max), isFinal: true)
+}
+
+private enum Flag {
+    static let includesDirectWrites: UInt8 = 1
+    static let hasPlacement: UInt8 = 2
+}
+
+extension WireWriter {
+    /// Ends the question of a barrier; a member of 0.3.0 skips it.
+    mutating func write(tallyTerms terms: ReplicaTally.Terms?) {
+        guard let terms else { return }
+        write(
+            (terms.includesDirectWrites ? Flag.includesDirectWrites : 0)
+                | (terms.placement == nil ? 0 : Flag.hasPlacement))
+        writeCount(min(terms.wantedCount, ReplicaCount.everything.count))
+        write(terms.since.packed)
+        if let placement = terms.placement { write(placement) }
+    }
+
+    /// Without a count, a final answer stands for all owners and any other for none, as in 0.3.0.
+    mutating func write(barrierAnswer answer: ReplicaCount) {
+        write(UInt8(answer.isFinal ? 1 : 0))
+        if answer != .everything, answer != .unknown { writeCount(answer.count) }
+    }
+}
+
+extension WireReader {
+    @_lifetime(self: copy self)
+    mutating func readTallyTerms() throws(WireError) -> ReplicaTally.Terms? {
+        guard remainingByteCount > 0 else { return nil }
+        let flags = try readUInt8()
+        return ReplicaTally.Terms(
+            wantedCount: try readCount(of: "wanted replicas", maximum: ReplicaCount.everything.count),
+            since: HybridTimestamp(packed: try readUInt64()),
+            includesDirectWrites: flags & Flag.includesDirectWrites != 0,
+            placement: flags & Flag.hasPlacement == 0 ? nil : try readUInt64())
+    }
+
+    @_lifetime(self: copy self)
+    mutating func readBarrierAnswer() throws(WireError) -> ReplicaCount {
+        guard remainingByteCount > 0 else { return .unknown }
+        let isFinal = try readUInt8() == 1
+        guard remainingByteCount > 0 else { return isFinal ? .everything : .unknown }
+        return ReplicaCount(
+            count: try readCount(of: "replicas", maximum: ReplicaCount.everything.count), isFinal: isFinal)
+    }
+}

@@ -1,0 +1,85 @@
+import GridDeterminism
+import GridIdentity
+import GridPlacement
+import GridReplication
+import GridVersioning
+
+/// Counts the owners that hold the writes which this node has made since some stamp.
+///
+/// Nothing is recorded for a write. An owner counts once it has confirmed what its outbox held when the tally began, unless it has
+/// lost a change since that stamp. So the count can be too low because of other clients' writes, and is never too high.
+struct ReplicaTally: Sendable {
+    struct Terms: Hashable, Sendable {
+        var wantedCount: Int
+        var since: HybridTimestamp
+        var includesDirectWrites = false
+        /// The writes are those of a member that is gone, and this is the fingerprint of a placement without it.
+        ///
+        /// They reach the owners by the handoffs and comparisons that follow that placement.
+        var placement: UInt64?
+    }
+
+    /// How long after its stamp a placement may still not be published.
+    static let publicationTime = Duration.seconds(1)
+
+    private let terms: Terms
+    /// When the tally began, while direct writes from before may still end up in an outbox.
+    private var directWrites: UInt64?
+    private var marked: (ownership: Ownership, marks: [UInt64])?
+    /// Whether the latest count had to go through slots, which is too dear to repeat every millisecond.
+    private(set) var awaitsSlots = false
+
+    init(_ terms: Terms, at replica: Replica) {
+        self.terms = terms
+        directWrites = terms.includesDirectWrites ? replica.directWrites.moment : nil
+    }
+
+    mutating func count(at replica: Replica) -> ReplicaCount {
+        if let directWrites, !replica.directWrites.haveEnded(since: directWrites) { return .unknown }
+        directWrites = nil
+        let ownership = replica.ownership
+        // Later writes go to the present owners by key.
+        let includesHandOvers =
+            terms.placement != nil || terms.since.wall <= ownership.placedAt.wall + Self.publicationTime
+        // Handoffs are queued after their placement is published.
+        guard !includesHandOvers || !replica.isPlacementDue,
+            terms.placement.map({ $0 == ownership.ordering.fingerprint }) ?? true
+        else { return .unknown }
+        if marked?.ownership !== ownership { marked = (ownership, ownership.outboxes.map { $0?.mark ?? 0 }) }
+
+        var (isFinal, short, behind) = (true, [UInt16](), [(member: UInt16, slots: SlotSet)]())
+        for case let (member, outbox?) in ownership.outboxes.enumerated() {
+            let mark = marked?.marks[member] ?? 0
+            let isDelivered =
+                terms.placement == nil
+                ? outbox.hasDeliveredKeys(before: mark) : outbox.hasDelivered(before: mark)
+            let slots = outbox.missingSlots(includingHandOvers: includesHandOvers)
+            // Asked last, because a refusal is noted before its batch counts as delivered.
+            if outbox.hasLostChange(after: terms.since) {
+                short.append(UInt16(member))
+            } else if !isDelivered || !slots.isEmpty {
+                isFinal = false
+                if isDelivered {
+                    behind.append((UInt16(member), slots))
+                } else {
+                    short.append(UInt16(member))
+                }
+            }
+        }
+        awaitsSlots = !behind.isEmpty
+        let lackingCount = max(short.count, Self.mostLacking(short, behind, in: ownership.table))
+        return ReplicaCount(count: max(0, ownership.table.ownerCount - 1 - lackingCount), isFinal: isFinal)
+    }
+
+    /// The greatest number of owners of one slot that are `short` of any write, or `behind` in that slot.
+    private static func mostLacking(
+        _ short: [UInt16], _ behind: [(member: UInt16, slots: SlotSet)], in table: PlacementTable
+    ) -> Int {
+        behind.reduce(SlotSet()) { $0.union($1.slots) }.sorted.reduce(0) { most, slot in
+            let count = table.owners(of: slot).count { owner in
+                short.contains(owner) || behind.contains { $0.member == owner && $0.slots.contains(slot) }
+            }
+            return max(most, count)
+        }
+    }
+}

@@ -1,0 +1,30 @@
+package import GridDeterminism
+package import GridIdentity
+
+/// Keeps checks from having a slot compared again at once, when that has taken traffic in proportion to its size.
+///
+/// The digests of a large slot differ in nearly every check, by evictions or by writes in flight. Comparisons for other reasons do not wait.
+package struct ComparisonPause: Sendable {
+    /// Half of a round of turns, so that a slot with evictions is still compared once in every round.
+    private static let maximumCheckCount = 30
+    /// How many listed keys make the pause one check longer.
+    private static let keysPerCheck = 50_000
+
+    let slot: KeySlot
+    /// When the comparison began.
+    let comparedAt: WallTime
+    /// How many more checks pass the slot over.
+    var checkCount: Int
+    let endsOnSuspicion: Bool
+
+    /// After a comparison of `keyCount` keys that found nothing to repair.
+    package init(of slot: KeySlot, keyCount: Int, comparedAt: WallTime) {
+        (self.slot, self.comparedAt, endsOnSuspicion) = (slot, comparedAt, true)
+        checkCount = min(1 + keyCount / Self.keysPerCheck, Self.maximumCheckCount)
+    }
+
+    /// After both owners have sent each other the whole slot, which makes them suspect it again.
+    package init(afterResending slot: KeySlot, at wall: WallTime) {
+        (self.slot, comparedAt, checkCount, endsOnSuspicion) = (slot, wall, Self.maximumCheckCount, false)
+    }
+}

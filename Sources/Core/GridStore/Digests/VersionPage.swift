@@ -1,0 +1,50 @@
+import GridCollections
+package import GridDeterminism
+package import GridIdentity
+package import GridVersioning
+
+/// The keys and versions in one stretch of a slot, for comparing slots of any size in bounded steps.
+package struct VersionPage: Hashable, Sendable {
+    package struct Item: Hashable, Sendable {
+        package let key: [UInt8]
+        package let version: Version
+
+        package init(key: [UInt8], version: Version) { (self.key, self.version) = (key, version) }
+    }
+
+    /// A page ends with the bucket of the index in which it reaches this many keys.
+    package static let keyCount = 2_048
+    /// The same for the bytes of its keys.
+    private static let keyByteCount = 64 << 10
+    /// The same for steps of the scan that find nothing of the slot.
+    private static let emptyStepCount = 64
+
+    package private(set) var items: [Item] = []
+    /// Where the next page begins; `nil` after the last one.
+    package private(set) var next: ScanCursor?
+
+    package init(items: [Item], next: ScanCursor?) { (self.items, self.next) = (items, next) }
+
+    /// Reads the page at `cursor`; it includes tombstones and expired values until they may be forgotten at `cutoff`.
+    package init(of slot: KeySlot, from cursor: ScanCursor, asOf cutoff: WallTime, in store: ShardedStore) {
+        var (items, next, byteCount, emptyCount) = ([Item](), Optional(cursor), 0, 0)
+        while let position = next, items.count < Self.keyCount, byteCount < Self.keyByteCount,
+            emptyCount < Self.emptyStepCount
+        {
+            let countBefore = items.count
+            next = store.shard(of: slot).withLock { shard in
+                shard.table.directory.scan(
+                    slotIndex: slot.index, from: position, limit: 1, hiding: store.shared.fences
+                ) { entry, _ in
+                    guard shard.table.isRemembered(entry, at: cutoff) else { return }
+                    // The key stays in place while the shard is locked.
+                    let key = [UInt8](copying: unsafe entry.keyBytes.span)
+                    items.append(Item(key: key, version: entry.version))
+                    byteCount += key.count
+                }
+            }
+            if items.count == countBefore { emptyCount += 1 }
+        }
+        self.init(items: items, next: next)
+    }
+}

@@ -1,0 +1,141 @@
+import GridIdentity
+import GridNode
+import GridPlacement
+package import GridReplication
+import GridVersioning
+
+/// Which members have made the writes of one connection, and how many replicas of them are confirmed; `WAIT` asks only those members.
+///
+/// A forwarded write is noted from the version in its answer. A write that this node makes at once is not noted at all, to keep
+/// that path short: this node counts as a source whenever the connection has sent commands while the node accepted writes.
+package struct WriteTrail: Sendable {
+    /// The writes that one member has made.
+    package struct Writes: Hashable, Sendable {
+        package fileprivate(set) var source: ReplicaQuestion.Source
+        /// Tells these writes from the same with later ones.
+        fileprivate var latest: HybridTimestamp
+        /// The fingerprint of the placement for which the source's count holds.
+        fileprivate var placement: UInt64?
+        fileprivate var report = Report.none
+    }
+
+    /// What the last `WAIT` has told of some writes.
+    fileprivate enum Report: Hashable, Sendable {
+        /// It came before the latest of them.
+        case none
+        case timedOut
+        /// It got the count that it wanted, while further replicas were on their way.
+        case reached
+        /// Nothing was on its way any more.
+        case final
+    }
+
+    /// Each restart of a member is a new source; beyond so many, old ones are forgotten.
+    private static let maximumSourceCount = 1_024
+
+    /// Whether a write may have had a concern that bypasses the outboxes.
+    package internal(set) var includesDirectWrites = false
+
+    private var writes: [Writes] = []
+    /// As of the last `WAIT`, or of the beginning of the connection.
+    private var previous: (stamp: HybridTimestamp, acceptedCount: UInt64, commandNumber: UInt64)
+
+    init(at replica: Replica?) {
+        previous = (replica?.clock.latest ?? .zero, replica?.statistics.acceptedWriteCount ?? 0, 0)
+    }
+
+    /// The writes about which nobody has asked yet.
+    package var unconfirmed: [Writes] { writes.filter { $0.placement == nil } }
+
+    /// So many replicas hold those writes under that placement; it does not count if the member has made more since.
+    package mutating func confirm(_ confirmed: Writes, count: Int, under placement: UInt64) {
+        if let index = writes.firstIndex(of: confirmed) { writes[index].confirm(count, under: placement) }
+    }
+
+    @inline(__always)
+    mutating func note(_ answer: CacheAnswer) {
+        switch answer {
+        case .updated(let result):
+            if let version = result.version { note(version.timestamp, by: version.origin) }
+        case .decided(let steps): note(steps ?? [])
+        case .found, .missing, .failed: break
+        }
+    }
+
+    @inline(never)
+    mutating func note(_ answers: [CacheAnswer]) {
+        for answer in answers { note(answer) }
+    }
+
+    /// Begins a `WAIT`, which is the connection's command with this number; returns the sources of the writes that it is about.
+    mutating func beginWait(asCommand number: UInt64, at replica: Replica, under ownership: Ownership)
+        -> [ReplicaQuestion.Source]
+    {
+        let acceptedCount = replica.statistics.acceptedWriteCount
+        if acceptedCount != previous.acceptedCount, number != previous.commandNumber + 1 {
+            note(HybridTimestamp(packed: previous.stamp.packed + 1), by: OriginTag(of: replica.node))
+        }
+        previous = (replica.clock.latest, acceptedCount, number)
+        if writes.contains(where: { $0.report == .none }) {
+            // What is lost for good has been reported. It must not keep the client from confirming its later writes.
+            let members = ownership.table.members.map { OriginTag(of: $0.id) }
+            writes.removeAll {
+                $0.report == .final || $0.report != .none && !members.contains($0.source.origin)
+            }
+        }
+        for index in writes.indices { writes[index].confirm(0, under: ownership.ordering.fingerprint) }
+        return writes.map(\.source)
+    }
+
+    /// The sources have answered a `WAIT` that began under that placement.
+    mutating func endWait(for wantedCount: Int, with result: ReplicaCount, under placement: UInt64) {
+        for index in writes.indices {
+            writes[index].confirm(result.count, under: placement)
+            writes[index].report =
+                result.isFinal ? .final : result.count >= wantedCount ? .reached : .timedOut
+        }
+    }
+
+    @inline(__always)
+    private mutating func note(_ stamp: HybridTimestamp, by origin: OriginTag) {
+        // Mostly the write only adds to others that nobody has asked about.
+        for index in writes.indices where writes[index].source.origin.rawValue == origin.rawValue {
+            guard writes[index].placement == nil, writes[index].source.since.packed < stamp.packed else {
+                break
+            }
+            writes[index].latest = stamp
+            return
+        }
+        renewWrites(of: origin, with: stamp)
+    }
+
+    @inline(never)
+    private mutating func renewWrites(of origin: OriginTag, with stamp: HybridTimestamp) {
+        var since = HybridTimestamp(packed: max(stamp.packed, 1) - 1)
+        guard let index = writes.firstIndex(where: { $0.source.origin == origin }) else {
+            return add(Writes(source: ReplicaQuestion.Source(origin: origin, since: since), latest: stamp))
+        }
+        switch writes[index].report {
+        case .none, .timedOut: since = min(since, writes[index].source.since)
+        case .reached, .final: break
+        }
+        writes[index] = Writes(source: ReplicaQuestion.Source(origin: origin, since: since), latest: stamp)
+    }
+
+    private mutating func add(_ new: Writes) {
+        if writes.count == Self.maximumSourceCount {
+            // The oldest source whose writes may be lost stays, since it alone decides the next count.
+            writes.remove(at: writes.firstIndex(where: \.source.isReplicated) ?? 1)
+        }
+        writes.append(new)
+    }
+}
+
+extension WriteTrail.Writes {
+    /// A count under another placement is forgotten, because the owners may have changed.
+    fileprivate mutating func confirm(_ count: Int, under placement: UInt64) {
+        source.confirmedCount = max(count, self.placement == placement ? source.confirmedCount : 0)
+        source.isReplicated = source.isReplicated || count > 0
+        self.placement = placement
+    }
+}
