@@ -12,6 +12,7 @@ from Tests.System.cases import (
     large_collections,
     membership,
     reads_after_notices,
+    replicas,
     scripts,
 )
 from Tests.System.cases.stage import Stage
@@ -50,6 +51,11 @@ CASES = {
         membership.overlapping_joins,
         membership.leave_together,
         membership.leave_with_large_values,
+        replicas.large_tag,
+        replicas.wait_with_full_owner,
+        replicas.wait_with_paused_owner,
+        replicas.wait_after_crash,
+        replicas.wait_for_lost_write,
     )
 }
 

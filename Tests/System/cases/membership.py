@@ -171,7 +171,7 @@ def _leave_while_growing(stage: Stage, cluster: Cluster, title: str) -> None:
 
 
 def overlapping_joins(stage: Stage) -> None:
-    """Under writes, a fifth node joins while the fourth is syncing, with three copies; no read misses."""
+    """Under writes, a fifth node joins while the fourth is syncing, with three copies; no miss, no error."""
     cluster = stage.enter_context(Cluster(3))
     cluster.start(stage.binaries, 3)
     keys, first = [f"old:{n}" for n in range(stage.vary(16_000))], cluster.nodes[0]
@@ -189,8 +189,8 @@ def overlapping_joins(stage: Stage) -> None:
     def write(client: RESPClient, _: int, dice: random.Random) -> Sequence[Reply]:
         return client.pipeline(("SET", f"new:{dice.randrange(50_000)}", "v") for _ in range(200))
 
-    hits, misses = 0, 0
-    with Traffic([first], write, stage.dice, pause=0.005):
+    hits, misses, errors = 0, 0, Counter[str]()
+    with Traffic([first], write, stage.dice, pause=0.005) as traffic:
         # With these rates the fourth node becomes synced in the middle of its handoff to the fifth.
         join("fourth", 16)
         time.sleep(1)
@@ -200,5 +200,8 @@ def overlapping_joins(stage: Stage) -> None:
             replies = reader.pipeline(("GET", key) for key in stage.dice.sample(keys, 50))
             hits += sum(isinstance(reply, bytes) for reply in replies)
             misses += replies.count(None)
+            errors.update(reply.message[:70] for reply in replies if isinstance(reply, ErrorReply))
             time.sleep(0.01)
     stage.report(f"{hits} hits, {misses} misses", holds=hits > 0 and not misses)
+    stage.report(f"reads: {errors.total()} errors {dict(errors.most_common(3))}", holds=not errors)
+    stage.report(f"writes: {traffic}", holds=not traffic.failures)
