@@ -44,22 +44,10 @@ extension Replica {
         key: Span<UInt8>, in slot: KeySlot? = nil, metadata: EntryMetadata, stored: Span<UInt8>,
         refillsEvicted: Bool = false, at wall: WallTime
     ) -> ReplicationReceipt {
-        let receipt = receive(
+        let receipt = EntryMerger(replica: self).merge(
             key: key, in: slot ?? KeySlot(of: key), metadata: metadata, stored: stored,
             refillsEvicted: refillsEvicted, at: wall)
         return receipt == .evicted ? .merged : receipt
-    }
-
-    /// The same for an entry of a batch, whose sender has to know if it was dropped.
-    func receive(
-        key: Span<UInt8>, in slot: KeySlot, metadata: EntryMetadata, stored: Span<UInt8>,
-        refillsEvicted: Bool = false, at wall: WallTime
-    ) -> ReplicationReceipt {
-        guard key.count > 0 else { return .refusedEntries }
-        if _slowPath(changedKeys.isRecording) {
-            changedKeys.note(key, stamped: metadata.version.timestamp)
-        }
-        return admit(key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, at: wall)
     }
 
     /// Merges an entry of a snapshot while users are served, unless the key has changed here; returns whether it is held.
@@ -68,58 +56,10 @@ extension Replica {
     ) -> Bool {
         var isHeld = false
         changedKeys.ifUnchanged(key) {
-            isHeld = admit(key, in: slot, metadata, stored, refillsEvicted: true, at: wall) == .merged
+            isHeld =
+                EntryMerger(replica: self).admit(
+                    key, in: slot, metadata, stored, refillsEvicted: true, at: wall) == .merged
         }
         return isHeld
-    }
-
-    @inline(__always)
-    private func admit(
-        _ key: Span<UInt8>, in slot: KeySlot, _ metadata: EntryMetadata, _ stored: Span<UInt8>,
-        refillsEvicted: Bool, at wall: WallTime
-    ) -> ReplicationReceipt {
-        guard observe(metadata.version.timestamp, at: wall) else { return .clockTooFarAhead }
-        losses.note(metadata)
-        if _slowPath(metadata.isCollection) { collections.noteUse() }
-        do throws(StoreError) {
-            let outcome =
-                _slowPath(store.evictionScope != .allKeys)
-                ? try shortage.merge(
-                    key, in: slot, metadata, stored, refillsEvicted: refillsEvicted, into: self, at: wall)
-                : try store.merge(
-                    stored, forKey: key, in: slot, metadata: metadata, refillsEvicted: refillsEvicted,
-                    at: wall)
-            switch outcome {
-            case .lacksBase: return .lacksBase
-            case .alreadyHeld, .superseded:
-                counters.count(.superseded)
-                if store.hasEvicted(near: slot), !refillsEvicted, metadata.isLive(at: wall),
-                    store.hasDropped(metadata.version, ofKey: key, in: slot)
-                {
-                    return .evicted
-                }
-            case .applied, .joined:
-                if case .joined = outcome {
-                    CollectionCopies(self).spreadJoin(ofKey: key, in: slot, at: wall)
-                }
-                counters.count(.applied)
-                copyHolders.noteChange(ofKey: key, to: metadata.version)
-                noteChange(ofKey: key, in: slot, to: metadata.version)
-            }
-            return .merged
-        } catch {
-            if error == .outOfMemory { shortage.noteRefusal(in: slot, of: self) }
-            counters.count(.entryRefused)
-            return .refusedEntries
-        }
-    }
-}
-
-extension ShardedStore {
-    /// Whether the key is absent, and that version of it is not taken because of the slot's eviction stamp.
-    @inline(never)
-    func hasDropped(_ version: Version, ofKey key: Span<UInt8>, in slot: KeySlot) -> Bool {
-        version.timestamp.packed <= evictedStamp(in: slot) && metadata(forKey: key, in: slot) == nil
-            && !isFlushed(version, ofKey: key)
     }
 }

@@ -90,7 +90,7 @@ struct ReplicationReceiver: ~Copyable {
                 if slotStart == nil { slotStart = WireReader.firstSlotEntry(inBatch: entries) }
                 if let slotStart, position < slotStart { replica.changedKeys.note(key) }
             }
-            var outcome = replica.receive(
+            var outcome = EntryMerger(replica: replica).merge(
                 key: key, in: slot, metadata: metadata, stored: stored, at: now.wall)
             switch outcome {
             case .merged: break
