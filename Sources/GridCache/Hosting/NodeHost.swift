@@ -117,6 +117,6 @@ extension Replica {
     /// The near copy of a key that may serve now; it mostly takes one exact reading of a clock.
     func nearCopy(ofKey key: Span<UInt8>, by clock: MemberClock) -> FoundEntry? {
         if let now = clock.simulatedNow { return nearCopy(ofKey: key, at: now) }
-        return nearCopy(ofKey: key, at: SystemClock().monotonic) { hasPassed($0) }
+        return nearCopy(ofKey: key, at: SystemClock().coarseMonotonic) { hasPassed($0) }
     }
 }

@@ -90,7 +90,7 @@ struct LocalValues: ~Copyable, Sendable {
         var isDue = false
         let isFound = replica.copyNearestValue(
             forKey: name, fingerprint, unless: known, into: &bytes,
-            at: now?.instant ?? SystemClock().monotonic,
+            at: now?.instant ?? SystemClock().coarseMonotonic,
             hasPassed: hasPassed
         ) { expiry in
             let time = WallTime(milliseconds: expiry.milliseconds &- min(expiry.milliseconds, lead))

@@ -37,6 +37,7 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
     ) {
         precondition(loop.isCurrent, "a driver is made on its own loop, \(loop.name)")
         self.loop = loop
+        let replica = machine.replica
         self.machine = machine
         self.clusterTime = clusterTime
         self.performOthers = performOthers
@@ -51,7 +52,11 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
             run { $0.opened(link, at: $1, into: &$2) }
         }
         transport.onReceived = { [self] link, bytes in
-            run { $0.receive(bytes, on: link, at: $1, into: &$2) }
+            run { machine, now, effects in
+                // After a suspend no timer is overdue, so a peer's request can be the first thing that happens.
+                replica.noteRunningIfDue(at: now.wall)
+                machine.receive(bytes, on: link, at: now, into: &effects)
+            }
         }
         transport.onDatagram = { [self] link, bytes in
             run { $0.receiveDatagram(bytes, on: link, at: $1, into: &$2) }
@@ -139,6 +144,7 @@ final class MachineDriver<Machine: DrivenMachine & ~Copyable>: @unchecked Sendab
 
 /// What a driver needs of a state machine beside its links.
 protocol DrivenMachine: LinkOwner, ~Copyable where Effects: DrivenEffects {
+    var replica: Replica { get }
     var nextDeadline: Instant? { mutating get }
     /// Whether what is due at `now` takes so long that others should not have to wait for it.
     func isToTakeLong(at now: Instant) -> Bool

@@ -6,8 +6,22 @@ extension Replica {
     /// The time that this node goes by: the machine's wall clock, unless that is behind the cluster's.
     package var wall: WallTime {
         let wall = clusterTime.isFollowed ? clusterWall() : SystemClock().wall
-        stalls.noteRunning(at: wall)
+        noteRunningIfDue(at: wall)
         return wall
+    }
+
+    /// A thread is about to act by the time `wall`.
+    @inline(__always)
+    func noteRunningIfDue(at wall: WallTime) {
+        if stalls.isDue(at: wall) { noteRunning(at: wall) }
+    }
+
+    /// Notices whether the process or the whole machine has stood still since the last call.
+    @inline(never)
+    private func noteRunning(at wall: WallTime) {
+        let clock = SystemClock()
+        noteSuspension(total: clock.suspendedTime, at: Moment(instant: clock.monotonic, wall: wall))
+        stalls.noteRunning(at: wall)
     }
 
     @inline(never)

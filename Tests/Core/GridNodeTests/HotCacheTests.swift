@@ -167,6 +167,18 @@ struct HotCacheTests {
         #expect(copy == "new")
     }
 
+    @Test(
+        "A lease ends by whichever clock reaches its end first",
+        arguments: [(0, 5, nil), (5, 0, nil), (0, 0, "old")] as [(Int, Int, String?)])
+    func eitherClock(monotonic: Int, wall: Int, expected: String?) {
+        let now = cluster.wire.moment(of: 2)
+        let later = Moment(instant: now.instant + .seconds(monotonic), wall: now.wall + .seconds(wall))
+
+        let value = cluster.replicas[2].nearCopy(ofKey: key.span, at: later)?.value
+
+        #expect(value == expected.map(bytes))
+    }
+
     @Test("An answer that news has overtaken is not kept, and a later read does not revive its reservation")
     func overtakenAnswer() {
         let (cache, now) = (cluster.replicas[2].hotCache, cluster.wire.now)

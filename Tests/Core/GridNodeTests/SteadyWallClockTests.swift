@@ -46,6 +46,35 @@ struct SteadyWallClockTests {
         #expect(clock.reading(at: now, stamped: now.wall, isAlone: false) == now.wall)
     }
 
+    @Test(
+        "A suspend that the operating system reports is believed at once, and those before the start are not")
+    func reportedSuspend() {
+        var clock = SteadyWallClock()
+        _ = clock.reading(at: moment(0), stamped: never, isAlone: false)
+        let isDueAtStart = clock.noteSuspension(total: .seconds(9_000))
+        #expect(clock.reading(at: moment(1, ahead: 3_600), stamped: never, isAlone: false) == moment(1).wall)
+
+        let isDue = clock.noteSuspension(total: .seconds(12_600))
+
+        let now = moment(2, ahead: 3_600)
+        #expect(!isDueAtStart && isDue)
+        #expect(clock.reading(at: now, stamped: never, isAlone: false) == now.wall)
+        #expect(clock.skippedTime == .seconds(3_600))
+    }
+
+    @Test("A member that wakes with a wrong wall clock goes on from the stamps of others")
+    func wrongAfterSuspend() {
+        var clock = SteadyWallClock()
+        _ = clock.reading(at: moment(0), stamped: never, isAlone: false)
+        let right = moment(1, ahead: 3_600).wall
+
+        #expect(clock.reading(at: moment(1, ahead: 7_200), stamped: right, isAlone: false) == right)
+        #expect(
+            clock.reading(at: moment(11, ahead: 7_200), stamped: right, isAlone: false) == right
+                + .seconds(10))
+        #expect(clock.skippedTime == .seconds(3_600))
+    }
+
     @Test("Before the first reading the stamps of others say what time it is")
     func joining() {
         var clock = SteadyWallClock()

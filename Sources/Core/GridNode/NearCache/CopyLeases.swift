@@ -64,8 +64,10 @@ struct CopyLeases: ~Copyable {
     }
 
     private func send(_ renewal: Renewal, over rpc: inout PeerRPC, at now: Moment) {
+        let end = Moment(instant: now.instant + lifetime, wall: now.wall + lifetime)
+        renewal.source.noteRequest(until: end)
         rpc.tell(renewal.address, kind: DataKind.renewal, at: now) {
-            $0.write((now.instant + lifetime).nanoseconds, lifetime.wholeNanoseconds)
+            $0.write(end.instant.nanoseconds, lifetime.wholeNanoseconds)
         }
     }
 
@@ -79,8 +81,7 @@ struct CopyLeases: ~Copyable {
         }
         let ownership = replica.ownership
         guard let index = sender.flatMap({ ownership.table.index(of: $0) }) else { return }
-        // With a margin: the plane that renews may have read the clock later than this one.
-        if ownership.copySources[Int(index)].receive(message, leasingUpTo: now + lifetime * 2) {
+        if ownership.copySources[Int(index)].receive(message, at: now) {
             replica.waits.wakeAll(because: .doubt)
             replica.changeWatch.note(.everything)
         }

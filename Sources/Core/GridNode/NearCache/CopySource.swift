@@ -8,19 +8,34 @@ import Synchronization
 /// This node asks the member to renew a lease, and the member's next message of news repeats the lease's end. If no message is missing
 /// before it, every change from before the request has been told, and copies serve until that end. A missing message begins a new
 /// generation, in which no earlier copy serves.
+///
+/// A lease ends when either clock says so: the wall clock can be set back, and the monotonic one stops with a suspended machine.
 final class CopySource: Sendable {
     private struct State: Sendable {
         var position: NewsMessage.Position?
         var isClosed = false
+        /// The ends that were asked for and have not been granted, the latest last.
+        var requests: [Moment] = []
     }
+
+    /// More than are sent in the lifetime of a lease.
+    private static let maximumRequestCount = 16
 
     private let state = Locked(State())
     private let leaseEnd = Atomic<UInt64>(0)
+    private let leaseEndByWall = Atomic<UInt64>(0)
     private let generationNumber = Atomic<UInt32>(0)
     private let isUsed = Atomic(false)
     private let isRenewed = Atomic(false)
 
-    /// The generation of the copies that serve at `now`; `nil` while none does.
+    /// When the lease ends by the wall clock; ask before ``generation(at:)``, which a gap changes first.
+    @inline(__always)
+    var wallEnd: WallTime {
+        PlantedDefect.endlessCopyLease.isPlanted
+            ? .maximum : WallTime(milliseconds: leaseEndByWall.load(ordering: .acquiring))
+    }
+
+    /// The generation of the copies that serve at `now` and until ``wallEnd``; `nil` while none does.
     @inline(__always)
     func generation(at now: Instant) -> UInt32? {
         if !isUsed.load(ordering: .relaxed) { isUsed.store(true, ordering: .relaxed) }
@@ -32,8 +47,8 @@ final class CopySource: Sendable {
 
     /// Takes a message whose news has been applied; returns whether one is missing since the last.
     ///
-    /// A lease beyond `bound` was not asked for by this process: the monotonic clock starts again with the machine.
-    func receive(_ message: NewsMessage, leasingUpTo bound: Instant) -> Bool {
+    /// Only a lease that was asked for here counts, and from when it was: the message may have waited out a suspend.
+    func receive(_ message: NewsMessage, at now: Instant) -> Bool {
         guard let position = message.position else { return false }
         return state.withLock { state in
             guard !state.isClosed else { return false }
@@ -41,8 +56,10 @@ final class CopySource: Sendable {
             if former.map(position.follows) != true, !PlantedDefect.ignoredNewsGap.isPlanted {
                 generationNumber.wrappingAdd(1, ordering: .releasing)
             }
-            if let end = message.leaseEnd, end <= bound {
-                leaseEnd.store(end.nanoseconds, ordering: .releasing)
+            if let end = state.requests.first(where: { $0.instant == message.leaseEnd }) {
+                leaseEndByWall.store(end.wall.milliseconds, ordering: .releasing)
+                leaseEnd.store(end.instant.nanoseconds, ordering: .releasing)
+                state.requests.removeAll { $0.instant <= max(end.instant, now) }
             }
             return former.map(position.follows) == false
         }
@@ -63,6 +80,14 @@ final class CopySource: Sendable {
     /// Returns `true` to the one data plane that is to renew the lease.
     func claimRenewal() -> Bool {
         !isRenewed.load(ordering: .relaxed) && !isRenewed.exchange(true, ordering: .relaxed)
+    }
+
+    /// The member is about to be asked for a lease until `end`.
+    func noteRequest(until end: Moment) {
+        state.withLock { state in
+            if state.requests.count == Self.maximumRequestCount { state.requests.removeFirst() }
+            state.requests.append(end)
+        }
     }
 
     func resignRenewal() { isRenewed.store(false, ordering: .relaxed) }

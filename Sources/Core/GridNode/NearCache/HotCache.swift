@@ -83,9 +83,10 @@ package final class HotCache: Sendable {
         let (hash, fences) = (Self.hash(of: key), LabelledEntries(of: store).fences)
         let revision = fences.revision &+ store.flushRevision
         return places.use(hash) { place -> Copy? in
+            let leaseEnd = min(place.source.wallEnd, place.primary?.wallEnd ?? .maximum)
             guard let copy = place.copy, place.source.generation(at: now) == place.generation,
                 place.primary.map({ $0.generation(at: now) != nil }) ?? true, copy.hasKey(key),
-                copy.entry.expiry.map(hasPassed) != true
+                !hasPassed(min(leaseEnd, copy.entry.expiry ?? leaseEnd))
             else { return nil }
             guard place.revision != revision else { return copy }
             guard copy.entry.parsedLabel.map(fences.covers) != true,

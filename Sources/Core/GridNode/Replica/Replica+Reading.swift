@@ -70,7 +70,7 @@ extension Replica {
     /// The version under which this node holds exactly this value, in its store or near cache; it does not count as a read.
     package func version(holding value: [UInt8], forKey key: Span<UInt8>, at wall: WallTime) -> Version? {
         let slot = KeySlot(of: key)
-        // A version keeps its value, so it does not matter whether the lease has run out.
+        // A version keeps its value, so the monotonic clock need not be asked about the lease.
         var entry = servingCopy(ofKey: key, at: .zero) { $0 <= wall }?.entry
         if owns(slot), let form = answer(forKey: key, in: slot).form,
             case .found(let held) = answer(from: form, ofKey: key, at: wall)

@@ -166,12 +166,25 @@ package final class Replica: Sendable {
     @discardableResult
     func followClock(at now: Moment) -> WallTime {
         let isAlone = ownership.table.members.count < 2
-        return steadyClock.withLock { steady in
+        let (wall, hasSkipped) = steadyClock.withLock { steady in
+            let skipped = steady.skippedTime
             let wall = steady.reading(at: now, stamped: clock.latest.wall, isAlone: isAlone)
             clock.limit(to: steady.stampLimit)
-            return wall
+            return (wall, steady.skippedTime > skipped)
         }
+        // The stall watch has doubted with a stamp from before the suspend, which an old answer to a poll can exceed.
+        if hasSkipped, primacy.hasRivals { primacy.doubt(nil, at: clock.stamp(at: wall)) }
+        return wall
     }
+
+    /// The operating system says for how long the machine has been suspended since it started.
+    package func noteSuspension(total: Duration, at now: Moment) {
+        let hasWoken = steadyClock.withLock { $0.noteSuspension(total: total) }
+        if hasWoken, ownership.localIndex != nil { followClock(at: now) }
+    }
+
+    /// The monotonic clock plus the time that it has missed, as far as ``followClock(at:)`` has believed that.
+    func continuousTime(at now: Instant) -> Instant { now + steadyClock.withLock { $0.skippedTime } }
 
     /// What other members are told of this node's clock.
     func announcedTime(at now: Moment) -> HybridTimestamp {

@@ -6,6 +6,8 @@ private import Synchronization
 ///
 /// Others may have taken its place as primary. An edit of its outdated copy would get a new stamp and undo what they did, a
 /// deletion too. So after a stall every slot is in doubt; see ``Primacy``.
+///
+/// It goes by the wall clock, because the monotonic one stands still with a suspended machine.
 package final class StallWatch: Sendable {
     /// Timers are too coarse to tell a shorter stall.
     private static let leastStall = Duration.milliseconds(12)
@@ -35,16 +37,16 @@ package final class StallWatch: Sendable {
         return stall / 3
     }
 
-    /// A thread is about to act by the time `wall`.
-    package func noteRunning(at wall: WallTime) {
-        let next = nextNote.load(ordering: .acquiring)
-        if wall.milliseconds >= next { note(wall, dueAt: next) }
-    }
+    /// Whether a thread has to call ``noteRunning(at:)`` before it acts by the time `wall`.
+    package func isDue(at wall: WallTime) -> Bool { wall.milliseconds >= nextNote.load(ordering: .acquiring) }
 
-    @inline(never)
-    private func note(_ wall: WallTime, dueAt next: UInt64) {
-        let stall = shortestStall.load(ordering: .relaxed)
-        if wall.milliseconds - next >= stall - stall / 6, primacy.hasRivals {
+    /// The process runs at the time `wall`.
+    package func noteRunning(at wall: WallTime) {
+        let (next, stall) = (nextNote.load(ordering: .acquiring), shortestStall.load(ordering: .relaxed))
+        // A clock that was set back would otherwise hide every stall until it has caught up.
+        let isSetBack = next != .max && wall.milliseconds + stall / 2 < next
+        guard wall.milliseconds >= next || isSetBack else { return }
+        if !isSetBack, wall.milliseconds - next >= stall - stall / 6, primacy.hasRivals {
             recoveryEnd.store((wall + Self.reconnectionTime).milliseconds, ordering: .releasing)
             primacy.doubt(nil, at: clock.stamp(at: wall))
         }

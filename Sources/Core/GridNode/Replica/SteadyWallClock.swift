@@ -5,6 +5,9 @@ import GridDeterminism
 /// A clock that is set ahead by mistake is often right again a moment later. So a jump ahead counts only when stamps of others show
 /// that they have made it, too. A node that is alone believes it when the clock has kept to it for a while. Until then time goes on as
 /// the monotonic clock says.
+///
+/// A machine that wakes from a suspend sees the same jump, because its monotonic clock stood still. That counts at once if the operating
+/// system reports the suspend. A hypervisor can stop a machine unnoticed, and then only the stamps of others tell.
 struct SteadyWallClock: Sendable {
     /// How far the two clocks may differ from one reading to the next.
     private static let tolerance = Duration.seconds(1)
@@ -17,6 +20,12 @@ struct SteadyWallClock: Sendable {
     private var base: Moment?
     private var jumpedAt: Instant?
     private var wasConfirmed = false
+    /// For how long the machine has been suspended in all, by the latest report.
+    private var totalSuspension: Duration?
+    /// The part of that which no reading has accounted for.
+    private var newSuspension = Duration.zero
+    /// How much time is believed to have passed that the monotonic clock has not counted.
+    private(set) var skippedTime = Duration.zero
     /// Up to which time writes may be stamped until the next reading.
     private(set) var stampLimit = WallTime.maximum
 
@@ -26,15 +35,30 @@ struct SteadyWallClock: Sendable {
     mutating func reading(at now: Moment, stamped: WallTime, isAlone: Bool) -> WallTime {
         if base == nil, stamped.milliseconds > 0 { base = Moment(instant: now.instant, wall: stamped) }
         let expected = expectedTime(at: now)
-        let isConfirmed = now.wall <= max(expected, stamped) + Self.tolerance
-        guard isConfirmed || isAlone && hasJumpLasted(at: now.instant) else {
+        let proven = max(expected + newSuspension, stamped)
+        newSuspension = .zero
+        let isConfirmed = now.wall <= proven + Self.tolerance || isAlone && hasJumpLasted(at: now.instant)
+        // A wall clock that wakes up wrong is never confirmed, and yet the time that is proven has passed.
+        let latest = isConfirmed ? now.wall : proven
+        let hasSkipped = latest > expected + Self.tolerance
+        if hasSkipped { skippedTime += latest.elapsed(since: expected) }
+        guard isConfirmed else {
+            if hasSkipped { base = Moment(instant: now.instant, wall: proven) }
             jumpedAt = jumpedAt ?? now.instant
-            stampLimit = expected
-            return expected
+            stampLimit = hasSkipped ? proven : expected
+            return stampLimit
         }
         (jumpedAt, base, wasConfirmed) = (nil, now, true)
         stampLimit = now.wall + Self.tolerance
         return now.wall
+    }
+
+    /// The operating system says for how long the machine has been suspended since it started; returns whether a reading is due.
+    mutating func noteSuspension(total: Duration) -> Bool {
+        let known = totalSuspension ?? total
+        totalSuspension = max(known, total)
+        newSuspension += max(.zero, total - known)
+        return newSuspension > Self.tolerance / 2
     }
 
     /// What others are told: a jump that lasts, too, so that those who have made it as well can confirm it.

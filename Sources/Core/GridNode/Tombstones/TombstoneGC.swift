@@ -149,6 +149,7 @@ struct TombstoneGC: Sendable {
         let (other, losses) = (try reader.readLineage(), try reader.readLosses())
         followClock(in: membership, at: now)
         guard !other.isAhead(of: now.wall, period: replica.kinship.period) else { return }
+        catchUp(with: other, in: membership, at: now)
         if other.hasDeletions { lineage.hasDeletions = true }
         guard !lineage.prevails(over: other) else {
             if !isAnswer { tellLineage(isAnswer: true, on: link, through: &links, at: now) }
@@ -168,6 +169,18 @@ struct TombstoneGC: Sendable {
         }
         lineage.adopt(other)
         replica.kinship.marks = lineage.recentMarks
+    }
+
+    /// Takes a lineage as proof that its latest period has begun.
+    ///
+    /// After a suspend it can arrive before any stamp that confirms the wall clock. By the time from before the suspend no entry
+    /// would be old, and the node would adopt the lineage with all of them.
+    private mutating func catchUp(with other: Lineage, in membership: borrowing Membership, at now: Moment) {
+        guard membership.isJoined, let latest = other.generations.last else { return }
+        let reached = min(latest.beganAt, now.wall)
+        guard replica.followClock(at: now) < reached else { return }
+        _ = replica.observe(HybridTimestamp(wall: reached, counter: 0), at: now.wall)
+        followClock(in: membership, at: now)
     }
 
     /// Gives up what others may have deleted so long ago that they have forgotten it.
@@ -197,19 +210,21 @@ struct TombstoneGC: Sendable {
     ) {
         let (ownership, bound) = (replica.ownership, replica.followClock(at: now) - replica.kinship.oldAge)
         let (owned, others) = (ownership.localSlots, SlotSet.all.subtracting(ownership.localSlots))
+        // The tombstones of others grow old while this machine is suspended, too.
+        let time = replica.continuousTime(at: now.instant)
         // Who owns a slot again only because it is cut off has heard nothing. If that lasts, the lineage tells.
         let missingCount = missing.count(since: bound)
         let isOutnumbered = ownership.hosts.count <= min(missingCount, lineage.recentMemberCount / 2)
         if missingCount == 0 || !handoff.isSettling && !isOutnumbered {
             formerSlots.clear(replica.slots.settled(among: owned))
         }
-        if !isOutnumbered { formerSlots.postpone(owned, at: now.instant) }
+        if !isOutnumbered { formerSlots.postpone(owned, at: time) }
         if !outboxes.isEmpty, handoff.mayHoldStrays {
-            formerSlots.doubt(others, at: now.instant)
+            formerSlots.doubt(others, at: time)
         } else {
             formerSlots.clear(others)
         }
-        let overdue = formerSlots.takeOverdue(owning: owned, at: now.instant)
+        let overdue = formerSlots.takeOverdue(owning: owned, at: time)
         guard !overdue.isEmpty, lineage.hasDeletions else { return }
         replica.store.removeAll(in: overdue, stampedBefore: bound)
         effects.overdueSlots.formUnion(overdue)

@@ -162,6 +162,12 @@ static inline uint64_t cgrid_wall_milliseconds(void) {
 /// libuv has no such clock.
 int64_t cgrid_coarse_seconds(void);
 
+/// The clock of uv_hrtime, as of the system's last tick where it has such a clock.
+uint64_t cgrid_coarse_monotonic_nanoseconds(void);
+
+/// How much time the clock of uv_hrtime has missed while the machine was suspended; it may be a little too low.
+int64_t cgrid_suspended_nanoseconds(void);
+
 /// Returns the free pages of the allocator to the system, where the allocator does not do so by itself.
 ///
 /// A shim because only glibc has malloc_trim, and Swift's Glibc module does not declare it.

@@ -7,7 +7,15 @@ package struct SystemClock: Sendable {
     package init() {}
 
     /// Nanoseconds since an unspecified start, usually that of the machine; never steps back.
+    ///
+    /// It stands still while the machine is suspended.
     package var monotonic: Instant { Instant(nanoseconds: uv_hrtime()) }
+
+    /// The same as of the system's last tick, a few milliseconds ago at most; cheaper to read.
+    package var coarseMonotonic: Instant { Instant(nanoseconds: cgrid_coarse_monotonic_nanoseconds()) }
+
+    /// For how long the machine has been suspended in all; a hypervisor can stop it without this growing.
+    package var suspendedTime: Duration { .nanoseconds(cgrid_suspended_nanoseconds()) }
 
     /// The wall clock, which somebody may set to any time.
     package var wall: WallTime { WallTime(milliseconds: cgrid_wall_milliseconds()) }
