@@ -14,6 +14,7 @@ from Tests.System.cases import (
     reads_after_notices,
     replicas,
     scripts,
+    suspend,
 )
 from Tests.System.cases.stage import Stage
 from Tests.System.faults.cases import TRANSPORTS
@@ -51,6 +52,8 @@ CASES = {
         membership.overlapping_joins,
         membership.leave_together,
         membership.leave_with_large_values,
+        suspend.suspended_machine,
+        suspend.suspended_vm,
         replicas.large_tag,
         replicas.wait_with_full_owner,
         replicas.wait_with_paused_owner,
