@@ -283,3 +283,9 @@ runs:
   - scenario: Simulator/regressions/random-6.json
     seed: 6
     cause: a full connection to a joining member counted as failed, and whole collections saturated the member that passed the batches on
+  - scenario: Simulator/regressions/random-540209.json
+    seed: 540209
+    cause: the checker held on to a delete whose last witness had dropped the tombstone and then crashed, out of everyone's reach
+  - scenario: Simulator/regressions/random-540299.json
+    seed: 540299
+    cause: a read missed while the holders of its key changed; the run passes since 0.3.0, and the cause is not established

@@ -67,6 +67,18 @@ struct CheckerTests {
         #expect(checker.check(stale, of: 0) == nil)
     }
 
+    @Test("A deletion can have reached whoever has had contact with its origin since, also through others")
+    func contacts() {
+        var log = ContactLog()
+        for (one, other, time) in [(0, 1, 30), (0, 2, 15), (3, 1, 40), (2, 4, 100)] {
+            log.note(one, other, at: WallTime(milliseconds: UInt64(time)))
+        }
+
+        #expect(log.reach(of: [0], since: WallTime(milliseconds: 28)).sorted() == [0, 1, 3])
+        #expect(log.reach(of: [0], since: WallTime(milliseconds: 15)).sorted() == [0, 1, 2, 3, 4])
+        #expect(log.reach(of: [7], since: WallTime(milliseconds: 0)) == [7])
+    }
+
     @Test("An owner that has nothing may have forgotten a deletion already, but may lack a value")
     func forgottenDeletion() {
         let (old, newer) = (Self.version(milliseconds: 1), Self.version(milliseconds: 2))

@@ -32,6 +32,7 @@ final class Inspector {
     var staleness: StalenessChecker
     var returns: ReturnChecker
     var splits = SplitWatch()
+    var contacts = ContactLog()
     private var nearCopies = NearCopyChecker()
     /// The writes of members that nobody knew of yet: for their sake nobody kept a deletion.
     private var writesOfStrangers: Set<Version> = []
@@ -208,6 +209,7 @@ final class Inspector {
             staleness.loseMember(holding: key, leaving: others)
         }
         excuseForgottenDeletions(without: member, in: world)
+        loseUnheardDeletions(with: member, in: world)
     }
 
     /// Looks which of the writes that somebody carried have come to somebody who holds them.
