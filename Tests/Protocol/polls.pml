@@ -26,6 +26,7 @@ typedef Member {
     bit draining;       /* it may hold entries without being an owner; `SlotTable` */
     bit ownedRecently;  /* `Handoff` */
     bit followsReturn;  /* a member that it had declared dead is back; `Rebalance` */
+    bit followsLeave;   /* a member has just left, and may still be passing changes on; `RecentLeaves` */
     bit hasJustPlaced;  /* its next placement would overlap with the last one */
     bit isLeaving;      /* `Departure` */
     bit hasStandInNotice
@@ -43,6 +44,9 @@ Batch batch;
 #define UNCONFIRMED(a, b, k) MAX(BOX(a, b).changed[k], (IS_SENDING(a, b) && HAS(batch.changes, k) -> batch.entry[k] : 0))
 #define HAS_CHANGES(a, b) (BOX(a, b).changed[0] || BOX(a, b).changed[1])
 #define HAS_SENT_CHANGES(a, b) (!HAS_CHANGES(a, b) && !IS_SENDING(a, b))
+#define IS_GONE(m) (!HAS(announced, m))
+/* A member passes on the changes that reach it after its departure. */
+#define HAS_PASSED_ON(unused, m) (!IS_GONE(m) || EACH(HAS_SENT_CHANGES, m))
 #define HAS_SLOT(a, b) (BOX(a, b).lacking || BOX(a, b).endsHandOver)
 #define MUST_COMPARE(a, b) (BOX(a, b).handOver || BOX(a, b).repair)
 #define HAS_DELIVERED(a, b) (HAS_SENT_CHANGES(a, b) && !HAS_SLOT(a, b) && !MUST_COMPARE(a, b))
@@ -92,6 +96,9 @@ inline place(m, members) {
     }
     WHEN(view[m] && after & ~view[m] & ~JOINS) member[m].followsReturn = 1 END;
     member[m].hasJustPlaced = member[m].hasJustPlaced && !member[m].followsReturn;
+#ifndef OMIT_VETO_AFTER_LEAVE
+    WHEN(view[m] & ~after & ~announced && !EVERY(HAS_PASSED_ON, 0)) member[m].followsLeave = 1 END;
+#endif
     view[m] = after;
     member[m].table = after & ~(member[m].isLeaving << m);
     after = OWNERS_AT(m);
@@ -138,7 +145,8 @@ inline forget(m) {
     for (o : 0 .. MEMBERS - 1) { clear(m, o) }
     HELD(m, 0) = 0; HELD(m, 1) = 0; store[m].floor = 0; view[m] = 0;
     member[m].table = 0; member[m].confirmed = 0; member[m].draining = 0; member[m].ownedRecently = 0;
-    member[m].hasStandInNotice = 0; member[m].followsReturn = 0; member[m].hasJustPlaced = 0
+    member[m].hasStandInNotice = 0; member[m].followsReturn = 0; member[m].hasJustPlaced = 0;
+    member[m].followsLeave = 0
 }
 
 /* ---- Replication: `BatchComposer`, `ReplicationReceiver`, `Relay` ---- */
@@ -231,11 +239,7 @@ inline compare(a, b) {
 /* No holder has resigned, every owner knows the asker, and no witness takes itself or a member that the asker has not heard of for the primary. */
 #define ACCEPTS(m, w) ((w) == (m) || !HAS(view[m] & REACHED(m), w) \
     || !IS_PRIMARY(w) && KNOWS(w, m) && IS_FED(w) && (FIRST(view[w]) & running & announced & ~accused & ~view[m]) == 0)
-/* What a member passes on after its departure arrives before anybody hears of that, or decides. */
-#define IS_GONE(m) (!HAS(announced, m) && EACH(HAS_SENT_CHANGES, m))
-#define HAS_PASSED_ON(unused, m) (HAS(announced, m) || IS_GONE(m))
-#define MAY_DECIDE(m) (HAS(ACTIVE, m) && (IS_PRIMARY(m) || STANDS_IN(m)) && EVERY(HAS_PASSED_ON, 0) \
-    && (member[m].confirmed || EVERY(ACCEPTS, m)))
+#define MAY_DECIDE(m) (HAS(ACTIVE, m) && (IS_PRIMARY(m) || STANDS_IN(m)) && (member[m].confirmed || EVERY(ACCEPTS, m)))
 #ifndef OMIT_WAIT_FOR_LEFTOVERS
 #define HAS_LEFTOVERS(w) member[w].draining
 #else
@@ -261,7 +265,7 @@ inline addVeto(m) {
         WHEN(BOX(m, o).missed) veto = MAX(veto, store[m].floor) END;
 #endif
     };
-    skip
+    WHEN(member[m].followsLeave && IS_PRIMARY(m) && store[m].floor) veto = MAX(veto, store[m].floor - 1) END
 }
 
 /* Leaves the version that the decision depends on in `found`, and the former owners that hold the key in `holders`. */
@@ -315,8 +319,7 @@ inline change(m, isDeletion) {
 
 #define KNOWS_LEFT(m, w) ((w) == (m) || !REACHES(m, w) || !HAS(view[w], m))
 #define AGREES(m, w) (!REACHES(m, w) || view[w] == view[m] && !member[w].isLeaving)
-#define IS_FIRST_IN_REACH(m) (HAS(ACTIVE, m) && FIRST(OWNERS(view[m]) & REACHED(m)) == ONLY(m) && EVERY(AGREES, m) \
-    && EVERY(HAS_PASSED_ON, 0))
+#define IS_FIRST_IN_REACH(m) (HAS(ACTIVE, m) && FIRST(OWNERS(view[m]) & REACHED(m)) == ONLY(m) && EVERY(AGREES, m))
 #define STAYS(unused, m) (!HAS(running, m) || !member[m].isLeaving)
 #define IS_STABLE (IS_AGREED && EVERY(STAYS, 0))
 /* Two seconds pass. That matters only if the members will change again. */
@@ -362,8 +365,15 @@ proctype keySteps(byte A; byte K) {
 }
 
 #define MAY_COMPARE(a, b) (REACHES(a, b) && !HAS_SLOT(a, b) && !IS_SENDING(a, b))
-#define HAS_REACHED(a, w) (!REACHES(a, w) || HAS_SENT_CHANGES(a, w) && (!BOX(a, w).missed || HAS_DELIVERED(a, w)))
-/* The periodic check of anti-entropy, between two owners that agree on the placement. Changes travel faster than it. */
+/* `Vetoes.awaitingDelivery`: until a third owner has the changes that a veto covers, it can pass the old values on. */
+#ifndef OMIT_WAIT_FOR_EVICTED_CHANGES
+#define IS_PAST_VETO(a, w, k) (!UNCONFIRMED(a, w, k) || UNCONFIRMED(a, w, k) > store[a].floor)
+#else
+#define IS_PAST_VETO(a, w, k) 1
+#endif
+#define HAS_REACHED(a, w) (!REACHES(a, w) \
+    || IS_PAST_VETO(a, w, 0) && IS_PAST_VETO(a, w, 1) && (!BOX(a, w).missed || HAS_DELIVERED(a, w)))
+/* The periodic check of anti-entropy, between two owners that agree on the placement. */
 #define MAY_CHECK(a, b) (SERVES(a) && SERVES(b) && member[a].table == member[b].table && !MUST_COMPARE(a, b) \
     && (BOX(a, b).missed && EVERY(HAS_REACHED, a) || HAS_NEWS(a, b) && HAS_SENT_CHANGES(a, b)))
 
@@ -421,6 +431,13 @@ proctype pairSteps(byte A; byte B) {
     od
 }
 
+/* The veto of a primary ends with its own departure. The product does not make that wait for an earlier leaver. */
+#ifndef SLOW_RELAY
+#define MAY_RESIGN EVERY(HAS_PASSED_ON, 0)
+#else
+#define MAY_RESIGN 1
+#endif
+
 proctype memberSteps(byte A) {
     do
     :: d_step {
@@ -429,6 +446,7 @@ proctype memberSteps(byte A) {
         member[A].hasStandInNotice = 0; member[A].confirmed = 0
     }
     :: d_step { MAY_CALM(A) -> member[A].hasJustPlaced = 0 }
+    :: d_step { member[A].followsLeave && EVERY(HAS_PASSED_ON, 0) -> member[A].followsLeave = 0 }
     /* `Disposal`: it begins ten seconds after the last placement, when gossip has spread. */
     :: d_step {
         member[A].draining && IS_STABLE && EVERY(HAS_DELIVERED, A) ->
@@ -444,12 +462,12 @@ proctype memberSteps(byte A) {
         leavesLeft = leavesLeft & ~ONLY(A); member[A].isLeaving = 1; place(A, view[A])
     }
     :: d_step {
-        member[A].isLeaving && HAS(ACTIVE & announced, A) && EVERY(HAS_DELIVERED, A) ->
+        member[A].isLeaving && HAS(ACTIVE & announced, A) && EVERY(HAS_DELIVERED, A) && MAY_RESIGN ->
         printf("m%d resigns and announces its departure\n", A);
         member[A].confirmed = 0; announced = announced & ~ONLY(A)
     }
     :: d_step {
-        HAS(ACTIVE, A) && IS_GONE(A) && EVERY(KNOWS_LEFT, A) ->
+        HAS(ACTIVE, A) && IS_GONE(A) && HAS_PASSED_ON(0, A) && EVERY(KNOWS_LEFT, A) ->
         printf("m%d ends\n", A);
         running = running & ~ONLY(A); forget(A)
     }

@@ -109,6 +109,44 @@ struct DiscardTests {
         #expect(isConfirmedByChange())
     }
 
+    @Test("A veto lasts until a third owner has the change that was evicted")
+    func thirdOwner() throws {
+        let cluster = PlaneCluster(3, replicaCount: 3)
+        let key = cluster.key(ownedBy: [0, 1, 2])
+        let outboxes = try [1, 2].map { try #require(cluster.replicas[0].ownership.outboxes[$0]) }
+        cluster.plant("old", key, at: 2, age: .seconds(60))
+        cluster.plant("new", key, at: 0, age: .seconds(30))
+        _ = outboxes[1].enqueue(key.span, in: KeySlot(of: key.span))
+        cluster.evict(key, at: 0)
+        try cluster.noteMissed(key, at: 0, by: 1, for: .seconds(45))
+
+        for _ in 0..<2 { cluster.check(from: 0, to: 1) }
+        #expect(!outboxes[0].missed.slots.isEmpty)
+        cluster.wire.run(0) { $0.outboxWoke(outboxes[1], at: $1, into: &$2) }
+        cluster.wire.advance(by: .seconds(1))
+        for _ in 0..<2 { cluster.check(from: 0, to: 1) }
+
+        #expect(outboxes[0].missed.slots.isEmpty)
+        #expect(cluster.held(key, at: 2) == nil)
+    }
+
+    @Test(
+        "Just after a leave, a poll takes no value that is older than a fresh change which the primary has evicted",
+        arguments: [(60, 1, 0, "1"), (1, 1, 0, "42"), (60, 30, 0, "42"), (60, 1, 3, "42")])
+    func afterLeave(heldAge: Int, evictedAge: Int, delay: Int, expected: String) {
+        let cluster = PlaneCluster(2)
+        let key = cluster.key(ownedBy: [0, 1])
+        cluster.plant("41", key, at: 1, age: .seconds(heldAge))
+        cluster.plant("41", key, at: 0, age: .seconds(evictedAge))
+        cluster.evict(key, at: 0)
+        cluster.replicas[0].recentLeaves.note(.all, at: cluster.wire.moment(of: 0).wall)
+        cluster.wire.advance(by: .seconds(delay))
+
+        cluster.wait(for: incrementing(key), at: 0)
+
+        #expect(cluster.held(key, at: 0) == expected)
+    }
+
     @Test("A poll does not take such a value back from an owner that has missed changes")
     func poll() throws {
         var limits = Outbox.Limits()

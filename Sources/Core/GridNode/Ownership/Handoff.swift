@@ -67,6 +67,8 @@ struct Handoff: Sendable {
         // Of a slot that this node has not dropped, others may still hold what an evicted entry has replaced.
         let kept = ownedRecently.union(replica.slots.drainingSlots)
         for slot in gained where !kept.contains(slot) { replica.store.forgetEvictions(in: slot) }
+        let left = change.departed().filter { leavers.contains(old.table.members[Int($0)].id) }
+        replica.recentLeaves.note(change.slots(ownedBy: left), at: new.placedAt.wall)
         replica.publish(new)
         if !lost.isEmpty, replica.store.isEmpty { replica.slots.disposed(of: .all) }
         if PlantedDefect.earlyDisposal.isPlanted {

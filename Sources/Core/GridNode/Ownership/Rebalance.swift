@@ -10,7 +10,7 @@ import GridVersioning
 /// returns that was declared dead.
 struct Rebalance: Sendable {
     /// By when gossip has spread and a change has been replicated, unless there is a fault.
-    private static let spreadingTime = Duration.seconds(2)
+    static let spreadingTime = Duration.seconds(2)
     /// By when former owners have dropped the copies that they were given while a member was away.
     private static let cleanupTime = Duration.seconds(60)
 

@@ -36,6 +36,8 @@ struct RepairScheduler: Sendable {
         var cutoff = WallTime(milliseconds: 0)
         /// What the latest check is about.
         var checked: (slots: [KeySlot], digest: SharedDigest)?
+        /// The slots whose veto it cannot end, as of when it was sent.
+        var undelivered = SlotSet()
 
         var isByKey: Bool { slots.isEmpty && !large.isEmpty }
     }
@@ -175,6 +177,7 @@ struct RepairScheduler: Sendable {
             firstLook = nil
             return nil
         }
+        comparison.undelivered = vetoes.awaitingDelivery(against: outbox, at: now.wall)
         guard !checked.slots.isEmpty else {
             firstLook = nil
             _ = outbox.finishCheck(differing: SlotSet(), evicted: [], at: now.wall)
@@ -272,7 +275,7 @@ struct RepairScheduler: Sendable {
     ///
     /// The veto in a slot that this node has lost lasts until its cleanup.
     private mutating func reviewMissed(differing: [KeySlot]) {
-        var missed = outbox.missed.slots
+        var missed = outbox.missed.slots.subtracting(comparison.undelivered)
         guard !missed.isEmpty, !outbox.isHandingOver else { return }
         // A third owner whose repair is unfinished could still pass an outdated value on.
         for case let other? in replica.ownership.outboxes

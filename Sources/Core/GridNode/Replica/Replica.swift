@@ -51,6 +51,7 @@ package final class Replica: Sendable {
     let refusedCopies = RefusedCopies()
     let shortage = Shortage()
     let losses = Losses()
+    let recentLeaves = RecentLeaves()
     let backPressure = BackPressure()
     let kinship: Kinship
     private let steadyClock = Locked(SteadyWallClock())

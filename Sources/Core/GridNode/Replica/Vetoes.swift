@@ -1,3 +1,4 @@
+import GridDeterminism
 import GridIdentity
 import GridPlacement
 import GridReplication
@@ -33,11 +34,36 @@ struct Vetoes {
     func veto(ofKey key: [UInt8], in slot: KeySlot, asksOwnersOnly: Bool) -> UInt64 {
         guard replica.store.hasEvicted(near: slot) else { return 0 }
         let ownership = replica.ownership
-        return (asksOwnersOnly ? ownership.otherOwners(of: slot) : ownership.others).reduce(0) { veto, node in
+        let others = asksOwnersOnly ? ownership.otherOwners(of: slot) : ownership.others
+        return others.reduce(ownership.isPrimary(of: slot) ? vetoAfterLeave(in: slot) : 0) { veto, node in
             guard let outbox = ownership.outboxes[Int(node)] else { return veto }
             let waiting = outbox.latestChange(of: key)?.predecessor.timestamp.packed ?? 0
             return max(veto, waiting, outbox.missed.veto(in: slot, evictedStamp: stamp))
         }
+    }
+
+    /// A primary may have evicted a change that only a leaver has confirmed; a copy of the evicted version itself is good.
+    private func vetoAfterLeave(in slot: KeySlot) -> UInt64 {
+        let evicted = stamp(in: slot)
+        let isOpen = replica.recentLeaves.mayBeUnderWay(
+            upTo: HybridTimestamp(packed: evicted), in: slot, at: replica.clock.latest.wall)
+        return isOpen && evicted > 0 ? evicted - 1 : 0
+    }
+
+    /// The slots in which the veto against one owner must not end, because a third owner may lack an evicted change.
+    ///
+    /// That owner still holds the older value, and a repair would pass it on.
+    func awaitingDelivery(against outbox: Outbox, at wall: WallTime) -> SlotSet {
+        let open = vetoes(against: outbox, in: outbox.missed.slots)
+        guard !open.isEmpty else { return SlotSet() }
+        let (ownership, now) = (replica.ownership, replica.clock.stamp(at: wall))
+        let delivered = ownership.outboxes.map { other in
+            other === outbox ? nil : other?.watermark(at: now, replica.directWrites).delivered.packed
+        }
+        let awaiting = open.filter { veto in
+            ownership.otherOwners(of: veto.slot).contains { delivered[Int($0)] ?? .max < veto.stamp }
+        }
+        return SlotSet(awaiting.map(\.slot))
     }
 
     /// Whether this node has a veto in the slot against any owner.
