@@ -18,6 +18,9 @@ runs:
   - scenario: long-pause
     seed: 42
     cause: a node that had been given up kept values whose changes the others had evicted
+  - scenario: long-suspend
+    seed: 1
+    cause: a machine that had slept adopted the cluster's lineage before its time, and so took none of its entries for old
   - scenario: scale-down
     seed: 42
     cause: nodes that left together handed their slots to each other

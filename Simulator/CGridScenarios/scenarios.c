@@ -24,6 +24,7 @@ static const unsigned char scenarios[] = {
 #embed "../../configs/simulator/lonely-survivor.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/long-absence.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/long-pause.yaml" suffix(, '\f', )
+#embed "../../configs/simulator/long-suspend.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/loose-plug.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/lossy-network.yaml" suffix(, '\f', )
 #embed "../../configs/simulator/mass-expiry.yaml" suffix(, '\f', )

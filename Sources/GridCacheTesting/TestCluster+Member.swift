@@ -77,6 +77,17 @@ extension TestCluster {
             undergo(.pause([index], duration), after: delay, as: "be paused")
         }
 
+        /// Suspends the member's machine: a pause during which its monotonic clock stops, too.
+        ///
+        /// The operating system reports the suspend to the member, unless it is `byHypervisor`; then only the wall clock shows it.
+        ///
+        /// - Precondition: the member's process has not ended, if it is to be suspended now, and `duration` is not negative.
+        public func suspend(for duration: Duration, byHypervisor: Bool = false, after delay: Duration = .zero)
+        {
+            require(duration >= .zero, "a suspend of \(duration)")
+            undergo(.suspend([index], duration, byHypervisor: byHypervisor), after: delay, as: "be suspended")
+        }
+
         /// Makes everything that the member's process does take `step` longer, one event after the other.
         ///
         /// - Precondition: the member's process has not ended, if it is to be slowed down now, and no duration is negative.

@@ -30,6 +30,24 @@ struct TestClusterFaultTests {
         #expect(writer.statistics.liveMemberCount == 4)
     }
 
+    @Test("A member that was suspended serves no near copy from before", arguments: [false, true])
+    func suspend(byHypervisor: Bool) async throws {
+        let cluster = try TestCluster(memberCount: 5, seed: 1)
+        let key = try #require((0..<100).map { "key-\($0)" }.first { !cluster.owners(of: $0).contains(0) })
+        try await cluster[1].cache.set(key, to: "old", concern: .all)
+        for _ in 0..<3 {
+            #expect(try await cluster[0].cache.get(key, as: String.self) == "old")
+            cluster.advance(by: .milliseconds(50))
+        }
+        #expect(cluster[0].cache.statistics.nearHitCount > 0)
+
+        cluster.partition([0], [1, 2, 3, 4])
+        cluster[0].suspend(for: .milliseconds(1_100), byHypervisor: byHypervisor)
+
+        #expect(cluster[0].state == .paused)
+        #expect(await failure { try await cluster[0].cache.get(key, as: String.self) } != nil)
+    }
+
     @Test("The cache of a process that crashed is shut down in every way, and the account says since when")
     func crashedCache() async throws {
         let cluster = try TestCluster(memberCount: 3, seed: 2)

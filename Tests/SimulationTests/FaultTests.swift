@@ -98,6 +98,43 @@ struct FaultTests {
         #expect(epochs[1] == 1_700_000_000_000 + 12_000 + 4_000)
     }
 
+    /// Keys are written once, and deleted for longer than their tombstones are kept.
+    private static func reportOfDeletes(during timeline: String) throws -> SimulationReport {
+        let text = """
+            nodes: {count: 3}
+            duration: 85s
+            config: {replica_count: 2, virtual_nodes: 16, storage: {tombstone_grace: 30s}}
+            workload:
+              {operations_per_second: 5, keys: {count: 60}, fill: 6s, write_percent: 0, delete_percent: 30,
+               conditional_percent: 0, expiring_percent: 0, until: 30s}
+            expect: {lost_keys: 0}
+            timeline: [\(timeline)]
+
+            """
+        return World(try scenario(text, settle: "20s"), seed: 7).run()
+    }
+
+    @Test(
+        "A machine that sleeps for longer than tombstones last brings no deleted key back",
+        arguments: ["suspend", "suspend_vm"])
+    func longSuspend(key: String) throws {
+        // Nothing waits in its sockets that would tell it the time.
+        let report = try Self.reportOfDeletes(
+            during: "{at: 12s, \(key): b for 68s}, {at: 12s, partition: [[b], [a, c]]}, {at: 82s, heal: true}"
+        )
+
+        #expect(report.violations.map(\.details) == [])
+        #expect(report.marks[.tombstoneCollected] > 0)
+    }
+
+    @Test("A wall clock that is ahead by more than that costs no member its entries")
+    func stepBeyondTombstones() throws {
+        let report = try Self.reportOfDeletes(
+            during: "{at: 12s, clock_step: b by 1h}, {at: 60s, clock_step: b by -1h}")
+
+        #expect(report.violations.map(\.details) == [])
+    }
+
     @Test("A store that restarts with a small limit evicts, and nobody takes that for loss")
     func memoryLimit() throws {
         let report = try Self.report(

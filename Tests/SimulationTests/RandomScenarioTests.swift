@@ -40,6 +40,25 @@ struct RandomScenarioTests {
         }
     }
 
+    @Test("Suspends take the place of some pauses, and leave all other faults as they were")
+    func suspends() {
+        var scenario = Scenario(name: "x")
+        scenario.duration = .seconds(3_000)
+        scenario.randomFaults = RandomFaults()
+        let before = scenario.materialized(seed: 1).timeline
+        scenario.randomFaults?.suspendPercentage = 70
+
+        var kinds: Set<Bool> = []
+        let restored = scenario.materialized(seed: 1).timeline.map { timed in
+            guard case .suspend(let members, let length, let byHypervisor) = timed.fault else { return timed }
+            kinds.insert(byHypervisor)
+            return TimedFault(at: timed.at, .pause(members, length))
+        }
+
+        #expect(restored == before)
+        #expect(kinds == [false, true])
+    }
+
     @Test("Links that flap take the place of some faults, and leave all others as they were")
     func flaps() {
         var scenario = Scenario(name: "x")

@@ -31,6 +31,12 @@ final class SimulatedMember {
     private var stepAhead: (milliseconds: Int64, at: Instant)?
     /// Until when the process is suspended; it misses everything, and catches up afterwards.
     @safe @exclusivity(unchecked) var pausedUntil: Instant?
+    /// Since when the monotonic clock stands still, too; that lasts as long as the pause.
+    @safe @exclusivity(unchecked) private var suspension: (since: Instant, isReported: Bool)?
+    /// How far the monotonic clock is behind true time, by the suspensions that have ended.
+    @safe @exclusivity(unchecked) private(set) var stoppedTime = Duration.zero
+    /// The part of that which the operating system knows of.
+    private(set) var reportedStoppedTime = Duration.zero
     /// What could not happen because of the pause, in order.
     var deferred: [WorldEvent] = []
     /// How long every event occupies a thread while the process is slow.
@@ -72,8 +78,26 @@ final class SimulatedMember {
     }
 
     func moment(at now: Instant) -> Moment {
-        let moment = Moment(instant: now, wall: reading(at: now))
+        let moment = Moment(instant: instant(at: now), wall: reading(at: now))
         return life?.replica.clusterTime.adjust(moment) ?? moment
+    }
+
+    /// What the monotonic clock of the machine says.
+    private func instant(at now: Instant) -> Instant {
+        let time = suspension?.since ?? now
+        return stoppedTime == .zero
+            ? time : Instant(nanoseconds: time.nanoseconds - stoppedTime.wholeNanoseconds)
+    }
+
+    /// Stops the monotonic clock, unless it is stopped.
+    func beginSuspension(at now: Instant, isReported: Bool) { suspension = suspension ?? (now, isReported) }
+
+    /// Lets the monotonic clock go on; returns whether it was stopped.
+    func endSuspension(at now: Instant) -> Bool {
+        guard let (since, isReported) = suspension.take() else { return false }
+        stoppedTime += now.elapsed(since: since)
+        if isReported { reportedStoppedTime += now.elapsed(since: since) }
+        return true
     }
 
     /// What the drift came to, in milliseconds.
@@ -117,6 +141,7 @@ final class SimulatedMember {
         // A process that starts knows no other time.
         stepAhead = nil
         pausedUntil = nil
+        suspension = nil
         threads = []
         slowUntil = nil
     }

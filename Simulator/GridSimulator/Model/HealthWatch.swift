@@ -46,7 +46,8 @@ struct HealthWatch {
         let now = world.now
         look(at: world)
         switch fault {
-        case .pause(let members, let length), .clog(let members, let length):
+        case .pause(let members, let length), .suspend(let members, let length, _),
+            .clog(let members, let length):
             for member in members { windows.noteSilence(of: member, from: now, until: now + length) }
         case .crash(let members):
             for member in members { windows.noteSilence(of: member, from: now, until: now) }

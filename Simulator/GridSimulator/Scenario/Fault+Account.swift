@@ -18,6 +18,8 @@ extension Fault {
         case .crash(let members): return "crash \(names(members))"
         case .restart(let members): return "restart \(names(members))"
         case .pause(let members, let duration): return "pause \(names(members)) for \(duration)"
+        case .suspend(let members, let duration, let byHypervisor):
+            return "suspend the \(byHypervisor ? "virtual " : "")machine of \(names(members)) for \(duration)"
         case .leave(let members): return "\(names(members)) leaves"
         case .clockStep(let members, let milliseconds):
             return "the clock of \(names(members)) steps by \(milliseconds) ms"

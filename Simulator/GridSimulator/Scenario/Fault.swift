@@ -28,6 +28,8 @@ package enum Fault: Hashable, Sendable {
     case exchangeAddresses(Int, with: Int)
     /// Processes stand still for a while.
     case pause([Int], Duration)
+    /// Machines stand still for a while, and so do their monotonic clocks; the operating system does not notice a hypervisor.
+    case suspend([Int], Duration, byHypervisor: Bool)
     /// Every event costs the processes so much time, for a while.
     case slow([Int], step: Duration, Duration)
     /// The stores have this limit in bytes from the next start of their processes on.
@@ -56,7 +58,8 @@ extension Fault {
     fileprivate var length: Duration? {
         switch self {
         case .heal, .restart, .restartUnchanged: .zero
-        case .clog(_, let length), .pause(_, let length), .slow(_, _, let length): length
+        case .clog(_, let length), .pause(_, let length), .suspend(_, let length, _), .slow(_, _, let length):
+            length
         case .partition, .oneWayPartition, .flap, .forgetConnections, .network, .crash, .exchangeAddresses,
             .memoryLimit, .leave, .clockStep, .clockDrift:
             nil

@@ -148,7 +148,7 @@ extension FaultForm {
             FaultForm(
                 key: "pause", example: "b for 3s",
                 documentation:
-                    "The process is suspended for that long, as by an overloaded machine or a debugger.",
+                    "The process stands still for that long, as by an overloaded machine or a debugger.",
                 read: { $0.pause() },
                 write: {
                     guard case .pause(let members, let length) = $0 else { return nil }
@@ -170,8 +170,25 @@ extension FaultForm {
 // MARK: Machines
 
 extension FaultForm {
+    private static func suspension(_ key: String, byHypervisor: Bool, _ documentation: String) -> FaultForm {
+        FaultForm(
+            key: key, example: "b for 1m", documentation: documentation,
+            read: { $0.suspend(key, byHypervisor: byHypervisor) },
+            write: {
+                guard case .suspend(let members, let length, byHypervisor) = $0 else { return nil }
+                return sentence(members, "for", ScalarSpelling.duration(length))
+            })
+    }
+
     private static var machines: [FaultForm] {
         [
+            suspension(
+                "suspend", byHypervisor: false,
+                "The machine sleeps for that long. Its monotonic clock and timers stop, and the operating "
+                    + "system reports the sleep."),
+            suspension(
+                "suspend_vm", byHypervisor: true,
+                "A hypervisor stops the machine for that long. Only the wall clock shows it afterwards."),
             FaultForm(
                 key: "memory_limit", example: "b to 1MiB",
                 documentation: "Sets the member's memory limit from its next start.",

@@ -124,6 +124,10 @@ struct FaultReader {
         sentence("pause", "for", Self.lengths).map { Fault.pause($0, $1) }
     }
 
+    func suspend(_ key: String, byHypervisor: Bool) -> Fault? {
+        sentence(key, "for", Self.lengths).map { Fault.suspend($0, $1, byHypervisor: byHypervisor) }
+    }
+
     func clog() -> Fault? {
         sentence("clog", "for", Self.lengths).map { Fault.clog($0, $1) }
     }

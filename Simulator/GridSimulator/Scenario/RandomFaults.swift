@@ -24,6 +24,8 @@ package struct RandomFaults: Hashable, Sendable {
     package var kinds: [Kind] = Kind.allCases
     /// How far a wall clock steps at most.
     package var maximumClockStep: Duration = .milliseconds(300)
+    /// How many of a hundred pauses are suspends of the machine instead.
+    package var suspendPercentage = 0
 
     package init() {}
 
@@ -38,9 +40,19 @@ package struct RandomFaults: Hashable, Sendable {
             let length = chance.duration(in: .milliseconds(200)...interval * 3)
             let end = min(start + length, duration)
             let kind = kind(&chance, random.stream(.flapping, UInt64(number)))
-            timeline += faults(kind, of: scenario, from: start, to: end, &chance)
+            timeline += faults(kind, of: scenario, from: start, to: end, &chance).map {
+                suspending($0, random.stream(.schedule, UInt64(number), 1))
+            }
         }
         return timeline.sortedByTime
+    }
+
+    /// Turns some pauses into suspends, by draws of their own: a seed keeps all its other faults.
+    private func suspending(_ timed: TimedFault, _ stream: RandomStream) -> TimedFault {
+        var chance = stream
+        guard case .pause(let members, let length) = timed.fault, chance.next(below: 100) < suspendPercentage
+        else { return timed }
+        return TimedFault(at: timed.at, .suspend(members, length, byHypervisor: chance.next(below: 3) > 0))
     }
 
     /// Chooses one of the kinds, all equally likely.

@@ -27,6 +27,8 @@ extension Fault {
             return kept(members).map { .slow($0, step: step, length) }
         case .memoryLimit(let members, let limit): return kept(members).map { .memoryLimit($0, limit) }
         case .leave(let members): return kept(members).map { .leave($0) }
+        case .suspend(let members, let length, let byHypervisor):
+            return kept(members).map { .suspend($0, length, byHypervisor: byHypervisor) }
         case .clockStep(let members, let step):
             return kept(members).map { .clockStep($0, milliseconds: step) }
         case .clockDrift(let members, let rate):

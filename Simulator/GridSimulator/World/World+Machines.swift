@@ -233,9 +233,18 @@ extension World {
         var chance = random.stream(
             .lateness, UInt64(life.member), UInt64(machine.index), deadline.nanoseconds)
         // Timers of operating systems are late, never early.
-        let time = max(deadline, now) + chance.duration(in: .microseconds(1) ... .milliseconds(1))
+        let due = max(deadline + members[life.member].stoppedTime, now)
+        let time = due + chance.duration(in: .microseconds(1) ... .milliseconds(1))
         life.wakes[machine.index] = time
         alarms.set(alarmOwner(life.member, machine), at: queue.takePosition(at: time))
+    }
+
+    /// Sets the alarms again after the monotonic clock has stood still; those that went off meanwhile are void.
+    func postponeWakes(of life: MemberLife) {
+        for index in life.deadlines.indices {
+            let deadline = life.deadlines[index].take()
+            scheduleWake(of: Machine(index: index), life, at: deadline)
+        }
     }
 
     func wake(_ life: MemberLife, _ machine: Machine, scheduledAt time: Instant) {

@@ -148,6 +148,9 @@ extension RandomFaults {
         Field(
             "maximum_clock_step", \.maximumClockStep, .duration(in: .zero ... .seconds(3_600)),
             "Maximum step of a wall clock."),
+        Field(
+            "suspend_percent", \.suspendPercentage, .percentage,
+            "Percentage of the pauses that are a `suspend` or `suspend_vm` instead."),
     ]
 }
 
