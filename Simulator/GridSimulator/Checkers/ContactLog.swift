@@ -1,4 +1,5 @@
 package import GridDeterminism
+import GridVersioning
 
 /// When any two processes last had a way to each other, and so who can have heard of a change.
 ///
@@ -31,5 +32,25 @@ package struct ContactLog {
             }
         }
         return reached
+    }
+
+    /// Notes the contacts that are possible now.
+    mutating func look(at world: World, among lives: [MemberLife], at wall: WallTime) {
+        let running = lives.indices.filter {
+            !lives[$0].isOver && !world.members[lives[$0].member].isPaused(at: world.now)
+        }
+        for one in running {
+            for other in running
+            where one != other && world.network.isOpen(from: lives[one].member, to: lives[other].member) {
+                note(one, other, at: wall)
+            }
+        }
+    }
+
+    /// Whether no running process but that of `member` can have heard of a version.
+    func isUnheard(_ version: Version, among lives: [MemberLife], without member: Int) -> Bool {
+        let origins = lives.indices.filter { OriginTag(of: lives[$0].id) == version.origin }
+        let informed = reach(of: origins, since: version.timestamp.wall).map { lives[$0] }
+        return !informed.isEmpty && informed.allSatisfy { $0.isOver || $0.member == member }
     }
 }

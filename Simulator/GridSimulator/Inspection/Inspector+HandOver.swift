@@ -52,34 +52,17 @@ extension Inspector {
             $0.isPaused(at: world.now) || $0.life?.replica.slots.ownedCount == 0
         }
         if isAnybodyAway || !world.network.isWhole(at: world.now) { dividedSecondCount += 1 }
-        noteContacts(in: world)
-    }
-
-    private func noteContacts(in world: World) {
-        let wall = horizon(world)
-        let running = lives.indices.filter {
-            !lives[$0].isOver && !world.members[lives[$0].member].isPaused(at: world.now)
-        }
-        for one in running {
-            for other in running
-            where one != other && world.network.isOpen(from: lives[one].member, to: lives[other].member) {
-                contacts.note(one, other, at: wall)
-            }
-        }
+        contacts.look(at: world, among: lives, at: horizon(world))
     }
 
     /// A process is about to end: a deletion is lost if no other one runs that can have heard of it.
     ///
     /// That is the same loss as when the last tombstone ends with its process.
     func loseUnheardDeletions(with member: Int, in world: World) {
-        noteContacts(in: world)
+        contacts.look(at: world, among: lives, at: horizon(world))
         for key in 0..<keyCount {
-            guard let version = returns[key] else { continue }
-            let origins = lives.indices.filter { OriginTag(of: lives[$0].id) == version.origin }
-            let informed = contacts.reach(of: origins, since: version.timestamp.wall).map { lives[$0] }
-            guard !informed.isEmpty, informed.allSatisfy({ $0.isOver || $0.member == member }) else {
-                continue
-            }
+            guard let version = returns[key], contacts.isUnheard(version, among: lives, without: member)
+            else { continue }
             let others = holdings(of: key, in: world, withContents: false).filter { $0.member != member }
             returns.lose(key, version, leaving: others)
         }

@@ -36,7 +36,7 @@ final class SimulatedMember {
     /// How far the monotonic clock is behind true time, by the suspensions that have ended.
     @safe @exclusivity(unchecked) private(set) var stoppedTime = Duration.zero
     /// The part of that which the operating system knows of.
-    private(set) var reportedStoppedTime = Duration.zero
+    private var reportedStoppedTime = Duration.zero
     /// What could not happen because of the pause, in order.
     var deferred: [WorldEvent] = []
     /// How long every event occupies a thread while the process is slow.
@@ -90,13 +90,18 @@ final class SimulatedMember {
     }
 
     /// Stops the monotonic clock, unless it is stopped.
-    func beginSuspension(at now: Instant, isReported: Bool) { suspension = suspension ?? (now, isReported) }
+    func beginSuspension(at now: Instant, isReported: Bool) {
+        guard let life, suspension == nil else { return }
+        life.replica.time.noteSuspension(total: reportedStoppedTime, at: moment(at: now))
+        suspension = (now, isReported)
+    }
 
     /// Lets the monotonic clock go on; returns whether it was stopped.
     func endSuspension(at now: Instant) -> Bool {
         guard let (since, isReported) = suspension.take() else { return false }
         stoppedTime += now.elapsed(since: since)
         if isReported { reportedStoppedTime += now.elapsed(since: since) }
+        life?.replica.time.noteSuspension(total: reportedStoppedTime, at: moment(at: now))
         return true
     }
 

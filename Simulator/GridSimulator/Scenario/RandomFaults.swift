@@ -29,6 +29,11 @@ package struct RandomFaults: Hashable, Sendable {
 
     package init() {}
 
+    /// Makes most pauses suspends, unless clocks go wrong: a node that follows the cluster's time cannot see a short one.
+    mutating func allowSuspends() {
+        if !kinds.contains(.clockStep), !kinds.contains(.clockDrift) { suspendPercentage = 70 }
+    }
+
     /// Chooses the faults of a run, sorted by time.
     func timeline(of scenario: Scenario, random: KeyedRandom) -> [TimedFault] {
         var timeline: [TimedFault] = []

@@ -38,7 +38,7 @@ extension Scenario {
         faults.kinds =
             [.partition]
             + [.oneWayPartition, .crash, .pause, .leave].filter { _ in chance.next(below: 2) == 0 }
-        faults.suspendPercentage = 70
+        faults.allowSuspends()
         randomFaults = faults
         workload.keyCount = 300
         workload.fillTime = .seconds(10)

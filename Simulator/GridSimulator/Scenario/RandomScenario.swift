@@ -146,10 +146,7 @@ extension Scenario {
         faults.kinds = RandomFaults.Kind.allCases.filter { _ in chance.next(below: 2) == 0 }
         faults.maximumClockStep = chance.duration(in: .zero ... .milliseconds(300))
         if chance.next(below: 3) == 0 { faults.maximumClockStep *= 10 }
-        // A node that follows the cluster's time goes by its monotonic clock alone, and cannot see a short suspend.
-        if !faults.kinds.contains(.clockStep), !faults.kinds.contains(.clockDrift) {
-            faults.suspendPercentage = 70
-        }
+        faults.allowSuspends()
         return faults
     }
 }

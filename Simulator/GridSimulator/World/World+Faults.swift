@@ -21,7 +21,8 @@ extension World {
             swap(&members[one].nextAddress, &members[other].nextAddress)
         case .pause(let indexes, let length): for index in indexes { pause(members[index], length) }
         case .suspend(let indexes, let length, let byHypervisor):
-            for index in indexes { suspend(members[index], length, byHypervisor: byHypervisor) }
+            for index in indexes { members[index].beginSuspension(at: now, isReported: !byHypervisor) }
+            for index in indexes { pause(members[index], length) }
         case .slow(let indexes, let step, let length):
             for index in indexes { slow(members[index], step, for: length) }
         case .memoryLimit(let indexes, let limit):

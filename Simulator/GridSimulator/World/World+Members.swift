@@ -30,7 +30,7 @@ extension World {
         let store = settings.storeConfiguration(hashSeed: seeds.next())
         let life = MemberLife(
             member: member.index, number: member.lifeCount,
-            configuration: configuration(of: member, id, store),
+            configuration: member.configuration(id, settings, store, in: scenario),
             planeCount: scenario.planeCount, store: store,
             clock: HybridLogicalClock(maximumOffset: settings.maximumClockOffset),
             random: SeededRandom(seed: seeds.next()), placements: placements)
@@ -52,27 +52,6 @@ extension World {
             hostedSettings.isEmpty ? scenario.configuration.memberSettings : hostedSettings[member.index]
         if let limit = member.memoryLimitInBytes { settings.memoryLimitInBytes = limit }
         return settings
-    }
-
-    /// More than the keys of any random scenario need.
-    private static let ampleMemory = 16 << 20
-
-    private func configuration(
-        of member: SimulatedMember, _ id: NodeID, _ store: StoreConfiguration
-    ) -> NodeConfiguration {
-        guard let cluster = ClusterName("simulated") else { preconditionFailure("no name for a cluster") }
-        let settings = settings(of: member)
-        let identity = LinkIdentity(
-            cluster: cluster, node: id, address: member.address,
-            settings: SharedSettings(settings.placement, store))
-        var configuration = settings.nodeConfiguration(identity: identity)
-        configuration.zone = member.zone
-        if let limit = scenario.outboxKeyCount { configuration.outbox.keyCount = limit }
-        if let limit = scenario.outboxByteCount { configuration.outbox.carriedByteCount = limit }
-        if !scenario.comparesCopies { configuration.checkInterval = nil }
-        // Where nothing is evicted, the first check finds whatever an owner lacks.
-        if store.memoryLimitInBytes >= Self.ampleMemory { configuration.comparingTime = .seconds(20) }
-        return configuration
     }
 
     /// Ends a process at once.
@@ -157,6 +136,29 @@ extension World {
         if ownership.table.members.count > 1 { life.hasMetOthers = true }
         var names: String { ownership.table.members.map(\.id.name).joined(separator: " ") }
         note("\(members[life.member].name) places the slots on: \(names)", .placement, by: life.member)
+    }
+}
+
+extension SimulatedMember {
+    /// More than the keys of any random scenario need.
+    private static let ampleMemory = 16 << 20
+
+    /// The configuration of a new process.
+    fileprivate func configuration(
+        _ id: NodeID, _ settings: MemberSettings, _ store: StoreConfiguration, in scenario: Scenario
+    ) -> NodeConfiguration {
+        guard let cluster = ClusterName("simulated") else { preconditionFailure("no name for a cluster") }
+        let identity = LinkIdentity(
+            cluster: cluster, node: id, address: address,
+            settings: SharedSettings(settings.placement, store))
+        var configuration = settings.nodeConfiguration(identity: identity)
+        configuration.zone = zone
+        if let limit = scenario.outboxKeyCount { configuration.outbox.keyCount = limit }
+        if let limit = scenario.outboxByteCount { configuration.outbox.carriedByteCount = limit }
+        if !scenario.comparesCopies { configuration.checkInterval = nil }
+        // Where nothing is evicted, the first check finds whatever an owner lacks.
+        if store.memoryLimitInBytes >= Self.ampleMemory { configuration.comparingTime = .seconds(20) }
+        return configuration
     }
 }
 

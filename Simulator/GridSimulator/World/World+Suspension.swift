@@ -31,22 +31,11 @@ extension World {
         queue.schedule(.resume(member: member.index), at: now + length)
     }
 
-    /// Pauses the process, and stops the monotonic clock with it.
-    func suspend(_ member: SimulatedMember, _ length: Duration, byHypervisor: Bool) {
-        guard let life = member.life else { return }
-        life.replica.noteSuspension(total: member.reportedStoppedTime, at: member.moment(at: now))
-        pause(member, length)
-        member.beginSuspension(at: now, isReported: !byHypervisor)
-    }
-
     func resume(_ member: SimulatedMember) {
         guard let end = member.pausedUntil, end <= now else { return }
         member.pausedUntil = nil
         note("\(member.name) resumes", .pause, by: member.index)
-        if member.endSuspension(at: now), let life = member.life {
-            life.replica.noteSuspension(total: member.reportedStoppedTime, at: member.moment(at: now))
-            postponeWakes(of: life)
-        }
+        if member.endSuspension(at: now), let life = member.life { postponeWakes(of: life) }
         member.life?.replica.stalls.noteRunning(at: member.wall(at: now))
         let deferred = member.deferred
         member.deferred = []

@@ -127,7 +127,7 @@ final class LockHold: Sendable {
     /// A timer of its own, so that a renewal that hangs does not delay it.
     private func scheduleLoss(after grant: LockEntry.Grant) -> @Sendable () -> Void {
         let rest = entry.time(until: entry.leaseDuration, after: grant)
-        return entry.cache.scheduleAcrossSuspend(after: rest) { [self] in end(as: .lost) }
+        return entry.scheduleAcrossSuspend(after: rest) { [self] in end(as: .lost) }
     }
 
     /// Waits for `pause`, or until the hold ends.

@@ -53,14 +53,15 @@ final class WallTimer: Sendable {
     }
 }
 
-extension GridCache {
+extension LockEntry {
     /// Calls `body` after `delay`, counting the time for which the machine is suspended; returns what cancels that.
     func scheduleAcrossSuspend(after delay: Duration, _ body: @escaping WallTimer.Action) -> WallTimer.Action
     {
         // The timers of a simulated member go by true time.
-        guard case .system = clock else { return host.schedule(after: delay, body) }
+        guard case .system = cache.clock else { return cache.host.schedule(after: delay, body) }
         let timer = WallTimer(
-            after: delay, by: { [self] in wall }, on: { [host] in host.schedule(after: $0, $1) }, body)
+            after: delay, by: { [cache] in cache.wall },
+            on: { [cache] in cache.host.schedule(after: $0, $1) }, body)
         return { timer.cancel() }
     }
 }

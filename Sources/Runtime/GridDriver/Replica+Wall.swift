@@ -20,7 +20,7 @@ extension Replica {
     @inline(never)
     private func noteRunning(at wall: WallTime) {
         let clock = SystemClock()
-        noteSuspension(total: clock.suspendedTime, at: Moment(instant: clock.monotonic, wall: wall))
+        time.noteSuspension(total: clock.suspendedTime, at: Moment(instant: clock.monotonic, wall: wall))
         stalls.noteRunning(at: wall)
     }
 

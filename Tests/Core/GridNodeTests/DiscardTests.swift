@@ -116,7 +116,9 @@ struct DiscardTests {
         let outboxes = try [1, 2].map { try #require(cluster.replicas[0].ownership.outboxes[$0]) }
         cluster.plant("old", key, at: 2, age: .seconds(60))
         cluster.plant("new", key, at: 0, age: .seconds(30))
-        _ = outboxes[1].enqueue(key.span, in: KeySlot(of: key.span))
+        let slot = KeySlot(of: key.span)
+        let version = try #require(cluster.replicas[0].store.metadata(forKey: key.span, in: slot)?.version)
+        _ = outboxes[1].enqueue(key.span, in: slot, version: version)
         cluster.evict(key, at: 0)
         try cluster.noteMissed(key, at: 0, by: 1, for: .seconds(45))
 

@@ -31,14 +31,14 @@ struct SuspendTests {
     func stamps(isReported: Bool) {
         let (replica, before) = (cluster.replicas[0], cluster.wire.moment(of: 0))
         let after = Moment(instant: before.instant, wall: before.wall + .seconds(3_600))
-        replica.noteSuspension(total: .zero, at: before)
+        replica.time.noteSuspension(total: .zero, at: before)
         replica.followClock(at: before)
 
-        replica.noteSuspension(total: .seconds(isReported ? 3_600 : 0), at: after)
+        replica.time.noteSuspension(total: .seconds(isReported ? 3_600 : 0), at: after)
 
         #expect(
             replica.clock.stamp(at: after.wall).wall == (isReported ? after.wall : before.wall + .seconds(1)))
-        #expect(replica.continuousTime(at: .zero) == .zero + .seconds(isReported ? 3_600 : 0))
+        #expect(replica.time.continuousTime(at: .zero) == .zero + .seconds(isReported ? 3_600 : 0))
         #expect(
             replica.primacy.confirmed.contains(KeySlot(of: cluster.key(ownedBy: [0, 1]).span)) != isReported)
     }

@@ -370,7 +370,7 @@ package struct Node: ~Copyable, LinkOwner {
         pending.drain { effect in
             switch effect {
             case .send(let message, let address):
-                let (clock, summary) = (replica.announcedTime(at: now), tombstones.summary)
+                let (clock, summary) = (replica.time.announcement(at: now), tombstones.summary)
                 // A message that cannot be sent is lost, as any other may be.
                 _ = links.send(
                     kind: MessageKind.membership, to: address,

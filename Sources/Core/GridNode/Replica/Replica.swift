@@ -54,7 +54,7 @@ package final class Replica: Sendable {
     let recentLeaves = RecentLeaves()
     let backPressure = BackPressure()
     let kinship: Kinship
-    private let steadyClock = Locked(SteadyWallClock())
+    package let time: Timekeeper
     private let placementDue = Atomic(false)
     private let offersEnd = Atomic<UInt64>(0)
     private let agingTurn = Atomic<UInt64>(0)
@@ -69,7 +69,7 @@ package final class Replica: Sendable {
         self.store = store
         self.clock = clock
         clusterTime = ClusterTime(maximumOffset: clock.maximumOffset)
-        stalls = StallWatch(primacy, clock)
+        (stalls, time) = (StallWatch(primacy, clock), Timekeeper(clock, primacy))
         hotCache = HotCache(nearCache, beside: store)
         decodedValues = DecodedValues(limitInBytes: nearCache.decodedLimitInBytes, beside: store)
         copyHolders = CopyHolders(beside: store)
@@ -166,31 +166,7 @@ package final class Replica: Sendable {
     /// Lets stamps follow the wall clock as far as it is believed; returns what time it is.
     @discardableResult
     func followClock(at now: Moment) -> WallTime {
-        let isAlone = ownership.table.members.count < 2
-        let (wall, hasSkipped) = steadyClock.withLock { steady in
-            let skipped = steady.skippedTime
-            let wall = steady.reading(at: now, stamped: clock.latest.wall, isAlone: isAlone)
-            clock.limit(to: steady.stampLimit)
-            return (wall, steady.skippedTime > skipped)
-        }
-        // The stall watch has doubted with a stamp from before the suspend, which an old answer to a poll can exceed.
-        if hasSkipped, primacy.hasRivals { primacy.doubt(nil, at: clock.stamp(at: wall)) }
-        return wall
-    }
-
-    /// The operating system says for how long the machine has been suspended since it started.
-    package func noteSuspension(total: Duration, at now: Moment) {
-        let hasWoken = steadyClock.withLock { $0.noteSuspension(total: total) }
-        if hasWoken, ownership.localIndex != nil { followClock(at: now) }
-    }
-
-    /// The monotonic clock plus the time that it has missed, as far as ``followClock(at:)`` has believed that.
-    func continuousTime(at now: Instant) -> Instant { now + steadyClock.withLock { $0.skippedTime } }
-
-    /// What other members are told of this node's clock.
-    func announcedTime(at now: Moment) -> HybridTimestamp {
-        let wall = steadyClock.withLock { $0.announcement(at: now) }
-        return max(clock.latest, HybridTimestamp(wall: wall, counter: 0))
+        time.follow(at: now, isAlone: ownership.table.members.count < 2)
     }
 
     // MARK: Ownership

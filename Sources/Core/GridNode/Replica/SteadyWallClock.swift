@@ -58,7 +58,8 @@ struct SteadyWallClock: Sendable {
         let known = totalSuspension ?? total
         totalSuspension = max(known, total)
         newSuspension += max(.zero, total - known)
-        return newSuspension > Self.tolerance / 2
+        // The first reading has to wait until the node takes part.
+        return base != nil && newSuspension > Self.tolerance / 2
     }
 
     /// What others are told: a jump that lasts, too, so that those who have made it as well can confirm it.

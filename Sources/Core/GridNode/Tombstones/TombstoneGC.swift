@@ -211,7 +211,7 @@ struct TombstoneGC: Sendable {
         let (ownership, bound) = (replica.ownership, replica.followClock(at: now) - replica.kinship.oldAge)
         let (owned, others) = (ownership.localSlots, SlotSet.all.subtracting(ownership.localSlots))
         // The tombstones of others grow old while this machine is suspended, too.
-        let time = replica.continuousTime(at: now.instant)
+        let time = replica.time.continuousTime(at: now.instant)
         // Who owns a slot again only because it is cut off has heard nothing. If that lasts, the lineage tells.
         let missingCount = missing.count(since: bound)
         let isOutnumbered = ownership.hosts.count <= min(missingCount, lineage.recentMemberCount / 2)

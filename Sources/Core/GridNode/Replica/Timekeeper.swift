@@ -1,0 +1,43 @@
+private import GridCollections
+package import GridDeterminism
+import GridVersioning
+
+/// Makes a node's stamps follow its ``SteadyWallClock``; all threads share it.
+package final class Timekeeper: Sendable {
+    private let clock: HybridLogicalClock
+    private let primacy: Primacy
+    private let steady = Locked(SteadyWallClock())
+
+    init(_ clock: HybridLogicalClock, _ primacy: Primacy) {
+        self.clock = clock
+        self.primacy = primacy
+    }
+
+    /// Lets stamps follow the wall clock as far as it is believed; returns what time it is.
+    func follow(at now: Moment, isAlone: Bool) -> WallTime {
+        let (wall, hasSkipped) = steady.withLock { steady in
+            let skipped = steady.skippedTime
+            let wall = steady.reading(at: now, stamped: clock.latest.wall, isAlone: isAlone)
+            clock.limit(to: steady.stampLimit)
+            return (wall, steady.skippedTime > skipped)
+        }
+        // The stall watch has doubted with a stamp from before the suspend, which an old answer to a poll can exceed.
+        if hasSkipped, primacy.hasRivals { primacy.doubt(nil, at: clock.stamp(at: wall)) }
+        return wall
+    }
+
+    /// The operating system says for how long the machine has been suspended since it started.
+    package func noteSuspension(total: Duration, at now: Moment) {
+        guard steady.withLock({ $0.noteSuspension(total: total) }) else { return }
+        _ = follow(at: now, isAlone: false)
+    }
+
+    /// The monotonic clock plus the time that it has missed, as far as ``follow(at:isAlone:)`` has believed that.
+    func continuousTime(at now: Instant) -> Instant { now + steady.withLock { $0.skippedTime } }
+
+    /// What other members are told of this node's clock.
+    func announcement(at now: Moment) -> HybridTimestamp {
+        let wall = steady.withLock { $0.announcement(at: now) }
+        return max(clock.latest, HybridTimestamp(wall: wall, counter: 0))
+    }
+}
