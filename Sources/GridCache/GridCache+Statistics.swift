@@ -213,7 +213,8 @@ extension GridCache {
     public func hottestKeys(limit: Int = 10) -> [HotKey] {
         replica.store.hotKeys(limit: max(0, limit)).map { hotKey in
             HotKey(
-                key: hotKey.key, sharePerThousand: hotKey.sharePerThousand, sampledCount: hotKey.sampledCount,
+                key: naming.key(named: hotKey.key), sharePerThousand: hotKey.sharePerThousand,
+                sampledCount: hotKey.sampledCount,
                 sampleSize: hotKey.sampleSize)
         }
     }

@@ -35,6 +35,7 @@ public final class GridCache: Sendable {
     let subscriptions = ChannelSubscriptions()
     let lockQueues = LockQueues()
     package let options: Options
+    let naming: KeyNaming
     let clock: MemberClock
     /// Where locks and the leases of loaders are kept; apart, so that storing many results delays no renewal of a lock.
     let lockExecutor: (any TaskExecutor)?
@@ -58,6 +59,7 @@ public final class GridCache: Sendable {
     package init(host: any NodeHost, options: Options) {
         self.host = host
         self.options = options
+        naming = KeyNaming(isVerbatim: options.keysSpanDatabases)
         replica = host.replica
         clock = host.clock
         lockExecutor = host.makeDedicatedExecutor(named: "grid-locks")
@@ -178,7 +180,7 @@ public final class GridCache: Sendable {
     ) async throws(GridCacheError) -> [UInt8]? {
         var (value, isCollection) = ([UInt8]?.none, false)
         let wall = wall
-        let visit: Replica.LocalVisit = key.withCacheBytes { bytes in
+        let visit: Replica.LocalVisit = naming.withName(of: key) { bytes in
             let stamp = replica.latestStamp(before: maximumStaleness, at: wall)
             guard replica.isComplete(KeySlot(of: bytes), upTo: stamp) else { return .elsewhere }
             return replica.visitLocalEntry(forKey: bytes, replica.fingerprint(of: bytes), at: wall) {
@@ -188,7 +190,7 @@ public final class GridCache: Sendable {
         }
         guard !isCollection else { throw .notAString }
         guard visit == .elsewhere else { return value }
-        let request = CacheRequest.boundedRead(key: key.copiedBytes, maximumStaleness: maximumStaleness)
+        let request = CacheRequest.boundedRead(key: naming.name(of: key), maximumStaleness: maximumStaleness)
         return try await fetch(request)?.value
     }
 
@@ -269,7 +271,7 @@ public final class GridCache: Sendable {
             return version
         }
         return try await write(
-            EntryUpdate(key: key.copiedBytes, value: .store(value.copiedBytes), expiry: expiry), concern)
+            EntryUpdate(key: naming.name(of: key), value: .store(value.copiedBytes), expiry: expiry), concern)
     }
 
     /// Deletes `key`, whether or not it has a value.
@@ -282,7 +284,7 @@ public final class GridCache: Sendable {
     public func delete(
         _ key: some CacheBytes, concern: WriteConcern? = nil
     ) async throws(GridCacheError) -> EntryVersion {
-        try await write(EntryUpdate(key: key.copiedBytes, value: .delete), concern)
+        try await write(EntryUpdate(key: naming.name(of: key), value: .delete), concern)
     }
 
     // MARK: Private
@@ -293,7 +295,7 @@ public final class GridCache: Sendable {
     /// What this member keeps of a key that it does not own.
     private func hotCopy(ofKey key: some CacheBytes) -> [UInt8]? {
         guard replica.hotCache.isEnabled else { return nil }
-        return key.withCacheBytes { replica.nearCopy(ofKey: $0, by: clock)?.value }
+        return naming.withName(of: key) { replica.nearCopy(ofKey: $0, by: clock)?.value }
     }
 
     /// Asks for a value of which this member's own memory says nothing, or not enough.
@@ -303,7 +305,8 @@ public final class GridCache: Sendable {
     ) async throws(GridCacheError) -> [UInt8]? {
         let level = level ?? options.readLevel
         if level == .one, version == nil, let copy = hotCopy(ofKey: key) { return copy }
-        return try await fetch(.read(key: key.copiedBytes, level: level.core, floor: version?.core))?.value
+        return try await fetch(.read(key: naming.name(of: key), level: level.core, floor: version?.core))?
+            .value
     }
 
     func fetch(_ request: CacheRequest) async throws(GridCacheError) -> FoundEntry? {
@@ -326,7 +329,7 @@ public final class GridCache: Sendable {
         guard !concern.core.demandsOwners else { return nil }
         let time: WallTime? = if case .at(let time) = expiry { time } else { nil }
         do throws(OperationFailure) {
-            let version = try key.withCacheBytes { (key) throws(OperationFailure) in
+            let version = try naming.withName(of: key) { (key) throws(OperationFailure) in
                 try value.withCacheBytes { (value) throws(OperationFailure) in
                     try host.storeLocally(value, forKey: key, expiry: time, concern.core)
                 }

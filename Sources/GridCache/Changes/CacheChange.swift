@@ -29,7 +29,7 @@ public struct CacheChange: Hashable, Sendable {
     /// Resumes after this event, on any member.
     public let token: ChangeToken
 
-    init(_ record: ChangeRecord, value: [UInt8]?) {
+    init(_ record: ChangeRecord, key: [UInt8], value: [UInt8]?) {
         kind =
             switch record.kind {
             case .stored: .stored
@@ -38,7 +38,7 @@ public struct CacheChange: Hashable, Sendable {
             case .invalidated: .invalidated
             case .gap: .gap
             }
-        key = record.key
+        self.key = key
         version = record.kind == .gap ? nil : EntryVersion(record.version)
         self.value = value
         token = ChangeToken(position: record.position)

@@ -54,7 +54,9 @@ public final class CacheChanges: AsyncSequence, Sendable {
                 let record = try await changes.cache.changeFeed.next(for: changes.watcher, of: changes.cache)
             else { return nil }
             let form = changes.wantsValues ? record.form : nil
-            return CacheChange(record, value: form?.value(maximumByteCount: ChangeLog.maximumValueByteCount))
+            return CacheChange(
+                record, key: changes.cache.naming.key(named: record.key),
+                value: form?.value(maximumByteCount: ChangeLog.maximumValueByteCount))
         }
     }
 }
@@ -72,7 +74,7 @@ extension GridCache {
     public func changes(
         prefix: some CacheBytes, includingValues: Bool = false, after token: ChangeToken? = nil
     ) async throws(GridCacheError) -> CacheChanges {
-        let filter = ChangeFilter(prefix.copiedBytes, isPrefix: true, wantsValues: includingValues)
+        let filter = ChangeFilter(naming.name(of: prefix), isPrefix: true, wantsValues: includingValues)
         return try await CacheChanges(of: self, filter, after: token)
     }
 
@@ -80,8 +82,9 @@ extension GridCache {
     public func changes(
         key: some CacheBytes, includingValues: Bool = false, after token: ChangeToken? = nil
     ) async throws(GridCacheError) -> CacheChanges {
-        if let problem = Replica.problem(withKey: key.copiedBytes) { throw GridCacheError(problem) }
-        let filter = ChangeFilter(key.copiedBytes, isPrefix: false, wantsValues: includingValues)
+        let name = naming.name(of: key)
+        if let problem = Replica.problem(withKey: name) { throw GridCacheError(problem) }
+        let filter = ChangeFilter(name, isPrefix: false, wantsValues: includingValues)
         return try await CacheChanges(of: self, filter, after: token)
     }
 }

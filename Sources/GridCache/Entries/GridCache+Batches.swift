@@ -54,11 +54,13 @@ extension GridCache {
         for start in stride(from: 0, to: keys.count, by: fingerprints.count) {
             let indices = start..<min(start + fingerprints.count, keys.count)
             for index in indices {
-                fingerprints[index - start] = keys[index].withCacheBytes { replica.store.fingerprint(of: $0) }
+                fingerprints[index - start] = naming.withName(of: keys[index]) {
+                    replica.store.fingerprint(of: $0)
+                }
             }
             replica.store.prefetch(fingerprints.span.extracting(first: indices.count))
             for index in indices {
-                let isKnown = keys[index].withCacheBytes { key in
+                let isKnown = naming.withName(of: keys[index]) { key in
                     visitLocalValue(forKey: key, fingerprints[index - start]) {
                         values[index] = [UInt8](copying: $0)
                     }

@@ -11,7 +11,7 @@ extension GridCache {
         _ key: some CacheBytes, level: ReadLevel? = nil
     ) async throws(GridCacheError) -> CacheEntry? {
         let level = (level ?? options.readLevel).core
-        guard let entry = try await fetch(.read(key: key.copiedBytes, level: level)) else { return nil }
+        guard let entry = try await fetch(.read(key: naming.name(of: key), level: level)) else { return nil }
         return CacheEntry(
             value: entry.value, version: EntryVersion(entry.version),
             timeToLive: entry.expiry?.elapsed(since: wall))
@@ -31,7 +31,7 @@ extension GridCache {
     ) async throws(GridCacheError) -> Int64 {
         let change: EntryUpdate.ExpiryChange =
             if case .at(let time) = expiryChange(expiry, of: key) { .keepOrBegin(at: time) } else { .keep }
-        let update = EntryUpdate(key: key.copiedBytes, value: .edit(.add(difference)), expiry: change)
+        let update = EntryUpdate(key: naming.name(of: key), value: .edit(.add(difference)), expiry: change)
         switch try await decide(update, concern).edit {
         case .number(let sum): return sum
         case .overflow: throw .integerOverflow
@@ -50,7 +50,7 @@ extension GridCache {
         concern: WriteConcern? = nil
     ) async throws(GridCacheError) -> EntryVersion? {
         let update = EntryUpdate(
-            key: key.copiedBytes, condition: .ifAbsent, value: .store(value.copiedBytes),
+            key: naming.name(of: key), condition: .ifAbsent, value: .store(value.copiedBytes),
             expiry: expiryChange(expiry, of: key))
         return try await decide(update, concern).version.map(EntryVersion.init)
     }
@@ -65,7 +65,7 @@ extension GridCache {
         concern: WriteConcern? = nil
     ) async throws(GridCacheError) -> EntryVersion? {
         let update = EntryUpdate(
-            key: key.copiedBytes, condition: .ifPresent, value: .store(value.copiedBytes),
+            key: naming.name(of: key), condition: .ifPresent, value: .store(value.copiedBytes),
             expiry: expiryChange(expiry, of: key))
         return try await decide(update, concern).version.map(EntryVersion.init)
     }
@@ -85,7 +85,7 @@ extension GridCache {
         expiring expiry: Expiry = .standard, concern: WriteConcern? = nil
     ) async throws(GridCacheError) -> EntryVersion? {
         let update = EntryUpdate(
-            key: key.copiedBytes, condition: .ifVersion(version.core), value: .store(value.copiedBytes),
+            key: naming.name(of: key), condition: .ifVersion(version.core), value: .store(value.copiedBytes),
             expiry: expiryChange(expiry, of: key))
         return try await decide(update, concern).version.map(EntryVersion.init)
     }
@@ -99,7 +99,7 @@ extension GridCache {
         _ key: some CacheBytes, ifVersion version: EntryVersion, concern: WriteConcern? = nil
     ) async throws(GridCacheError) -> EntryVersion? {
         let update = EntryUpdate(
-            key: key.copiedBytes, condition: .ifVersion(version.core), value: .delete)
+            key: naming.name(of: key), condition: .ifVersion(version.core), value: .delete)
         return try await decide(update, concern).version.map(EntryVersion.init)
     }
 
@@ -111,7 +111,7 @@ extension GridCache {
     public func deleteIfPresent(
         _ key: some CacheBytes, concern: WriteConcern? = nil
     ) async throws(GridCacheError) -> EntryVersion? {
-        let update = EntryUpdate(key: key.copiedBytes, condition: .ifPresent, value: .delete)
+        let update = EntryUpdate(key: naming.name(of: key), condition: .ifPresent, value: .delete)
         return try await decide(update, concern).version.map(EntryVersion.init)
     }
 
@@ -130,8 +130,9 @@ extension GridCache {
         _ key: some CacheBytes, expiring expiry: Expiry? = nil, concern: WriteConcern? = nil,
         _ transform: ([UInt8]?) async throws -> [UInt8]?
     ) async throws -> [UInt8]? {
-        try await EntryRevision(cache: self, key: key.copiedBytes, expiry: expiry, concern: concern).carryOut(
-            transform)
+        try await EntryRevision(cache: self, key: naming.name(of: key), expiry: expiry, concern: concern)
+            .carryOut(
+                transform)
     }
 
     /// Has the update made, or left, as its condition says.

@@ -14,7 +14,8 @@ extension GridCache {
         of key: some CacheBytes, to expiry: Expiry, concern: WriteConcern? = nil
     ) async throws(GridCacheError) -> EntryVersion? {
         let update = EntryUpdate(
-            key: key.copiedBytes, condition: .ifPresent, value: .keep, expiry: expiryChange(expiry, of: key))
+            key: naming.name(of: key), condition: .ifPresent, value: .keep,
+            expiry: expiryChange(expiry, of: key))
         return try await decide(update, concern).version.map(EntryVersion.init)
     }
 
@@ -30,7 +31,7 @@ extension GridCache {
         let change: EntryUpdate.ExpiryChange =
             if case .at(let time) = expiryChange(expiry, of: key) { .keepOrBegin(at: time) } else { .keep }
         return try await write(
-            EntryUpdate(key: key.copiedBytes, value: .store(value.copiedBytes), expiry: change), concern)
+            EntryUpdate(key: naming.name(of: key), value: .store(value.copiedBytes), expiry: change), concern)
     }
 
     /// Returns the value of `key` and extends its life to at least `time` (sliding expiry).
@@ -49,7 +50,8 @@ extension GridCache {
         guard let found = try await entry(key, level: level) else { return nil }
         if let rest = found.timeToLive, time - rest >= time / 8 {
             let update = EntryUpdate(
-                key: key.copiedBytes, condition: .ifExpiry(.earlier), value: .keep, expiry: .at(wall + time))
+                key: naming.name(of: key), condition: .ifExpiry(.earlier), value: .keep,
+                expiry: .at(wall + time))
             _ = await perform(.update(update, concern: .local))
         }
         return found.value

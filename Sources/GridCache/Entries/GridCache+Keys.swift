@@ -17,7 +17,7 @@ extension GridCache {
     /// appear. Keys are fetched on demand; a step throws ``GridCacheError`` when too few members answer,
     /// and the next step retries.
     public func keys(matching pattern: String? = nil) -> Keys {
-        Keys(cache: self, pattern: pattern.map { GlobPattern(Array($0.utf8)) })
+        Keys(cache: self, pattern: pattern.map { Array($0.utf8) })
     }
 
     /// The approximate number of keys in the whole cluster.
@@ -44,7 +44,7 @@ extension GridCache {
     /// The keys of a cluster, in no order; see ``GridCache/GridCache/keys(matching:)``.
     public struct Keys: AsyncSequence, Sendable {
         let cache: GridCache
-        let pattern: GlobPattern?
+        let pattern: [UInt8]?
 
         /// Begins at the first key.
         public func makeAsyncIterator() -> AsyncIterator {
@@ -58,14 +58,15 @@ extension GridCache {
 
             private let cache: GridCache
             private let pattern: GlobPattern?
+            private let key: @Sendable (_ name: [UInt8]) -> [UInt8]?
             /// The rest of the latest page, in reverse order.
             private var page: [[UInt8]] = []
             private var cursor: KeyCursor?
             private var isAtEnd = false
 
-            init(cache: GridCache, pattern: GlobPattern?) {
+            init(cache: GridCache, pattern: [UInt8]?) {
                 self.cache = cache
-                self.pattern = pattern
+                (self.pattern, key) = cache.naming.listing(matching: pattern)
             }
 
             /// The next key, or `nil` after the last one.
@@ -75,7 +76,7 @@ extension GridCache {
                 while page.isEmpty, !isAtEnd {
                     let findings = try await cache.find(
                         .list(from: cursor, limit: Self.pageKeyCount, matching: pattern))
-                    page = findings.keys.reversed()
+                    page = findings.keys.reversed().compactMap(key)
                     cursor = findings.next
                     isAtEnd = findings.next == nil
                 }

@@ -13,7 +13,7 @@ extension GridCache {
         expiring expiry: Expiry = .standard,
         concern: WriteConcern? = nil
     ) async throws(GridCacheError) -> EntryVersion {
-        try await write(update(key.copiedBytes, value.copiedBytes, tags: tags, expiry), concern)
+        try await write(update(naming.name(of: key), value.copiedBytes, tags: tags, expiry), concern)
     }
 
     package enum StoreCondition: Sendable {

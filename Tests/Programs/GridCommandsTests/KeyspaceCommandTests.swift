@@ -40,7 +40,7 @@ struct KeyspaceCommandTests {
                 id: 1, remoteAddress: "192.0.2.1:50000", localAddress: "192.0.2.2:6379",
                 openedAt: SessionHarness.start),
             configuration: SessionConfiguration(), facilities: ClientFacilities())
-        client.writePage(SurveyFindings(keys: [[97], [98], [97]]))
+        client.writePage(SurveyFindings(keys: [[97], [98], [97]]), matching: KeyPattern(in: .zero))
         #expect(
             String(decoding: client.reply.take(), as: UTF8.self)
                 == "*2\r\n$1\r\n0\r\n*2\r\n$1\r\na\r\n$1\r\nb\r\n")

@@ -17,10 +17,11 @@ package struct ChangeFilter: Hashable, Sendable {
         interest = ChangeInterest(bytes.span, isPrefix: isPrefix)
     }
 
-    /// A prefix does not reach into another key space.
-    func matches(_ key: [UInt8]) -> Bool {
-        isPrefix
-            ? key.starts(with: bytes) && KeySpace(of: key.span) == KeySpace(of: bytes.span) : key == bytes
+    /// A prefix does not reach into another key space, and does not match the escape sequence of a name.
+    func matches(_ name: [UInt8]) -> Bool {
+        guard isPrefix else { return name == bytes }
+        return name.starts(with: bytes)
+            && KeySpace(of: bytes.span).key(named: name)?.starts(with: KeySpace.key(named: bytes)) == true
     }
 }
 

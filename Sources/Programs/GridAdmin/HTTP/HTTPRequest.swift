@@ -20,6 +20,8 @@ package struct HTTPRequest: Hashable, Sendable {
     package let path: Substring
     /// The parameters of the query, decoded; of several with one name the first, and what does not decode is all name.
     package let parameters: [String: String]
+    /// The same with values that need not be text.
+    let binaryParameters: [String: [UInt8]]
     package let fields: [Field: String]
     /// Which trace the client says the request belongs to.
     package let trace: TraceContext?
@@ -30,18 +32,22 @@ package struct HTTPRequest: Hashable, Sendable {
         self.method = method
         let parts = target.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         path = parts[0]
-        parameters = parts.count > 1 ? Self.parameters(of: parts[1]) : [:]
+        let query = parts.count > 1 ? parts[1] : ""
+        parameters = Self.parameters(of: query, empty: "") { PercentCoding.text($0) }
+        binaryParameters = Self.parameters(of: query, empty: []) { PercentCoding.bytes($0) }
         self.fields = fields
         trace = fields[.traceParent].flatMap { TraceContext($0) }
         self.body = body
     }
 
-    private static func parameters(of query: Substring) -> [String: String] {
-        let pairs = query.split(separator: "&").map { field -> (String, String) in
+    private static func parameters<Value>(
+        of query: Substring, empty: Value, decoding decode: (Substring) -> Value?
+    ) -> [String: Value] {
+        let pairs = query.split(separator: "&").map { field -> (String, Value) in
             let parts = field.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            guard let name = PercentCoding.text(parts[0]), let value = PercentCoding.text(parts.last ?? "")
-            else { return (String(field), "") }
-            return (name, parts.count > 1 ? value : "")
+            guard let name = PercentCoding.text(parts[0]), let value = decode(parts.last ?? "")
+            else { return (String(field), empty) }
+            return (name, parts.count > 1 ? value : empty)
         }
         return Dictionary(pairs) { first, _ in first }
     }

@@ -26,15 +26,16 @@ final class ChangeRoute: Sendable {
 
     func response(to request: HTTPRequest) async -> HTTPResponse {
         guard request.method == "GET" else { return .notAllowed("use GET to watch changes", "GET") }
-        let parameters = request.parameters
-        guard Set(parameters.keys).isSubset(of: ["prefix", "key", "values", "from"]),
-            (parameters["prefix"] == nil) != (parameters["key"] == nil),
-            ["true", "false"].contains(parameters["values"] ?? "false")
+        let binary = request.binaryParameters
+        let texts = binary.mapValues { String(decoding: $0, as: UTF8.self) }
+        guard Set(binary.keys).isSubset(of: ["prefix", "key", "values", "from"]),
+            (binary["prefix"] == nil) != (binary["key"] == nil),
+            ["true", "false"].contains(texts["values"] ?? "false")
         else {
             return .text(
                 .badRequest, "give prefix=PREFIX or key=KEY, and optionally values=true and from=TOKEN")
         }
-        let position = request.fields[.lastEventID] ?? parameters["from"]
+        let position = request.fields[.lastEventID] ?? texts["from"]
         let token = position.flatMap(ChangeToken.init)
         guard token != nil || position == nil else {
             return .text(.badRequest, "from and Last-Event-ID take the token of an earlier event")
@@ -47,12 +48,12 @@ final class ChangeRoute: Sendable {
         }
         let changes: CacheChanges
         do throws(GridCacheError) {
-            let wantsValues = parameters["values"] == "true"
-            if let key = parameters["key"] {
+            let wantsValues = texts["values"] == "true"
+            if let key = binary["key"] {
                 changes = try await cache.changes(key: key, includingValues: wantsValues, after: token)
             } else {
                 changes = try await cache.changes(
-                    prefix: parameters["prefix"] ?? "", includingValues: wantsValues, after: token)
+                    prefix: binary["prefix"] ?? [], includingValues: wantsValues, after: token)
             }
         } catch {
             return Self.refusal(of: request, error.status, "\(error)")

@@ -104,8 +104,8 @@ package struct CommandTable: Sendable {
 
     /// The request with the names under which the keys of `keySpace` are kept.
     func localized(_ request: RESPRequest, _ keySpace: KeySpace) -> RESPRequest {
-        guard keySpace != .zero, let positions = specification(of: request)?.keys, positions != .none,
-            !positions.isOfScript
+        guard !request.namesKeysAsStored(in: keySpace), let positions = specification(of: request)?.keys,
+            positions != .none, !positions.isOfScript
         else { return request }
         var arguments = request.bytes(from: 0)
         for index in positions.indices(in: request) { arguments[index] = keySpace.name(of: arguments[index]) }
@@ -176,6 +176,16 @@ package struct CommandTable: Sendable {
             place = (place + 1) % PackedName.placeCount
         }
         return nil
+    }
+}
+
+extension RESPRequest {
+    /// Whether every argument, if it is a key of `keySpace`, is also the name under which that is kept.
+    @inline(__always)
+    func namesKeysAsStored(in keySpace: KeySpace) -> Bool {
+        guard keySpace == .zero else { return false }
+        for index in 1..<count where KeySpace.escapes(span(at: index)) { return false }
+        return true
     }
 }
 

@@ -1,3 +1,4 @@
+import GridIdentity
 import GridNode
 import GridReplication
 import GridStore
@@ -102,18 +103,24 @@ struct KeyedCommand: Sendable {
         if case .single = reply { 1 } else { (request.count - 1) / (1 + operandDistance) }
     }
 
-    /// Whether every key is one; otherwise the command has to be refused before it changes anything.
+    /// Whether all keys are valid names; the request is already localized, unless it is for key space 0.
+    ///
+    /// Otherwise the command has to be refused before it changes anything, or its keys have to be escaped.
     @inline(__always)
-    func hasValidKeys(in request: borrowing RESPRequest) -> Bool {
-        for number in 0..<keyCount(in: request)
-        where !Replica.isValid(keyByteCount: request.range(at: index(ofKey: number)).count) {
-            return false
+    func hasStoredNames(in request: borrowing RESPRequest, of keySpace: KeySpace) -> Bool {
+        let bytes = request.buffer.span
+        for number in 0..<keyCount(in: request) {
+            // The arguments of a request lie within its buffer.
+            let key = unsafe bytes.extracting(unchecked: request.range(at: index(ofKey: number)))
+            guard Replica.isValid(keyByteCount: key.count), !KeySpace.escapes(key) || keySpace != .zero else {
+                return false
+            }
         }
         return true
     }
 
     /// Which argument is the key with this number.
-    func index(ofKey number: Int) -> Int { 1 + number * (1 + operandDistance) }
+    func index(ofKey number: Int) -> Int { 1 &+ number &* (1 &+ operandDistance) }
 
     /// Where the operand of the key at `index` lies in the buffer of the request.
     func operand(ofKeyAt index: Int, in request: borrowing RESPRequest) -> Range<Int> {

@@ -32,7 +32,8 @@ extension CommandTable {
     private static func countKeys(
         from cursor: KeyCursor?, counted: KeyCount, _ client: ClientState
     ) -> CommandOutcome {
-        let page = ClusterSurvey.list(from: cursor, limit: pageCount, matching: client.keySpace.everyKey)
+        let page = ClusterSurvey.list(
+            from: cursor, limit: pageCount, matching: KeyPattern(in: client.keySpace).namePattern)
         return .survey(client.scoped(page)) { findings, client in
             let count = counted.adding(findings.keys)
             if let next = findings.next { return countKeys(from: next, counted: count, client) }
@@ -62,14 +63,14 @@ extension CommandTable {
     /// `KEYS pattern`: an error when there are too many, instead of a reply that stops everything else.
     static func listAllKeys(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
         let limit = client.configuration.maximumListedKeyCount
-        let pattern = client.keySpace.pattern(request.bytes(at: 1))
-        return .survey(client.scoped(.list(limit: limit, matching: pattern))) {
+        let pattern = KeyPattern(request.bytes(at: 1), in: client.keySpace)
+        return .survey(client.scoped(.list(limit: limit, matching: pattern.namePattern))) {
             findings, client throws(CommandError) in
             guard findings.next == nil else {
                 throw CommandError(
                     "ERR more than \(limit) keys to examine; use SCAN instead")
             }
-            client.writeKeys(findings)
+            client.writeKeys(findings, matching: pattern)
             return .replied
         }
     }
@@ -82,7 +83,7 @@ extension CommandTable {
         let cursor = number.flatMap { KeyCursor(rawValue: $0) }
         guard cursor != nil || number == 0 else { throw .invalidCursor }
         var count = standardScanCount
-        var pattern = client.keySpace.everyKey
+        var pattern = KeyPattern(in: client.keySpace)
         var type: String?
         var index = 2
         while index < request.count {
@@ -92,7 +93,7 @@ extension CommandTable {
                 guard number > 0 else { throw .syntax }
                 count = Int(min(number, Int64(maximumScanCount)))
             } else if request.isKeyword("MATCH", at: index) {
-                pattern = client.keySpace.pattern(request.bytes(at: index + 1))
+                pattern = KeyPattern(request.bytes(at: index + 1), in: client.keySpace)
             } else if request.isKeyword("TYPE", at: index) {
                 type = request.text(at: index + 1).lowercased()
             } else {
@@ -101,27 +102,27 @@ extension CommandTable {
             index += 2
         }
         if client.isScripted { count = max(count, scriptedScanCount) }
-        return .survey(client.scoped(.list(from: cursor, limit: count, matching: pattern))) {
-            [type] findings, client in
+        return .survey(client.scoped(.list(from: cursor, limit: count, matching: pattern.namePattern))) {
+            [type, pattern] findings, client in
             // While older members take part, every value counts as a string.
             if let type, !findings.keys.isEmpty,
                 type != "string" || client.facilities.replica?.collections.isOpen == true
             {
                 guard client.facilities.replica?.collections.isOpen == true else {
-                    client.writePage(SurveyFindings())
+                    client.writePage(SurveyFindings(), matching: pattern)
                     return .replied
                 }
-                return writePage(findings, ofType: type, client)
+                return writePage(findings, matching: pattern, ofType: type, client)
             }
-            client.writePage(findings)
+            client.writePage(findings, matching: pattern)
             return .replied
         }
     }
 
     /// A key tells its type by how it takes a question to a list.
-    private static func writePage(_ findings: SurveyFindings, ofType type: String, _ client: ClientState)
-        -> CommandOutcome
-    {
+    private static func writePage(
+        _ findings: SurveyFindings, matching pattern: KeyPattern, ofType type: String, _ client: ClientState
+    ) -> CommandOutcome {
         .proceed(findings.keys.map { client.operate(CollectionOperation(.count, of: .list), on: $0) }) {
             answers, client in
             var page = findings
@@ -131,7 +132,7 @@ extension CommandTable {
                 return (result.hadElements ? .list : CollectionKind(rawValue: UInt8(clamping: result.number)))
                     .typeName == type
             }.map(\.0)
-            client.writePage(page)
+            client.writePage(page, matching: pattern)
             return .replied
         }
     }
@@ -177,7 +178,7 @@ extension CommandTable {
     private static func deleteKeys(
         from cursor: KeyCursor?, ofAllSpaces isForAll: Bool, _ client: ClientState
     ) -> CommandOutcome {
-        let pattern = isForAll ? nil : client.keySpace.everyKey
+        let pattern = isForAll ? nil : KeyPattern(in: client.keySpace).namePattern
         return .survey(.list(from: cursor, limit: pageCount, matching: pattern)) { findings, client in
             let names = Set(findings.keys).filter { isForAll || client.keySpace.key(named: $0) != nil }
             guard !names.isEmpty else {
@@ -207,16 +208,4 @@ private struct KeyCount: Sendable {
     var total: Int { Set(pages.joined()).count }
 
     func adding(_ keys: [[UInt8]]) -> KeyCount { KeyCount(pages: pages + [keys.map(\.hashValue)]) }
-}
-
-extension KeySpace {
-    /// The pattern for the names of all its keys; `nil` when every key matches.
-    ///
-    /// Of number 0, keys of the others have to be left out afterwards.
-    fileprivate var everyKey: GlobPattern? { pattern([UInt8(ascii: "*")]) }
-
-    /// The pattern for names whose keys match `pattern`; `nil` when every key does.
-    fileprivate func pattern(_ pattern: [UInt8]) -> GlobPattern? {
-        prefix.isEmpty && pattern == [UInt8(ascii: "*")] ? nil : GlobPattern(prefix + pattern)
-    }
 }

@@ -54,7 +54,7 @@ extension ClientState {
         let key =
             isMeta ? try MetaRequest(line, flagsFrom: 3, to: line.count, known: nil).key : line.bytes(at: 1)
         try MemcachedPermission("set", keys: [key]).require(of: self)
-        return ItemStorage.refuse(replacing: key, self)
+        return ItemStorage.refuse(replacing: KeySpace.zero.name(of: key), self)
     }
 
     /// What `exptime` means: 0 for the standard, up to 30 days from now on, otherwise seconds since 1970.

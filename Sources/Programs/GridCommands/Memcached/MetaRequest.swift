@@ -1,4 +1,5 @@
 import GridDeterminism
+private import GridIdentity
 
 /// A command of two letters: `name key [length] flag …`, where a flag is a letter that a token may follow.
 struct MetaRequest: Sendable {
@@ -7,7 +8,7 @@ struct MetaRequest: Sendable {
         let token: [UInt8]
     }
 
-    /// The key under which the item is kept.
+    /// The key, decoded if it was sent in base 64.
     let key: [UInt8]
     /// The key as it was sent.
     private let sentKey: [UInt8]
@@ -36,6 +37,9 @@ struct MetaRequest: Sendable {
         }
         key = decoded
     }
+
+    /// The name under which the item is kept.
+    var name: [UInt8] { KeySpace.zero.name(of: key) }
 
     func has(_ letter: Unicode.Scalar) -> Bool { flags.contains { $0.letter == UInt8(ascii: letter) } }
 

@@ -1,4 +1,5 @@
 private import GridCollections
+private import GridIdentity
 private import GridReplication
 
 // The commands of memcached in words; see `MetaCommands.swift` for those of two letters.
@@ -42,6 +43,9 @@ private func number(_ request: RESPRequest, at index: Int) throws(CommandError) 
     return number
 }
 
+/// The name under which the item of the first argument is kept.
+private func name(_ request: RESPRequest) -> [UInt8] { KeySpace.zero.name(of: request.bytes(at: 1)) }
+
 /// Answers with the word for the outcome; `success` is that for a change that was made.
 private func telling(_ success: String) -> ItemContinuation {
     { outcome, client in
@@ -66,7 +70,8 @@ private func write(_ held: HeldItem, under key: [UInt8], tellsToken: Bool, to cl
 private func getItems(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
     let keys = request.bytes(from: 1)
     let tellsToken = request.isKeyword("GETS", at: 0)
-    return .proceed(keys.map { client.read($0) }) { answers, client throws(CommandError) in
+    return .proceed(keys.map { client.read(KeySpace.zero.name(of: $0)) }) {
+        answers, client throws(CommandError) in
         let maximum = client.configuration.maximumReplyByteCount
         if let error = CombinedReply.values.excess(of: answers, over: maximum) { throw error }
         for (key, answer) in zip(keys, answers) {
@@ -82,7 +87,7 @@ private func getAndTouchItems(
     _ request: RESPRequest, _ client: inout ClientState
 ) throws(CommandError) -> CommandOutcome {
     let expiry = client.expiry(afterSeconds: try number(request, at: 1))
-    let touches = request.bytes(from: 2).map { ItemTouch(key: $0, expiry: expiry) }
+    let touches = request.bytes(from: 2).map { ItemTouch(key: KeySpace.zero.name(of: $0), expiry: expiry) }
     return begin(touches[...], tellsToken: request.isKeyword("GATS", at: 0), &client)
 }
 
@@ -95,7 +100,9 @@ private func begin(_ touches: ArraySlice<ItemTouch>, tellsToken: Bool, _ client:
         return .replied
     }
     return touch.begin(client) { outcome, client in
-        if let held = outcome.item { write(held, under: touch.key, tellsToken: tellsToken, to: &client) }
+        if let held = outcome.item {
+            write(held, under: KeySpace.key(named: touch.key), tellsToken: tellsToken, to: &client)
+        }
         return begin(touches.dropFirst(), tellsToken: tellsToken, &client)
     }
 }
@@ -111,7 +118,7 @@ private func storeItem(_ mode: ItemStorage.Mode, compares: Bool = false) -> Comm
         // Without a valid length no data was read.
         guard try number(request, at: 4) >= 0 else { throw CommandError("CLIENT_ERROR bad data chunk") }
         var storage = ItemStorage(
-            key: request.bytes(at: 1), mode: mode,
+            key: name(request), mode: mode,
             item: MemcachedItem(flags: flags, data: request.bytes(at: request.count - 1)))
         if mode != .append, mode != .prepend {
             storage.expiry = client.expiry(afterSeconds: try number(request, at: 3))
@@ -132,7 +139,7 @@ private func deleteItem(
     guard request.count == 2 || client.isSilent || request.integer(at: 2) == 0 else {
         throw CommandError("CLIENT_ERROR bad command line format.  Usage: delete <key> [noreply]")
     }
-    return ItemDeletion(key: request.bytes(at: 1)).begin(client, then: telling("DELETED"))
+    return ItemDeletion(key: name(request)).begin(client, then: telling("DELETED"))
 }
 
 /// `incr` and `decr`: `key amount [noreply]`.
@@ -144,7 +151,7 @@ private func addToItem(
         throw CommandError("CLIENT_ERROR invalid numeric delta argument")
     }
     let arithmetic = ItemArithmetic(
-        key: request.bytes(at: 1), amount: amount, isIncrement: request.isKeyword("INCR", at: 0))
+        key: name(request), amount: amount, isIncrement: request.isKeyword("INCR", at: 0))
     return arithmetic.begin(client) { outcome, client throws(CommandError) in
         try telling(String(decoding: outcome.item?.item.data ?? [], as: UTF8.self))(outcome, &client)
     }
@@ -156,7 +163,7 @@ private func touchItem(
 ) throws(CommandError) -> CommandOutcome {
     heed(request, at: 3, &client)
     let expiry = client.expiry(afterSeconds: try number(request, at: 2))
-    return ItemTouch(key: request.bytes(at: 1), expiry: expiry).begin(client, then: telling("TOUCHED"))
+    return ItemTouch(key: name(request), expiry: expiry).begin(client, then: telling("TOUCHED"))
 }
 
 /// `flush_all [exptime] [noreply]`.

@@ -1,4 +1,5 @@
 private import GridCollections
+private import GridIdentity
 
 /// One of the requests that a cache is asked most, where it lies among the received bytes.
 ///
@@ -27,26 +28,34 @@ struct PlainRequest {
     /// Reads the request that begins at `start`; returns whether it is a plain one, and complete.
     @inline(__always)
     mutating func read(_ bytes: Span<UInt8>, at start: Int) -> Bool {
-        guard start >= 0, bytes.count &- start >= 16 else { return false }
+        // No plain request is shorter than a `GET` of one byte.
+        guard start >= 0, bytes.count &- start >= 20 else { return false }
         let form: UInt64 = bytes.word(at: start)
         // The name in capital letters and the end of its line, if it has three.
         let name = (bytes.word(at: start &+ 8) as UInt64) & 0xFF_FFDF_DFDF
         end = start &+ 13
         if form == Self.form(argumentCount: 2, letterCount: 3), name == 0x0A_0D54_4547 {
             command = .get
-            return bytes.readArgument(at: &end, into: &key)
+            return readKey(bytes)
         }
         if name == 0x0A_0D54_4553 {
             (command, lifetimeInMilliseconds) = (.set, 0)
-            guard bytes.readArgument(at: &end, into: &key), bytes.readArgument(at: &end, into: &value) else {
-                return false
-            }
+            guard readKey(bytes), bytes.readArgument(at: &end, into: &value) else { return false }
             return form == Self.form(argumentCount: 3, letterCount: 3)
                 || form == Self.form(argumentCount: 5, letterCount: 3)
                     && readAside { $0.readExpiryOption(bytes) }
         }
         return form == Self.form(argumentCount: 4, letterCount: 5)
             && readAside { $0.readSetWithSeconds(bytes, at: start) }
+    }
+
+    /// Reads a key that is certain to be its own name in key space 0.
+    ///
+    /// - Precondition: the bytes have room for an argument at ``end``.
+    @inline(__always)
+    private mutating func readKey(_ bytes: Span<UInt8>) -> Bool {
+        bytes.readArgument(withRoomAt: &end, into: &key)
+            && bytes.word(at: key.lowerBound) != KeySpace.firstByte
     }
 
     /// Goes on in a copy, so that a request that does not come here can stay in registers.
@@ -74,7 +83,7 @@ struct PlainRequest {
     private mutating func readSetWithSeconds(_ bytes: Span<UInt8>, at start: Int) -> Bool {
         (command, end) = (.setWithSeconds, start + 15)
         return (bytes.word(at: start + 8) as UInt64) & 0xFF_FFDF_DFDF_DFDF == 0x0A_0D58_4554_4553
-            && bytes.readArgument(at: &end, into: &key) && readLifetime(bytes, in: .seconds)
+            && bytes.hasRoomForArgument(at: end) && readKey(bytes) && readLifetime(bytes, in: .seconds)
             && bytes.readArgument(at: &end, into: &value)
     }
 
@@ -117,8 +126,16 @@ extension Span<UInt8> {
     /// Finds the argument at `position`, and moves that behind it; returns whether it is complete, and neither empty nor long.
     @inline(__always)
     func readArgument(at position: inout Int, into range: inout Range<Int>) -> Bool {
-        // The shortest argument is as long as a dollar, five digits, and one more byte.
-        guard count &- position >= 7, word(at: position) == UInt8(ascii: "$") else { return false }
+        hasRoomForArgument(at: position) && readArgument(withRoomAt: &position, into: &range)
+    }
+
+    /// The shortest argument is as long as a dollar, five digits, and one more byte.
+    @inline(__always)
+    fileprivate func hasRoomForArgument(at position: Int) -> Bool { count &- position >= 7 }
+
+    @inline(__always)
+    fileprivate func readArgument(withRoomAt position: inout Int, into range: inout Range<Int>) -> Bool {
+        guard word(at: position) == UInt8(ascii: "$") else { return false }
         var byteCount = Int(word(at: position &+ 1) &- UInt8(ascii: "0"))
         guard (1...9).contains(byteCount) else { return false }
         var start = position &+ 4

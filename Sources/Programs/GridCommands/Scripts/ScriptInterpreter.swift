@@ -56,7 +56,7 @@ struct ScriptInterpreter: Sendable {
             let table = CommandTable.standard
             let handler = try table.scriptedHandler(of: request, isReadOnly: isReadOnly, for: client)
             let outcome =
-                client.keySpace == .zero
+                request.namesKeysAsStored(in: client.keySpace)
                 ? try handler(request, &client)
                 : try handler(table.localized(request, client.keySpace), &client)
             switch workspace.finish(outcome, &client) {

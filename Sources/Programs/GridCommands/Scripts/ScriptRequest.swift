@@ -34,10 +34,7 @@ struct ScriptRequest: Sendable {
         )
         if known == nil { library.insert(script) }
         var keys: [[UInt8]] = []
-        for index in 3..<3 + Int(count) {
-            let key = request.bytes(at: index)
-            keys.append(client.keySpace == .zero ? key : client.keySpace.name(of: key))
-        }
+        for index in 3..<3 + Int(count) { keys.append(client.keySpace.name(of: request.bytes(at: index))) }
         self.keys = keys
         call = ScriptCall.bytes(
             of: script, request, keyCount: Int(count), isReadOnly: isReadOnly, for: client)

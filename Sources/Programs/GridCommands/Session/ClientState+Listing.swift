@@ -1,4 +1,3 @@
-import GridIdentity
 import GridReplication
 
 /// Replies to what was found among all keys.
@@ -9,16 +8,16 @@ extension ClientState {
     }
 
     /// Writes where the list goes on, and the keys of this part of it, each once.
-    mutating func writePage(_ findings: SurveyFindings) {
+    mutating func writePage(_ findings: SurveyFindings, matching pattern: KeyPattern) {
         reply.beginArray(count: 2)
         reply.writeBulk("\(findings.next?.rawValue ?? 0)")
-        writeKeys(findings)
+        writeKeys(findings, matching: pattern)
     }
 
-    /// Writes each key of the selected key space once; several members may have named it.
-    mutating func writeKeys(_ findings: SurveyFindings) {
+    /// Writes each matching key once; several members may have named it.
+    mutating func writeKeys(_ findings: SurveyFindings, matching pattern: KeyPattern) {
         var seen: Set<[UInt8]> = []
-        let keys = findings.keys.filter { seen.insert($0).inserted }.compactMap { keySpace.key(named: $0) }
+        let keys = findings.keys.filter { seen.insert($0).inserted }.compactMap { pattern.key(named: $0) }
         reply.beginArray(count: keys.count)
         for key in keys { reply.writeBulk(key) }
     }

@@ -276,8 +276,10 @@ package struct CommandSession: ~Copyable {
                 return carryOut(outcome)
             }
             let keys = client.tracking.mode == nil ? [] : client.keysToTrack(of: parser.request)
+            // The handlers of memcached repeat keys in their replies, and find the names themselves.
             let outcome =
-                client.keySpace == .zero
+                client.configuration.dialect == .memcached
+                    || parser.request.namesKeysAsStored(in: client.keySpace)
                 ? try handler(parser.request, &client)
                 : try handler(table.localized(parser.request, client.keySpace), &client)
             guard !keys.isEmpty else { return carryOut(outcome, by: replica, at: now) }

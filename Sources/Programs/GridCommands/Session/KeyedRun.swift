@@ -152,7 +152,7 @@ struct KeyedRun: ~Copyable {
         _ pipeline: inout Pipeline,
         _ woken: inout [Outbox]
     ) -> Bool {
-        guard command.hasValidKeys(in: request) else { return false }
+        guard command.hasStoredNames(in: request, of: client.keySpace) else { return false }
         let start = tally.startOfPlainCall(of: place, at: now)
         if pipeline.isEmpty, replyAtOnce(to: command, request, fingerprint, &client, &woken) {
             tally.countPlainCalls(1, of: place, since: start)
@@ -193,7 +193,7 @@ struct KeyedRun: ~Copyable {
         let (key, call, start) = (asked.keys[0], asked.call, tally.startOfPlainCall(of: place, at: now))
         let keyRequest = KeyRequest(
             .script(isReadOnly: asked.isReadOnly, concern),
-            client.keySpace == .zero ? named : replica.fingerprint(of: key.span))
+            key.count == request.range(at: 3).count ? named : replica.fingerprint(of: key.span))
         client.latestCommand = place
         if pipeline.isEmpty,
             let answer = executor.answer(

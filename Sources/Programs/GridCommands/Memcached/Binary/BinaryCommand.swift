@@ -1,3 +1,4 @@
+private import GridIdentity
 import GridReplication
 
 /// A request of the binary protocol of memcached, carried out by the same operations as the text commands.
@@ -16,24 +17,27 @@ struct BinaryCommand: Sendable {
         (key, extras, value) = (request.bytes(at: 1), request.bytes(at: 2), request.bytes(at: 3))
     }
 
+    /// The name under which the item is kept.
+    private var name: [UInt8] { KeySpace.zero.name(of: key) }
+
     private var token: UInt64? { frame.token == 0 ? nil : frame.token }
 
     func begin(_ client: inout ClientState) throws(CommandError) -> CommandOutcome {
         if let defect = frame.defect { return try refuse(defect, &client) }
         switch frame.opcode.command {
         case .get:
-            return .proceed([client.read(key)]) { answers, client in
+            return .proceed([client.read(name)]) { answers, client in
                 tell(answers[0].entry.map { HeldItem($0, for: client) }, &client)
             }
         case .getAndTouch, .touch:
-            let touch = ItemTouch(key: key, expiry: expiry(at: 0, client))
+            let touch = ItemTouch(key: name, expiry: expiry(at: 0, client))
             return touch.begin(client) { outcome, client in tell(outcome.item, &client) }
         case .set: return store(.set, client)
         case .add: return store(.add, client)
         case .replace: return store(.replace, client)
         case .append: return store(.append, client)
         case .prepend: return store(.prepend, client)
-        case .delete: return ItemDeletion(key: key, token: token).begin(client) { tell($0, &$1) }
+        case .delete: return ItemDeletion(key: name, token: token).begin(client) { tell($0, &$1) }
         case .increment, .decrement: return add(client)
         case .flush:
             return client.flush(
@@ -71,7 +75,7 @@ struct BinaryCommand: Sendable {
         switch defect {
         case .valueTooLong:
             guard frame.opcode.command == .set else { throw .itemTooLong }
-            return ItemStorage.refuse(replacing: key, client)
+            return ItemStorage.refuse(replacing: name, client)
         case .bodyTooLong:
             client.write(client.user == nil ? CommandError("NOAUTH Authentication required.") : .itemTooLong)
         case .wrongMagic:
@@ -93,7 +97,7 @@ struct BinaryCommand: Sendable {
         let isExtension = extras.isEmpty
         // With a token, `add` and `replace` are a compare-and-swap like `set`.
         let storage = ItemStorage(
-            key: key, mode: token == nil || isExtension ? mode : .set,
+            key: name, mode: token == nil || isExtension ? mode : .set,
             item: MemcachedItem(flags: isExtension ? 0 : extras.bigEndian(UInt32.self, at: 0), data: value),
             expiry: isExtension ? .keep : expiry(at: 4, client), token: token)
         return storage.begin(client) { outcome, client in
@@ -109,7 +113,7 @@ struct BinaryCommand: Sendable {
     private func add(_ client: ClientState) -> CommandOutcome {
         let creates = extras.bigEndian(UInt32.self, at: 16) != Self.noCreation
         let arithmetic = ItemArithmetic(
-            key: key, amount: extras.bigEndian(UInt64.self, at: 0),
+            key: name, amount: extras.bigEndian(UInt64.self, at: 0),
             isIncrement: frame.opcode.command == .increment, token: token,
             firstExpiry: creates ? expiry(at: 16, client) : nil,
             firstNumber: extras.bigEndian(UInt64.self, at: 8))

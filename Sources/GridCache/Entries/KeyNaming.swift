@@ -1,0 +1,40 @@
+internal import GridCollections
+internal import GridIdentity
+internal import GridReplication
+
+/// Translates between the keys of an app and the names under which the cluster keeps them; see ``KeySpace``.
+struct KeyNaming: Sendable {
+    /// Whether the app uses names as its keys; otherwise it has the keys of database 0.
+    let isVerbatim: Bool
+
+    /// Whether `key` differs from its name.
+    @inline(__always)
+    func escapes(_ key: Span<UInt8>) -> Bool { KeySpace.escapes(key) && !isVerbatim }
+
+    func name(of key: some CacheBytes) -> [UInt8] {
+        isVerbatim ? key.copiedBytes : KeySpace.zero.name(of: key.copiedBytes)
+    }
+
+    /// Lends the name of `key`, which is copied only if it is escaped.
+    @inline(__always)
+    func withName<Result, Failure: Error>(
+        of key: some CacheBytes, _ body: (Span<UInt8>) throws(Failure) -> Result
+    ) throws(Failure) -> Result {
+        try key.withCacheBytes { (bytes) throws(Failure) in
+            guard escapes(bytes) else { return try body(bytes) }
+            return try name(of: [UInt8](copying: bytes)).withCacheBytes(body)
+        }
+    }
+
+    /// The key that is kept under `name`; a name of another database stays as it is.
+    func key(named name: [UInt8]) -> [UInt8] { isVerbatim ? name : KeySpace.zero.key(named: name) ?? name }
+
+    /// What the members are to match names against, and what then turns each name into a key or drops it.
+    func listing(matching pattern: [UInt8]?) -> (
+        namePattern: GlobPattern?, key: @Sendable (_ name: [UInt8]) -> [UInt8]?
+    ) {
+        guard !isVerbatim else { return (pattern.map { GlobPattern($0) }, { $0 }) }
+        let keys = KeyPattern(pattern, in: .zero)
+        return (keys.namePattern, { keys.key(named: $0) })
+    }
+}
