@@ -49,12 +49,28 @@ struct BitCommandTests {
             ("SET u8 3 200 INCRBY u8 3 100 GET u8 3", "*3 :0 :44 :44"),
             ("OVERFLOW SAT SET i4 #1 9 INCRBY i4 #1 -99 GET u8 0", "*3 :0 :-8 :8"),
             ("OVERFLOW SAT SET u4 0 -1 INCRBY u4 0 -16", "*2 :0 :0"),
+            ("OVERFLOW SAT SET i8 0 -9223372036854775681 GET i8 0", "*2 :0 :127"),
+            ("OVERFLOW SAT SET i8 0 -9223372036854775680 GET i8 0", "*2 :0 :-128"),
+            ("OVERFLOW SAT SET i64 0 -9223372036854775808 GET i64 0", "*2 :0 :-9223372036854775808"),
             ("OVERFLOW FAIL INCRBY u2 0 3 INCRBY u2 0 1 GET u2 0", "*3 :3 $-1 :3"),
             ("SET i64 1 9223372036854775807 OVERFLOW SAT INCRBY i64 1 1", "*2 :0 :9223372036854775807"),
             ("SET i64 1 9223372036854775807 INCRBY i64 1 1", "*2 :0 :-9223372036854775808"),
         ])
     func fields(operations: String, reply: String) throws {
         #expect(try replies(["BITFIELD k \(operations)"]) == reply)
+    }
+
+    @Test(
+        "Bad arguments get the error of Redis 7.4, also without a key",
+        arguments: [
+            ("BITPOS k 1 0 x y", "syntax"), ("BITCOUNT k 0 x y", "value is not"),
+            ("BITPOS k 1 x 0 y", "value is not"),
+            ("BITFIELD k GET I8 0", "Invalid bitfield"), ("BITFIELD k GET u08 0", "Invalid bitfield"),
+            ("BITFIELD k GET u+8 0", "Invalid bitfield"), ("BITFIELD k GET u8 #+1", "bit offset"),
+            ("BITFIELD k GET u8 #01", "bit offset"), ("BITFIELD k GET u8 #536870912", "bit offset"),
+        ])
+    func badArguments(command: String, error: String) throws {
+        #expect(try replies([command]).hasPrefix("-ERR \(error)"))
     }
 
     @Test("Reading fields, and a refused command, create no key")

@@ -39,10 +39,10 @@ def _server(command: Sequence[str], environment: Mapping[str, str]) -> Iterator[
 
 
 @contextmanager
-def redis_server() -> Iterator[int]:
+def redis_server(program: str = "redis-server") -> Iterator[int]:
     with tempfile.TemporaryDirectory(prefix="gridcache-") as folder:
         # Blocking commands time out at the next tick.
-        command = ["redis-server", "--bind", HOST, "--dir", folder, "--save", "", "--hz", "100", "--port"]
+        command = [program, "--bind", HOST, "--dir", folder, "--save", "", "--hz", "100", "--port"]
         with _server(command, {}) as port:
             yield port
 

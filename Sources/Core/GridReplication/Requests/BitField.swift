@@ -41,8 +41,11 @@ package struct BitField: Hashable, Sendable {
         let maximum = Int64.max >> ((isSigned ? 64 : 63) - Int(width))
         let (sum, overflows) = amount.addingReportingOverflow(operation == .add ? old : 0)
         guard overflows || truncating(sum) != sum else { return sum }
-        // A negative number that is stored without a sign counts as a large one.
-        let isTooLarge = overflows ? amount > 0 : sum > 0 || operation == .set && !isSigned
+        // As in Redis and Valkey, a negative number that is stored counts as a large one if the field has no sign, or if its distance
+        // from the maximum does not fit into 64 bits.
+        let countsAsLarge =
+            operation == .set && (!isSigned || maximum.subtractingReportingOverflow(sum).overflow)
+        let isTooLarge = overflows ? amount > 0 : sum > 0 || countsAsLarge
         return switch overflow {
         case .wrap: truncating(sum)
         case .saturate: isTooLarge ? maximum : isSigned ? ~maximum : 0

@@ -155,9 +155,8 @@ struct SortedSetCommands {
 
     private static func rank(_ options: CollectionOperation.Options) -> KeyedHandler {
         { request, client throws(CommandError) in
-            guard request.count == 3 || request.count == 4 && request.isKeyword("WITHSCORE", at: 3) else {
-                throw .wrongArgumentCount(of: request.text(at: 0).lowercased())
-            }
+            guard request.count <= 4 else { throw .wrongArgumentCount(of: request.text(at: 0).lowercased()) }
+            guard request.count == 3 || request.isKeyword("WITHSCORE", at: 3) else { throw .syntax }
             let operation = CollectionOperation(.rank, of: .sortedSet, options, items: request)
             return .operate(operation, client, then: request.count == 3 ? .rank : .rankWithScore)
         }

@@ -1,3 +1,4 @@
+private import GridCollections
 import GridReplication
 import GridStore
 
@@ -54,12 +55,14 @@ enum BitCommands {
         throws(CommandError) -> BitQuery
     {
         guard request.count <= index + 3 else { throw .syntax }
-        guard let start = request.count > index ? request.integer(at: index) : 0,
-            let end = request.count > index + 1 ? request.integer(at: index + 1) : -1
-        else { throw .notAnInteger }
+        // In the order in which `BITPOS` of Redis finds mistakes; `BITCOUNT` reads the end before the unit.
+        guard let start = request.count > index ? request.integer(at: index) : 0 else { throw .notAnInteger }
+        let end = request.count > index + 1 ? request.integer(at: index + 1) : -1
+        guard end != nil || question != .count else { throw .notAnInteger }
         let hasUnit = request.count == index + 3
         let isInBits = hasUnit && request.isKeyword("BIT", at: index + 2)
         guard !hasUnit || isInBits || request.isKeyword("BYTE", at: index + 2) else { throw .syntax }
+        guard let end else { throw .notAnInteger }
         return BitQuery(range: ValuePart(start: start, end: end), isInBits: isInBits, question: question)
     }
 
@@ -112,18 +115,19 @@ enum BitCommands {
 
     /// Reads a type such as `i8` and an offset; `#3` is the place of the fourth such field.
     private static func field(_ request: RESPRequest, at index: Int) throws(CommandError) -> BitField {
-        let (type, place) = (request.text(at: index).lowercased(), request.text(at: index + 1))
-        let (isSigned, width) = (type.hasPrefix("i"), UInt8(type.dropFirst()) ?? 0)
-        let start =
-            place.hasPrefix("#")
-            ? UInt32(place.dropFirst()).map { Int64($0) * Int64(width) } : request.integer(at: index + 1)
-        guard isSigned || type.hasPrefix("u"), var field = BitField(width: width, isSigned: isSigned, at: 0)
+        let (type, place) = (request.span(at: index), request.span(at: index + 1))
+        let isSigned = !type.isEmpty && type[0] == UInt8(ascii: "i")
+        guard isSigned || !type.isEmpty && type[0] == UInt8(ascii: "u"),
+            let width = Int64(decimal: type.extracting(droppingFirst: 1)),
+            var field = BitField(width: UInt8(clamping: width), isSigned: isSigned, at: 0)
         else {
             throw CommandError(
                 "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is."
             )
         }
-        field.offset = try offset(start)
+        let countsFields = !place.isEmpty && place[0] == UInt8(ascii: "#")
+        let number = try offset(Int64(decimal: place.extracting(droppingFirst: countsFields ? 1 : 0)))
+        field.offset = countsFields ? try offset(Int64(number) * width) : number
         return field
     }
 

@@ -90,9 +90,9 @@ def compare(title: str, ports: tuple[int, int], options: argparse.Namespace) -> 
 
 
 def check(options: argparse.Namespace) -> list[str]:
-    with references.redis_server() as reference:
+    with references.redis_server(options.redis_server) as reference:
         if options.reference:
-            with references.redis_server() as second:
+            with references.redis_server(options.redis_server) as second:
                 return compare("a second redis-server", (reference, second), options)
         findings = []
         for count in options.nodes:
@@ -108,6 +108,7 @@ if __name__ == "__main__":
     subject = parser.add_mutually_exclusive_group(required=True)
     subject.add_argument("--binaries", type=Path, help="the folder of the gridcached to check")
     subject.add_argument("--reference", action="store_true", help="check a second redis-server instead")
+    parser.add_argument("--redis-server", required=True, metavar="PROGRAM", help="the reference: Redis 7.4")
     parser.add_argument("--nodes", type=program.positive, nargs="+", default=[1, 4], help="default: 1 4")
     parser.add_argument("--seed", type=int, default=1, help="of the first sequence (default: %(default)s)")
     parser.add_argument("--sequences", type=program.positive, default=200, help="default: %(default)s")

@@ -18,6 +18,13 @@ MANY = 150
 MEMBERS: list[Argument] = ["a", "b", "c", "d", "ab", "B", "1", "2", "10", "", b"\x00\xff\r\n", "m" * 70]
 VALUES: list[Argument] = ["", "x", "text", "0", "7", "-3", "1.5", " 1", "07", b"\x00\xff\r\n", "v" * 300]
 SCORES = ["0", "1", "1", "2", "3", "-1", "1.5", "-0.25", "1e2", "inf", "-inf"]
+EXTREMES = [2**63 - 1, -(2**63), 15 - 2**63, 2**15 - 2**63]
+# The ends of a range of bytes or bits.
+POSITIONS = [0, 0, 1, 2, 5, 9, 100, -1, -1, -2, -3, -9, -17, -100, -5000, 2**63 - 1, -(2**63)]
+FIELDS = ["u1", "u4", "i1", "i5", "u8", "i16", "u63", "i63", "i64"]
+BAD_FIELDS = ["u64", "i65", "i0", "I8", "u08", "u+8", "u-8", "i264", "u", "8"]
+OFFSETS: list[Argument] = [0, 1, 7, 8, 13, 100, 3000, "#0", "#1", "#9"]
+BAD_OFFSETS: list[Argument] = [2**32, "#4294967296", "#-1", "#+1", "#01", "#"]
 FAR_FUTURE = 4_000_000_000
 # Two relative expiries are at least so far apart, and so have the same order at both servers.
 EXPIRY_STEP_SECONDS = 1000
@@ -62,9 +69,10 @@ class CommandDice:
             "index": lambda: dice.choice([0, 0, 1, 2, 3, 5, 100, -1, -1, -2, -3, -100]),
             "count": lambda: dice.choice([0, 1, 1, 2, 3, 20]),
             "bit": lambda: dice.choice([0, 1, 7, 8, 13, 100, 3000]),
-            "field": lambda: dice.choice(["u1", "u4", "i5", "u8", "i16", "u63", "i64"]),
-            # Redis saturates the least 64-bit number to a field's maximum.
-            "amount": lambda: dice.choice([0, 1, 1, -1, 5, -20, 300, 2**62, -(2**62)]),
+            "position": lambda: dice.choice(POSITIONS),
+            "field": lambda: dice.choice(FIELDS if dice.random() >= BAD_ARGUMENT_SHARE else BAD_FIELDS),
+            "offset": lambda: dice.choice(OFFSETS if dice.random() >= BAD_ARGUMENT_SHARE else BAD_OFFSETS),
+            "amount": lambda: dice.choice([0, 1, 1, -1, 5, -20, 300, 2**62, -(2**62), *EXTREMES]),
             "positive": lambda: dice.choice([1, 3, 100]),
             "integer": lambda: dice.choice([0, 1, 1, -1, 5, -20, 2**63 - 1, -(2**63)]),
             "decimal": lambda: dice.choice(["1", "0.5", "-2.25", "1e2", "inf"]),
@@ -85,8 +93,7 @@ class CommandDice:
 
     def command(self) -> list[Argument]:
         command = self._expand(self.random.choice(self._forms))
-        # Redis 7.0 reads the range of these two after the key, and later versions before it.
-        if self.random.random() < BAD_ARGUMENT_SHARE and command[0] not in ("BITCOUNT", "BITPOS"):
+        if self.random.random() < BAD_ARGUMENT_SHARE:
             self._damage(command)
         return command
 

@@ -10,6 +10,8 @@ _SOURCES = "(1 scored | 2 scored scored [WEIGHTS weight weight] | 3 scored score
 _COMBINED = f"{_SOURCES} [AGGREGATE (SUM | MIN | MAX)]"
 _EXPIRY = "EX seconds | PX milliseconds | EXAT time | PXAT millitime"
 _EXPIRY_CONDITION = "[(NX | XX | GT | LT | XX GT | XX LT | NX GT)]"
+_UNIT = "[(BYTE | BIT)]"
+_OVERFLOW = "[OVERFLOW (WRAP | SAT | FAIL)]"
 _END = "(LEFT | RIGHT)"
 
 # A form that is there several times is drawn more often; collections must grow faster than they shrink.
@@ -25,10 +27,10 @@ FORMS = {
         "(MSET | MSETNX) {string value}",
         "GETRANGE string index index",
         "SETRANGE string count value",
-        "(SETBIT string bit (0 | 1) | GETBIT string bit | BITCOUNT string [index index [(BYTE | BIT)]])",
-        "BITPOS string (0 | 1) [index [index [(BYTE | BIT)]]]",
-        "BITFIELD string {[OVERFLOW (WRAP | SAT | FAIL)] (GET field bit | (SET | INCRBY) field bit amount)}",
-        "BITFIELD_RO string {(GET field bit | GET field bit | SET field bit amount)}",
+        f"(SETBIT string bit (0 | 1) | GETBIT string bit | BITCOUNT string [position position {_UNIT}])",
+        f"BITPOS string (0 | 1) [position [position {_UNIT}]]",
+        f"BITFIELD string {{{_OVERFLOW} (GET field offset | (SET | INCRBY) field offset amount)}}",
+        "BITFIELD_RO string {(GET field offset | GET field offset | SET field offset amount)}",
         "BITOP ((AND | OR | XOR) string {string} | NOT string string)",
         "(INCR | DECR) string",
         "(INCRBY | DECRBY) string integer",
@@ -62,7 +64,7 @@ FORMS = {
         *["ZADD zset [(NX | XX)] [(GT | LT)] [CH] [INCR] score member [score member]"] * 2,
         "(ZINCRBY zset score member | ZINCRBY zset score member | ZADD zset many_pairs)",
         "(ZREM | ZMSCORE) zset {member}",
-        "(ZSCORE | ZRANK | ZREVRANK) zset member",
+        "(ZSCORE zset member | (ZRANK | ZREVRANK) zset member [WITHSCORE])",
         "(ZCARD zset | ZCOUNT zset bound bound)",
         "(ZRANGE zset index index [REV] | ZREVRANGE zset index index) [WITHSCORES]",
         f"ZRANGE zset bound bound BYSCORE [REV] {_LIMIT} [WITHSCORES]",

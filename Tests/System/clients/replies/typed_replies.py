@@ -18,7 +18,7 @@ class Value:
         return self.marker == "-"
 
     def __str__(self) -> str:
-        if self.marker in "*~%":
+        if self.marker in "*~%>":
             return f"{self.marker}[{', '.join(map(str, self.elements))}]"
         return self.marker + repr(self.text)[1:]
 
@@ -26,18 +26,18 @@ class Value:
 class TypedClient(Connection):
     def call(self, command: Command) -> Value:
         self.socket.sendall(encode(command))
-        return self._read()
+        return self.read()
 
-    def _read(self) -> Value:
+    def read(self) -> Value:
         line = self.read_line()
         marker, rest = chr(line[0]), line[1:]
         if marker in "$*" and rest == b"-1":
             return Value(f"null{marker}")
         if marker in "$=":
             return Value(marker, self.read_block(int(rest)))
-        if marker in "*~%":
+        if marker in "*~%>":
             count = int(rest) * (2 if marker == "%" else 1)
-            return Value(marker, elements=tuple(self._read() for _ in range(count)))
+            return Value(marker, elements=tuple(self.read() for _ in range(count)))
         if marker not in "+-:,_#(":
             raise CheckError(f"no reply begins with {line[:40]!r}")
         return Value(marker, rest)
