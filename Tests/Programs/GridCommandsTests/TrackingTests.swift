@@ -98,15 +98,62 @@ struct TrackingTests {
                 isTaken ? "+OK" : "-ERR You can't switch"))
     }
 
-    @Test("The keys of a script are tracked provisionally, and its reads are counted")
-    func scripts() {
+    @Test("A choice is for the next command only, even if that reads nothing, or for the next transaction")
+    func extentOfChoice() {
+        harness.command("CLIENT TRACKING ON OPTOUT")
+
+        #expect(tracked(by: "CLIENT CACHING NO", "PING", "GET a") == ["a"])
+        #expect(tracked(by: "CLIENT CACHING NO", "CLIENT GETNAME", "GET b") == [])
+        #expect(tracked(by: "CLIENT CACHING NO", "MULTI", "GET c", "GET d", "EXEC", "GET e") == ["e"])
+    }
+
+    @Test(
+        "A script or a transaction leaves the keys tracked that it has not written since it read them",
+        arguments: [
+            (["SET a 1", "GET a"], ["a"], false), (["GET a", "SET a 1"], [], true),
+            (["GET a", "SET a 1", "GET a"], ["a"], true), (["SET a 1", "GET a", "DEL a"], [], true),
+            (["SET a 1", "GET a", "SETNX a 2"], ["a"], false), (["HSET a f 1", "HGET a f"], ["a"], false),
+            (["SET a 1"], [], false),
+        ] as [([String], [String], Bool)], [false, true])
+    func readsAndWrites(example: (commands: [String], keys: [String], isTold: Bool), isScript: Bool) throws {
+        let client = try LoneNode().connect()
+        let calls = example.commands.map {
+            "redis.call('\($0.split(separator: " ").joined(separator: "','"))')"
+        }
+        // The last read keeps the transaction from being a list of steps, whose keys are tracked in advance.
+        let commands =
+            isScript
+            ? ["EVAL \(calls.joined(separator: "·")) 1 a"]
+            : ["MULTI", "DEL b", "GET b"] + example.commands + ["EXEC"]
+
+        let output = (["HELLO 3", "CLIENT TRACKING ON"] + commands).map { client.command($0) }.joined()
+
+        #expect(client.trackedKeys.map(\.key).filter { $0 != [0x62] } == example.keys.map { Array($0.utf8) })
+        #expect(output.hasSuffix(invalidation(of: "a")) == example.isTold)
+    }
+
+    @Test("A script that reads has its declared keys tracked, and those that it reads without declaring them")
+    func scriptKeys() {
         harness.command("CLIENT TRACKING ON")
 
-        harness.command("EVAL return·redis.call('set',KEYS[1],1) 1 a")
-        #expect(harness.trackedKeys == [TrackedKey(name: [0x61], isProvisional: true)])
-        #expect(harness.session.tracking.scriptedReadCount == 0)
-        harness.command("EVAL return·redis.call('get',KEYS[1]) 1 a")
-        #expect(harness.session.tracking.scriptedReadCount == 1)
+        #expect(tracked(by: "EVAL return·redis.call('get','c') 2 a b") == ["a", "b", "c"])
+        #expect(tracked(by: "EVAL return·1 1 d") == [])
+    }
+
+    @Test(
+        "A change between the commit of a script and the start of its tracking is told",
+        arguments: [false, true])
+    func changeInBetween(isChanged: Bool) throws {
+        let node = try LoneNode()
+        let (client, rival) = (node.connect(), node.connect())
+        for command in ["HELLO 3", "CLIENT TRACKING ON NOLOOP"] { client.command(command) }
+        client.interference = { [unowned client] _ in
+            if isChanged, !client.trackedKeys.isEmpty { rival.command("SET a 2") }
+        }
+
+        let output = client.command("EVAL redis.call('set','a',1)·return·redis.call('get','a') 1 a")
+
+        #expect(output == "$1\r\n1\r\n" + (isChanged ? invalidation(of: "a") : ""))
     }
 
     @Test(

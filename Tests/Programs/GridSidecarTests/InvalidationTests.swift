@@ -73,7 +73,7 @@ struct InvalidationTests {
         table.maximumKeyCount = 3
 
         #expect(table.removeEnded(at: WallTime(milliseconds: 0)).count == 37)
-        #expect(table.insert(.init(tracker: tracker, key: [99]), for: 99) == .refused)
+        #expect(!table.insert(.init(tracker: tracker, key: [99]), for: 99))
         #expect(table.statistics.keyCount == 3)
     }
 }

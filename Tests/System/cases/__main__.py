@@ -5,12 +5,14 @@ import time
 from pathlib import Path
 
 from Tests.System.cases import (
+    binary_keys,
     bitmaps,
     churn,
     commands,
     eviction,
     large_collections,
     membership,
+    notices,
     reads_after_notices,
     replicas,
     scripts,
@@ -44,6 +46,9 @@ CASES = {
         eviction.tag_indexes,
         large_collections.large_collections,
         bitmaps.bloom_filter,
+        binary_keys.binary_keys,
+        notices.tracking_after_own_write,
+        notices.events_in_transactions,
         reads_after_notices.read_after_message,
         reads_after_notices.read_after_invalidation,
         reads_after_notices.watch_then_read,

@@ -46,7 +46,7 @@ def _first_change(node: Node, key: bytes, writer: RESPClient) -> object:
         if next(events, None) is None:
             raise CheckError(f"{target} is refused")
         writer.expect("OK", "SET", key, "zero")
-        return next(events, {}).get("key_percent_encoded")
+        return next((event.get("key_percent_encoded") for event in events), None)
 
 
 def binary_keys(stage: Stage) -> None:

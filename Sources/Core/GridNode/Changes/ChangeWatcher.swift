@@ -18,10 +18,10 @@ package struct ChangeFilter: Hashable, Sendable {
     }
 
     /// A prefix does not reach into another key space, and does not match the escape sequence of a name.
-    func matches(_ name: [UInt8]) -> Bool {
-        guard isPrefix else { return name == bytes }
-        return name.starts(with: bytes)
-            && KeySpace(of: bytes.span).key(named: name)?.starts(with: KeySpace.key(named: bytes)) == true
+    func matches(_ stored: [UInt8]) -> Bool {
+        guard isPrefix else { return stored == bytes }
+        return stored.starts(with: bytes)
+            && KeySpace(of: bytes.span).key(named: stored)?.starts(with: KeySpace.key(named: bytes)) == true
     }
 }
 

@@ -11,8 +11,10 @@ extension OperationHead {
         }
     }
 
-    /// What Redis calls the event of this change; `hasBounds` tells whether a range is not one of ranks.
-    func eventWord(hasBounds: Bool) -> String? {
+    /// What Redis calls the event of the operation that `operand` is, and that has returned `number`.
+    func eventWord(of operand: [UInt8], telling number: Int64) -> String? {
+        // Members have only got a new stamp.
+        if number == 0, code == .remove || code == .put && kind == .set { return nil }
         let (letter, isReversed) = (
             kind == .hash ? "h" : kind == .set ? "s" : "z", options.contains(.reversed)
         )
@@ -25,6 +27,7 @@ extension OperationHead {
         case .range where kind == .list: return isReversed ? "rpop" : "lpop"
         case .range where !options.contains(.countsOnly): return isReversed ? "zpopmax" : "zpopmin"
         case .range:
+            let hasBounds = !items(of: operand.span).isEmpty
             return "zremrangeby" + (options.contains(.byMember) ? "lex" : hasBounds ? "score" : "rank")
         case .push: return isReversed ? "lpush" : "rpush"
         case .assign: return "lset"
@@ -33,15 +36,5 @@ extension OperationHead {
         case .insertBeside: return "linsert"
         case .count, .get, .list, .scan, .rank, .locate, .export, .trial, .replace, .apply: return nil
         }
-    }
-
-    /// The events of the operation that `operand` is; one that a rehearsal has made names them behind its first item.
-    func eventWords(of operand: [UInt8], telling number: Int64) -> [String] {
-        // Members have only got a new stamp.
-        if number == 0, code == .remove || code == .put && kind == .set { return [] }
-        guard code == .apply || code == .replace else {
-            return eventWord(hasBounds: code == .range && !items(of: operand.span).isEmpty).map { [$0] } ?? []
-        }
-        return items(of: operand.span).dropFirst().map { String(decoding: $0, as: UTF8.self) }
     }
 }

@@ -62,8 +62,9 @@ struct SetCommands {
                 }
                 let found = try operate(.get, on: source)
                 if found.hadElements, source != target {
-                    _ = try operate(found.number > 0 ? .put : .get, on: target)
+                    // In the order of Redis's events; an error undoes both.
                     if found.number > 0 { _ = try operate(.remove, on: source) }
+                    _ = try operate(found.number > 0 ? .put : .get, on: target)
                 }
                 client.reply.writeInteger(found.number)
             })

@@ -30,6 +30,10 @@ enum CommandOutcome: Sendable {
     indirect case block(Blocking)
     /// What the cluster knows of all its keys; then whatever follows from it.
     case survey(ClusterSurvey, then: SurveyContinuation)
+    /// To have these keys tracked for the client; then the rest.
+    indirect case track([TrackedKey], then: CommandOutcome)
+    /// To tell the client after its reply that the keys of these names have changed; then the rest.
+    indirect case invalidate([[UInt8]], then: CommandOutcome)
     case administer(AdministrativeRequest)
     /// To be told what others ask; the reply is written.
     case monitor

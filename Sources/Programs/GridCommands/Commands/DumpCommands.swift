@@ -88,7 +88,7 @@ struct DumpCommands {
         }
         return .change(
             UpdateRule(.operate(isRead: false), condition: condition, expiry: expiry),
-            by: try value.replacement().appending(Array("restore".utf8)), then: .restored)
+            by: try value.replacement(), then: .restored)
     }
 
     private static func value(of payload: DumpPayload, _ requestLimits: RESPLimits) throws(CommandError)

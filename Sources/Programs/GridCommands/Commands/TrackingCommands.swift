@@ -32,7 +32,7 @@ extension CommandTable {
                     ? "ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode."
                     : "ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.")
         }
-        client.tracking.isException = true
+        client.tracking.exception = client.transaction.isExecuting ? .current : .next
         client.reply.writeOkay()
         return .replied
     }

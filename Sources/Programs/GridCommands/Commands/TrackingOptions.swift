@@ -44,7 +44,6 @@ struct TrackingOptions {
         }
         var latest = wanted
         latest.mode = modes.first ?? .everything
-        latest.scriptedReadCount = former.scriptedReadCount
         let isReversed = Set([former.mode, latest.mode]) == [.optIn, .optOut]
         guard former.mode == nil || (former.mode == .broadcast) == isBroadcast && !isReversed else {
             let subject = isBroadcast || former.mode == .broadcast ? "BCAST mode on/off" : "OPTIN/OPTOUT mode"

@@ -34,7 +34,8 @@ extension CommandTable {
         }
         client.random = client.random.split()
         switch TransactionForm(transaction, client) {
-        case .steps(let plan): return plan.begin(transaction, client)
+        case .steps(let plan):
+            return client.trackingReads(of: transaction.queue, before: plan.begin(transaction, client))
         case .rehearsal(let keys):
             return try transaction.rehearsal(of: keys).begin(&client)
         case .separate: break

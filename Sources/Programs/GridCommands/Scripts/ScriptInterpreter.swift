@@ -31,7 +31,6 @@ struct ScriptInterpreter: Sendable {
                 byteCount += request.byteCount
                 if byteCount <= CommandMonitor.maximumScriptedByteCount { monitored.append(request) }
             }
-            if client.tracking.isOn { client.tracking.noteScripted(request) }
             defer { client.reply.forgetOutput() }
             return workspace.admitsCommand()
                 && Self.carryOut(request, isReadOnly: call.isReadOnly, on: &workspace, &client)
@@ -55,6 +54,7 @@ struct ScriptInterpreter: Sendable {
         do throws(CommandError) {
             let table = CommandTable.standard
             let handler = try table.scriptedHandler(of: request, isReadOnly: isReadOnly, for: client)
+            if workspace.keepsJournal { workspace.noteBeginning(of: request, for: client) }
             let outcome =
                 request.namesKeysAsStored(in: client.keySpace)
                 ? try handler(request, &client)

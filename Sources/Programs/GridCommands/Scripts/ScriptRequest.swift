@@ -56,12 +56,14 @@ struct ScriptRequest: Sendable {
 
     /// The optimistic way, which first asks the primary if it may.
     var rehearsal: Rehearsal {
-        Rehearsal(of: keys, script: self) { [call] workspace, client throws(CommandError) in
+        Rehearsal(of: keys, script: self) { [call, keys] workspace, client throws(CommandError) in
             guard let parts = ScriptCall(call.span) else {
                 preconditionFailure("a call that was made here cannot be read")
             }
             var interpreter = ScriptInterpreter()
+            let readCount = workspace.reads?.readCount ?? 0
             try interpreter.run(parts, call.span, on: &workspace, for: &client)
+            workspace.reads?.noteEndOfScript(declaring: keys, since: readCount)
         }
     }
 }

@@ -58,6 +58,8 @@ struct ClientState: Sendable {
     var scriptNanoseconds = 0
     /// What `TIME` tells during a ``Rehearsal``.
     var rehearsedMicroseconds: UInt64?
+    /// The keyspace events of the latest ``Rehearsal``, if the command in progress has one.
+    var rehearsedEvents: [KeyEvent]?
     /// Whether the commands are those of a script.
     var isScripted = false
     var transaction = Transaction()

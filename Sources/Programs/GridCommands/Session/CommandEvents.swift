@@ -1,30 +1,25 @@
-/// The keyspace events of a command that stores its result under another key; they replace those of its single changes.
-package struct CommandEvents: Sendable {
-    /// For the key that it stores.
-    let stored: String
-    let kind: KeyEventSelection
-    /// For a key that it deletes.
-    let deleted: String
+/// The keyspace events of a command whose requests to the cache do not tell what it has done.
+package enum CommandEvents: Sendable {
+    /// Its changes have events of other names.
+    case named(KeyEventNames)
+    /// Its requests commit the result of a ``Rehearsal``, in which these have happened.
+    case recorded([KeyEvent])
+}
 
-    /// `nil` for a command whose changes tell what it has done.
-    init?(command name: String) {
-        switch name {
-        case "rename", "renamenx": (stored, kind, deleted) = ("rename_to", .generic, "rename_from")
-        case "move": (stored, kind, deleted) = ("move_to", .generic, "move_from")
-        case "copy": (stored, kind, deleted) = ("copy_to", .generic, "del")
-        case "sort": (stored, kind, deleted) = ("sortstore", .list, "del")
-        case "sdiffstore", "sinterstore", "sunionstore": (stored, kind, deleted) = (name, .set, "del")
-        case "zdiffstore", "zinterstore", "zrangestore", "zunionstore":
-            (stored, kind, deleted) = (name, .sortedSet, "del")
-        default: return nil
-        }
+extension ClientState {
+    /// Those of the command in progress, which may be one of a transaction.
+    var eventNames: KeyEventNames? {
+        let table = CommandTable.standard
+        guard configuration.dialect == .redis else { return nil }
+        let name =
+            transaction.current.map { table.specification(of: $0)?.name } ?? table.name(at: latestCommand)
+        return name.flatMap(KeyEventNames.init)
     }
 }
 
 extension CommandSession {
     /// Those of the command in progress.
     package var events: CommandEvents? {
-        let number = Int(client.latestCommand.number)
-        return number == 0 ? nil : CommandEvents(command: table.rows[number - 1].name)
+        client.rehearsedEvents.map { .recorded($0) } ?? client.eventNames.map { .named($0) }
     }
 }

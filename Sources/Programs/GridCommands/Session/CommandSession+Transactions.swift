@@ -16,9 +16,10 @@ extension CommandSession {
             endTransaction()
             return nil
         }
-        client.now = now
+        (client.now, client.rehearsedEvents) = (now, nil)
         do throws(CommandError) {
-            return carryOut(try table.begin(request, &client))
+            let outcome = try table.begin(request, &client)
+            return carryOut(client.trackingReads(of: [request], before: outcome))
         } catch {
             client.reply.writeError(error.message)
             return nil

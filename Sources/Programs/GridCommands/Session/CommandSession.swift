@@ -237,7 +237,7 @@ package struct CommandSession: ~Copyable {
         if client.isRestricted, isAnonymous { client.anonymousCommandCount += 1 }
         (client.now, client.commandNumber) = (now, commandCount)
         client.latestCommand = CommandPlace()
-        client.scriptNanoseconds = 0
+        (client.scriptNanoseconds, client.rehearsedEvents) = (0, nil)
         if client.mutedCommandCount > 0 {
             if client.mutedCommandCount < .max { client.mutedCommandCount -= 1 }
             client.reply.mute()
@@ -275,17 +275,15 @@ package struct CommandSession: ~Copyable {
             {
                 return carryOut(outcome)
             }
-            let keys = client.tracking.mode == nil ? [] : client.keysToTrack(of: parser.request)
+            if client.tracking.isOn { client.tracking.noteBeginning(of: parser.request) }
             // The handlers of memcached repeat keys in their replies, and find the names themselves.
             let outcome =
                 client.configuration.dialect == .memcached
                     || parser.request.namesKeysAsStored(in: client.keySpace)
                 ? try handler(parser.request, &client)
                 : try handler(table.localized(parser.request, client.keySpace), &client)
-            guard !keys.isEmpty else { return carryOut(outcome, by: replica, at: now) }
-            // The keys are tracked before they are read.
-            followUp = outcome
-            return .track(keys)
+            guard client.tracking.isOn else { return carryOut(outcome, by: replica, at: now) }
+            return carryOut(client.trackingReads(of: [parser.request], before: outcome), by: replica, at: now)
         } catch {
             client.write(error)
             if callBeganAt == nil { countErrors(isRejected: true) }
@@ -345,6 +343,12 @@ package struct CommandSession: ~Copyable {
         case .survey(let survey, let reply):
             phase = .awaitingSurvey(reply)
             return .survey(survey)
+        case .track(let keys, let rest):
+            followUp = rest
+            return .track(keys)
+        case .invalidate(let names, let rest):
+            heldPushes.holdInvalidations(of: names.map { KeySpace.key(named: $0) })
+            return begin(rest)
         case .resubscribe(let changes):
             return .resubscribe(changes)
         case .monitor:

@@ -26,6 +26,13 @@ struct HeldPushes {
         invalidations.append(invalidation)
     }
 
+    /// Holds one for each key that has none yet.
+    mutating func holdInvalidations(of keys: [[UInt8]]) {
+        for key in keys where !invalidations.contains(Invalidation(of: [key])) {
+            hold(Invalidation(of: [key]))
+        }
+    }
+
     mutating func takeMessages() -> [(ChannelMessage, pattern: GlobPattern?)] {
         exchange(&messages, with: [])
     }

@@ -27,7 +27,7 @@ package final class KeyEvents: Sendable {
     }
 
     /// So much waits; further events are lost, as any message may be.
-    private static let maximumByteCount = 8 << 20
+    static let maximumByteCount = 8 << 20
 
     private let state = Locked(State())
     private let selected = Atomic<UInt16>(0)
@@ -89,41 +89,28 @@ package final class KeyEvents: Sendable {
             case (.read, _), (.boundedRead, _), (.orderedRead, _), (.update, _), (.transaction, _): break
             }
         }
-        // `rename_from` comes first, whatever the order of the primaries.
-        if events != nil, changes.last?.update.value == .delete { changes.reverse() }
-        for (update, result) in changes { note(update, result, events) }
+        changes.removeAll { $0.update.isRead }
+        switch events {
+        case .recorded(let recorded):
+            // A key that was made and deleted again is committed as a deletion that finds nothing.
+            let committed = Set(
+                changes.filter { $0.result.isApplied || $0.update.condition == .ifPresent }.map(\.update.key))
+            for event in recorded where committed.contains(event.name) { add(event) }
+        case .named(let names): note(changes, as: names)
+        case nil: note(changes, as: nil)
+        }
     }
 
-    private func note(_ update: EntryUpdate, _ result: UpdateResult, _ events: CommandEvents?) {
-        guard let version = result.version, !update.claimsLease else { return }
-        let name = update.key
-        if update.expiry.isDeletion(at: version.timestamp.wall) {
-            return add("del", .generic, name.span)
-        }
-        if let events {
-            let isDeleted = update.value == .delete || result.collection?.hasElements == false
-            return add(
-                isDeleted ? events.deleted : events.stored, isDeleted ? .generic : events.kind, name.span)
-        }
-        switch update.value {
-        case .store: if !update.keepsWriteStamp { add("set", .string, name.span) }
-        case .delete: if update.condition != .ifAbsent { add("del", .generic, name.span) }
-        case .keep:
-            if update.expiry == .never,
-                update.condition == .ifExpiry(.present) || result.previous?.expiry != nil
-            {
-                add("persist", .generic, name.span)
+    private func note(_ changes: [(update: EntryUpdate, result: UpdateResult)], as names: KeyEventNames?) {
+        for (update, result) in changes {
+            guard let version = result.version else { continue }
+            for event in KeyEvent.all(of: update, result, at: version.timestamp.wall, as: names) {
+                add(event)
             }
-        case .edit(.operate(let operand, _)):
-            guard let head = OperationHead(operand.span) else { return }
-            let words = head.eventWords(of: operand, telling: result.collection?.number ?? 0)
-            for word in words { add(word, head.eventKind, name.span) }
-            if !words.isEmpty, result.collection?.hasElements == false { add("del", .generic, name.span) }
-            return
-        case .edit(let edit): add(edit.eventWord, .string, name.span)
         }
-        if case .at = update.expiry { add("expire", .generic, name.span) }
     }
+
+    private func add(_ event: KeyEvent) { add(event.word, event.kind, event.name.span) }
 
     private func add(
         _ word: String, _ kind: KeyEventSelection, _ name: Span<UInt8>, isOfStore: Bool = false,
@@ -153,18 +140,5 @@ package final class KeyEvents: Sendable {
             channel: "__keyevent@\(space.number)__:".utf8 + word, content: key, identity: identity.map { ~$0 }
         )
         return (selection.contains(.byKey) ? [byKey] : []) + (selection.contains(.byEvent) ? [byEvent] : [])
-    }
-}
-
-extension ValueEdit {
-    fileprivate var eventWord: String {
-        switch self {
-        case .add: "incrby"
-        case .addDecimal: "incrbyfloat"
-        case .append: "append"
-        case .overwrite: "setrange"
-        case .editBits: "setbit"
-        case .operate: "set"
-        }
     }
 }

@@ -1,3 +1,4 @@
+package import GridDeterminism
 import GridIdentity
 
 /// Which of the keys that a client reads it keeps in its own memory, so that it has to be told when they change.
@@ -14,6 +15,11 @@ package struct Tracking: Hashable, Sendable {
         case broadcast = "bcast"
     }
 
+    /// For which command the client has made the exception of its mode, with `CLIENT CACHING`.
+    enum Exception: Hashable, Sendable {
+        case next, current
+    }
+
     /// `nil` when the client keeps nothing.
     var mode: Mode?
     /// Those of a broadcast, which has at least the empty one.
@@ -22,28 +28,23 @@ package struct Tracking: Hashable, Sendable {
     var redirection: Int64?
     /// Whether the client asked not to be told of its own changes.
     package internal(set) var excludesOwnChanges = false
-    /// How many commands that read the client's scripts have called.
-    package internal(set) var scriptedReadCount = 0
-    /// Whether the client has made the exception of its mode for the next command that reads.
-    var isException = false
+    var exception: Exception?
 
     package var isOn: Bool { mode != nil }
 
-    /// A script calls a command.
-    mutating func noteScripted(_ request: RESPRequest) {
-        guard CommandTable.standard.specification(of: request)?.flags.contains(.readsOnly) == true
-        else { return }
-        scriptedReadCount += 1
+    /// Notes a command that is not queued; as in Redis, an exception outlasts `CLIENT` and covers a whole transaction.
+    mutating func noteBeginning(of request: RESPRequest) {
+        guard exception == .next else { return exception = nil }
+        if !request.isKeyword("CLIENT", at: 0), !request.isKeyword("MULTI", at: 0) { exception = .current }
     }
 
-    /// Whether the client keeps what the command reads that comes now.
-    mutating func takeDecision() -> Bool {
-        defer { isException = false }
+    /// Whether the client keeps what the current command reads.
+    fileprivate var coversReads: Bool {
         switch mode {
-        case nil, .broadcast: return false
-        case .everything: return true
-        case .optIn: return isException
-        case .optOut: return !isException
+        case nil, .broadcast: false
+        case .everything: true
+        case .optIn: exception != nil
+        case .optOut: exception == nil
         }
     }
 
@@ -53,8 +54,8 @@ package struct Tracking: Hashable, Sendable {
     /// The words of `CLIENT TRACKINGINFO`.
     var flags: [String] {
         guard let mode else { return ["off"] }
-        let exception = mode == .optIn ? "caching-yes" : "caching-no"
-        return ["on"] + (mode == .everything ? [] : [mode.rawValue]) + (isException ? [exception] : [])
+        let caching = mode == .optIn ? "caching-yes" : "caching-no"
+        return ["on"] + (mode == .everything ? [] : [mode.rawValue]) + (exception != nil ? [caching] : [])
             + (excludesOwnChanges ? ["noloop"] : [])
     }
 }
@@ -65,39 +66,29 @@ package struct TrackedKey: Hashable, Sendable {
     package let name: [UInt8]
     /// The key as the client names it.
     package var key: [UInt8] { KeySpace.key(named: name) }
+    /// When its entry expires, if that was read before the tracking began.
+    package let expiry: WallTime?
 
-    /// Whether a script has declared it; such a key is given up again if the script reads nothing.
-    package let isProvisional: Bool
-
-    package init(name: [UInt8], isProvisional: Bool = false) {
-        self.name = name
-        self.isProvisional = isProvisional
-    }
+    package init(name: [UInt8], expiry: WallTime? = nil) { (self.name, self.expiry) = (name, expiry) }
 }
 
 extension ClientState {
-    /// The keys that `request` reads and the client keeps from now on.
-    mutating func keysToTrack(of request: RESPRequest) -> [TrackedKey] {
-        guard tracking.mode != nil, reply.version == .three || tracking.redirection != nil else { return [] }
-        let isExecution = transaction.isQueueing && request.isKeyword("EXEC", at: 0)
-        let keys = (isExecution ? transaction.queue : [request]).flatMap { request in
-            let isScript =
-                !isExecution && CommandTable.standard.specification(of: request)?.keys.isOfScript == true
-            return CommandTable.standard.keysRead(by: request).map {
-                TrackedKey(name: keySpace.name(of: $0), isProvisional: isScript)
-            }
-        }
-        guard !keys.isEmpty, tracking.takeDecision() else { return [] }
-        return keys
-    }
-}
+    /// Whether the keys that the current command reads are tracked.
+    var tracksReads: Bool { tracking.coversReads && (reply.version == .three || tracking.redirection != nil) }
 
-extension CommandTable {
-    fileprivate func keysRead(by request: RESPRequest) -> [[UInt8]] {
-        guard let command = specification(of: request),
-            command.flags.contains(.readsOnly) || command.topics.contains(.scripting)
+    /// The names of the keys that `request` reads; those of a script are found by a ``ReadJournal``.
+    func namesRead(by request: RESPRequest) -> [[UInt8]] {
+        guard let command = CommandTable.standard.specification(of: request),
+            command.flags.contains(.readsOnly), !command.keys.isOfScript
         else { return [] }
-        return command.keys.indices(in: request).map { request.bytes(at: $0) }
+        return command.keys.indices(in: request).map { keySpace.name(of: request.bytes(at: $0)) }
+    }
+
+    /// Has the keys tracked that `requests` read, before `outcome` reads them.
+    func trackingReads(of requests: [RESPRequest], before outcome: CommandOutcome) -> CommandOutcome {
+        guard tracksReads else { return outcome }
+        let keys = requests.flatMap { namesRead(by: $0) }.map { TrackedKey(name: $0) }
+        return keys.isEmpty ? outcome : .track(keys, then: outcome)
     }
 }
 

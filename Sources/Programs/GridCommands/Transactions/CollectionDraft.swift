@@ -11,7 +11,6 @@ struct CollectionDraft: Sendable {
     ///
     /// At the primary there are none, but each trial repeats the changes before it: the limit there is the root of twice the size.
     private static var maximumTrialCount: Int { 16 }
-    private static var maximumEventCount: Int { 32 }
 
     let kind: CollectionKind
     /// Where the collection lies while there is no copy.
@@ -20,7 +19,6 @@ struct CollectionDraft: Sendable {
     /// Whether it takes the place of what the key held; otherwise its effects are added to that.
     private(set) var isReplacement: Bool
     private var effects: [UInt8] = []
-    private var events: [String] = []
     private var trialCount = 0
     private var trialLimit = Self.maximumTrialCount
 
@@ -60,9 +58,6 @@ struct CollectionDraft: Sendable {
                 ?? trial(of: operand, knowing: &findings)
         else { return nil }
         effects += made
-        if !made.isEmpty, events.count < Self.maximumEventCount {
-            events += OperationHead(operand.span)?.eventWords(of: operand, telling: result.number) ?? []
-        }
         return (result, !made.isEmpty)
     }
 
@@ -76,10 +71,8 @@ struct CollectionDraft: Sendable {
 
     /// What makes the key hold the draft.
     var operation: CollectionOperation {
-        var operation = CollectionOperation(isReplacement ? .replace : .apply, of: kind).appending(
+        CollectionOperation(isReplacement ? .replace : .apply, of: kind).appending(
             isReplacement ? copy?.flatForm ?? [] : effects)
-        for event in events { operation = operation.appending(Array(event.utf8)) }
-        return operation
     }
 
     private func question(_ operation: CollectionOperation) -> EntryUpdate? {

@@ -13,11 +13,15 @@ import GridStore
 struct Rehearsal: Sendable {
     typealias Performance = @Sendable (inout Workspace, inout ClientState) throws(CommandError) -> Void
     private typealias Ending = @Sendable (inout ClientState) throws(CommandError) -> CommandOutcome
+    /// The same after a commit, with what came of its steps.
+    private typealias Conclusion =
+        @Sendable (_ results: [CacheAnswer], inout ClientState) throws(CommandError) -> CommandOutcome
 
     /// What a run leaves for the time when its changes are made.
     private struct Result: Sendable {
         let replies: RESPWriter
         let messages: [ChannelMessage]
+        let tracking: ReadTracking?
     }
 
     /// How often others may change the entries in between before the client is told to come back later.
@@ -181,6 +185,10 @@ struct Rehearsal: Sendable {
         var workspace = Workspace(
             keys, entries, knowing: findings, mayDiverge: mayDiverge, at: client.now,
             maximumValueByteCount: client.configuration.limits.maximumBulkByteCount)
+        if client.facilities.keyEvents.watchesRequests {
+            workspace.events = EventJournal(names: client.eventNames)
+        }
+        if client.tracksReads { workspace.reads = ReadJournal() }
         var (replies, failure, random) = (
             RESPWriter(version: client.reply.version), CommandError?.none, client.random
         )
@@ -190,6 +198,7 @@ struct Rehearsal: Sendable {
         do throws(CommandError) { try perform(&workspace, &client) } catch { failure = error }
         client.rehearsedMicroseconds = nil
         swap(&client.reply, &replies)
+        client.rehearsedEvents = workspace.events?.events ?? []
         guard !workspace.isInterrupted else {
             // The next run has to leave the same to chance.
             swap(&client.random, &random)
@@ -197,20 +206,21 @@ struct Rehearsal: Sendable {
             (next.entries, next.microseconds) = (entries, time)
             return try next.learn(workspace.missingKeys, workspace.findings.question, &client)
         }
-        let result = Result(replies: replies, messages: workspace.messages)
+        let result = Result(
+            replies: replies, messages: workspace.messages, tracking: ReadTracking(after: workspace))
         if isOfOneKey, failure == nil, let update = workspace.singleChange {
             return try commit(update, with: result, &client)
-        }
-        let ending: Ending = { [failure, withoutReply] client throws(CommandError) in
-            if let failure { throw failure }
-            return Self.end(with: result, or: withoutReply, &client)
         }
         if keys.count > 1, !client.canDecideTogether(keys) { workspace.prepareForSeveralPrimaries() }
         let steps =
             failure == nil && !isOfOneKey
             ? workspace.changes.map { SlotTransaction.Step.update($0.update) } : []
+        let ending: Conclusion = { [failure, withoutReply] results, client throws(CommandError) in
+            if let failure { throw failure }
+            return Self.end(with: result, after: steps, results, or: withoutReply, &client)
+        }
         guard !steps.isEmpty || !isSnapshot else {
-            return holder == nil ? try ending(&client) : try unlock(&client, then: ending)
+            return try unlock(&client) { client throws(CommandError) in try ending([], &client) }
         }
         return try commit(steps, requiring: workspace.requirements(watching: watched), &client, then: ending)
     }
@@ -265,14 +275,21 @@ struct Rehearsal: Sendable {
             answers, client throws(CommandError) in
             try Self.check(answers)
             guard answers[0].update.isApplied else { return try beginAgain(&client) }
-            return Self.end(with: result, or: withoutReply, &client)
+            return Self.end(with: result, after: [.update(update)], answers, or: withoutReply, &client)
         }
     }
 
-    private static func end(with result: Result, or blocking: Blocking?, _ client: inout ClientState)
-        -> CommandOutcome
-    {
+    private static func end(
+        with result: Result, after steps: [SlotTransaction.Step], _ results: [CacheAnswer],
+        or blocking: Blocking?, _ client: inout ClientState
+    ) -> CommandOutcome {
         if let blocking, result.replies.byteCount == 0 { return .block(blocking) }
+        guard var tracking = result.tracking else { return reply(with: result, &client) }
+        tracking.adopt(results, of: steps)
+        return tracking.begin(&client) { reply(with: result, &$0) }
+    }
+
+    private static func reply(with result: Result, _ client: inout ClientState) -> CommandOutcome {
         client.reply.append(result.replies)
         return publish(result.messages)
     }
@@ -284,14 +301,14 @@ struct Rehearsal: Sendable {
     private func commit(
         _ steps: [SlotTransaction.Step], requiring requirements: [SlotTransaction.Requirement],
         _ client: inout ClientState,
-        then ending: @escaping Ending
+        then ending: @escaping Conclusion
     ) throws(CommandError) -> CommandOutcome {
         // An owner would leave out the one value that is too long, and make the other changes.
         for case .update(let update) in steps { try checkLength(of: update, client) }
         let continuation: Coordination.Continuation = { results, client throws(CommandError) in
             guard let results else { return try beginAgain(&client) }
             try Self.check(results)
-            return try ending(&client)
+            return try ending(results, &client)
         }
         if let holder {
             return Coordination.carryOut(
@@ -305,7 +322,7 @@ struct Rehearsal: Sendable {
                 SlotTransaction(requiring: requirements, steps: steps), for: client, then: continuation)
         }
         // Reads that all still hold, with no key locked, were all current when the last of them was made.
-        guard !requirements.isEmpty else { return try ending(&client) }
+        guard !requirements.isEmpty else { return try ending([], &client) }
         let checks = SlotTransaction.reads(
             of: requirements.map(\.key), requiring: requirements, only: .init(.check, holder: 0))
         return .proceed(checks.map(client.decide)) { answers, client throws(CommandError) in

@@ -41,6 +41,7 @@ enum TransactionForm: Sendable {
         }
         // At one of several primaries a watched key can expire between its check and the steps, which would then find it absent.
         if !transaction.watchedKeys.isEmpty, !client.canDecideTogether(allKeys) { isSimple = false }
+        if isSimple, transaction.needsJournal(for: client) { isSimple = false }
         self = isSimple && plan.hasSteps ? .steps(plan) : .rehearsal(of: keys)
     }
 }
@@ -83,7 +84,7 @@ struct TransactionPlan: Sendable {
                 return add(requests, .several(reply, count: requests.count), &client)
             case .proceed, .attempt, .rehearse, .block:
                 return .dependsOnEntries
-            case .survey, .administer, .resubscribe, .monitor, .close:
+            case .survey, .track, .invalidate, .administer, .resubscribe, .monitor, .close:
                 return .isAboutMore
             }
         } catch {
@@ -146,6 +147,22 @@ struct TransactionPlan: Sendable {
 }
 
 extension Transaction {
+    /// Whether steps would lose something: the events of a command that has its own, or the tracking of a key read after a write.
+    fileprivate func needsJournal(for client: ClientState) -> Bool {
+        let (hasEvents, tracks) = (client.facilities.keyEvents.watchesRequests, client.tracksReads)
+        guard hasEvents || tracks else { return false }
+        var written: Set<[UInt8]> = []
+        for request in queue {
+            guard let command = CommandTable.standard.specification(of: request) else { continue }
+            if hasEvents, KeyEventNames(command: command.name) != nil { return true }
+            guard tracks else { continue }
+            let keys = command.keys.indices(in: request).map { request.bytes(at: $0) }
+            if command.flags.contains(.readsOnly), !written.isDisjoint(with: keys) { return true }
+            if command.flags.contains(.writes) { written.formUnion(keys) }
+        }
+        return false
+    }
+
     /// The commands on copies of `keys`, unless a watched key has changed.
     func rehearsal(of keys: [[UInt8]]) -> Rehearsal {
         Rehearsal(of: keys + watchedKeys.map(\.key), watching: watchedKeys) {
@@ -156,6 +173,7 @@ extension Transaction {
             client.reply.beginArray(count: queue.count)
             for request in queue {
                 defer { client.reply.attributeErrors(to: request) }
+                if workspace.keepsJournal { workspace.noteBeginning(of: request, for: client) }
                 do throws(CommandError) {
                     let outcome = try CommandTable.standard.begin(request, &client)
                     // What is missing of one command is found out together with what is of the next ones.

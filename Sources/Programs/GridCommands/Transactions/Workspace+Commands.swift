@@ -13,6 +13,19 @@ extension Workspace {
         case impossible
     }
 
+    /// Whether ``noteBeginning(of:for:)`` has anything to do.
+    var keepsJournal: Bool {
+        // Mutating, or the whole workspace would be copied to lend it.
+        mutating get { events != nil || reads != nil }
+    }
+
+    /// Tells the journals that a command of a script or a transaction begins.
+    mutating func noteBeginning(of request: RESPRequest, for client: borrowing ClientState) {
+        guard let command = CommandTable.standard.specification(of: request) else { return }
+        events?.begin(command)
+        reads?.noteRead(of: client.namesRead(by: request))
+    }
+
     /// Does what a command needs, and writes its reply.
     mutating func finish(_ outcome: CommandOutcome, _ client: inout ClientState) -> Course {
         switch outcome {
@@ -62,7 +75,7 @@ extension Workspace {
                 client.reply.writeError(error.message)
             }
             return .replied
-        case .attempt, .administer, .resubscribe, .monitor, .close:
+        case .attempt, .track, .invalidate, .administer, .resubscribe, .monitor, .close:
             return .impossible
         }
     }

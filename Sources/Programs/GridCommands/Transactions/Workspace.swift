@@ -33,6 +33,10 @@ struct Workspace: Sendable {
     /// What is to be published once the changes are made.
     private(set) var messages: [ChannelMessage] = []
     private var messageByteCount = 0
+    /// There is one if keyspace events are published.
+    var events: EventJournal?
+    /// There is one if the client tracks what it reads.
+    var reads: ReadJournal?
 
     /// Whether the run does not count, because something has to be fetched first.
     var isInterrupted: Bool { !missingKeys.isEmpty || findings.question != nil || isTooLarge }
@@ -84,6 +88,7 @@ struct Workspace: Sendable {
     /// Takes the copies back to what they are in `earlier`, a former state of this workspace; what was read stays so.
     mutating func revert(to earlier: Workspace) {
         (messages, messageByteCount) = (earlier.messages, earlier.messageByteCount)
+        (events, reads) = (earlier.events, earlier.reads)
         for index in earlier.copies.indices {
             let (isUsed, isRead) = (copies[index].isUsed, copies[index].isRead)
             copies[index] = earlier.copies[index]
@@ -148,6 +153,18 @@ struct Workspace: Sendable {
 
     private mutating func apply(_ update: EntryUpdate) -> CacheAnswer? {
         let index = index(of: update.key)
+        let existed = copies[index].current != nil
+        guard let result = decide(update, at: index) else { return nil }
+        if events != nil || reads != nil, result.isApplied, !update.isRead,
+            existed || copies[index].current != nil
+        {
+            events?.note(update, result, at: now)
+            reads?.noteChange(of: update.key)
+        }
+        return .updated(result)
+    }
+
+    private mutating func decide(_ update: EntryUpdate, at index: Int) -> UpdateResult? {
         let (rule, current) = (update.rule, copies[index].current)
         var (operand, label) = (update.operand, [UInt8]?.none)
         if rule.labelling != .none, let byteCount = EntryLabel.byteCount(beginning: operand.span) {
@@ -173,7 +190,7 @@ struct Workspace: Sendable {
                 guard let report = operate(head, operand, change, at: index) else { return nil }
                 decision.conclude(report)
             }
-            return .updated(decision.result)
+            return decision.result
         }
         let change = decision.decide(held: held, value: current?.value.span, operand: operand.span) {
             version
@@ -184,7 +201,7 @@ struct Workspace: Sendable {
             let isPast = copies[index].current?.expiry.map { $0 <= now } ?? false
             if isPast { copies[index].current = nil } else { copies[index].current?.label = label }
         }
-        return .updated(decision.result)
+        return decision.result
     }
 
     private mutating func operate(
@@ -247,7 +264,12 @@ struct Workspace: Sendable {
         }
     }
 
-    /// What must still be so for that.
+    /// The current entries of those of `names` that were fetched; the version of a changed one is only a placeholder.
+    func entries(of names: Set<[UInt8]>) -> [(name: [UInt8], entry: FoundEntry?)] {
+        zip(keys, copies).filter { names.contains($0.0) }.map { ($0, $1.current) }
+    }
+
+    /// What must still be so for the ``changes``.
     func requirements(watching watched: [SlotTransaction.Requirement]) -> [SlotTransaction.Requirement] {
         let watchedKeys = Set(watched.map(\.key))
         return watched

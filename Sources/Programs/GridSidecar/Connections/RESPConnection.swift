@@ -360,7 +360,7 @@ final class RESPConnection: AnswerReceiver, @unchecked Sendable {
 
     private func track(_ keys: [TrackedKey], at now: WallTime) {
         pushInvalidations()
-        let refused = tracking?.track(keys, under: session.tracking, at: now) ?? []
+        let refused = tracking?.track(keys, at: now) ?? []
         if !refused.isEmpty { session.push(Invalidation(of: refused)) }
     }
 

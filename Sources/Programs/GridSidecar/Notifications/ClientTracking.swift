@@ -1,7 +1,6 @@
 import GridCommands
 import GridDeterminism
 import GridDriver
-import GridIdentity
 import GridReplication
 import GridRuntime
 import GridVersioning
@@ -15,8 +14,6 @@ final class ClientTracking {
     private let tracker: Tracker
     /// With `NOLOOP`: the versions that the latest command has written, and those of the one before.
     private var ownVersions: (latest: Set<Version>, former: Set<Version>) = ([], [])
-    /// The keys that are tracked only because the latest script has declared them, and how often scripts had read before it.
-    private var provisional: (names: [[UInt8]], readCount: Int) = ([], 0)
 
     /// `onNews` runs on `loop` when ``takeInvalidations(under:)`` may have some.
     ///
@@ -40,14 +37,9 @@ final class ClientTracking {
 
     func end() { keys.remove(tracker) }
 
-    /// Tracks the keys that a command is about to read; returns those that cannot be tracked.
-    func track(_ tracked: [TrackedKey], under tracking: Tracking, at now: WallTime) -> [[UInt8]] {
-        provisional = ([], tracking.scriptedReadCount)
-        return tracked.compactMap { key in
-            let insertion = keys.insert(key.name, of: tracker, at: now)
-            if insertion == .added, key.isProvisional { provisional.names.append(key.name) }
-            return insertion == .refused ? key.key : nil
-        }
+    /// Tracks the keys of a command; returns those that cannot be tracked.
+    func track(_ tracked: [TrackedKey], at now: WallTime) -> [[UInt8]] {
+        tracked.filter { !keys.insert($0.name, of: tracker, until: $0.expiry, at: now) }.map(\.key)
     }
 
     /// Notes the answer to a request of this client.
@@ -64,9 +56,8 @@ final class ClientTracking {
 
     /// What the client is to be told; call it after a command has ended and before the next one reads or writes.
     func takeInvalidations(under tracking: Tracking) -> [Invalidation] {
-        let withdrawn = withdrawProvisionalKeys(under: tracking)
         let news = tracker.takeNews()
-        let changed = news.notices.filter { !withdrawn.contains($0.key) && !isOwn($0.version) }.map(\.key)
+        let changed = news.notices.filter { !isOwn($0.version) }.map(\.key)
         if !ownVersions.latest.isEmpty { ownVersions = ([], ownVersions.latest) }
         return (news.isOfEverything ? [Invalidation(of: nil)] : [])
             + Self.group(changed, by: tracking.prefixes).map { Invalidation(of: $0) }
@@ -82,13 +73,5 @@ final class ClientTracking {
 
     private func isOwn(_ version: Version?) -> Bool {
         version.map { ownVersions.latest.contains($0) || ownVersions.former.contains($0) } ?? false
-    }
-
-    /// Returns the keys that the latest script has declared, if it has read nothing; they are tracked no more.
-    private func withdrawProvisionalKeys(under tracking: Tracking) -> Set<[UInt8]> {
-        let names = exchange(&provisional.names, with: [])
-        guard provisional.readCount == tracking.scriptedReadCount else { return [] }
-        for name in names { keys.remove(name, of: tracker) }
-        return Set(names.map { KeySpace.key(named: $0) })
     }
 }

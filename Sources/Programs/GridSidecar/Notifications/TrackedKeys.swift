@@ -107,32 +107,29 @@ final class TrackedKeys: Sendable {
         }
     }
 
-    /// Has a client told when a key changes.
-    func insert(_ name: [UInt8], of tracker: Tracker, isOfPrefix: Bool = false, at now: WallTime)
-        -> TrackingTable.Insertion
-    {
+    /// Has a client told when a key changes; returns `false` when the key cannot be tracked.
+    func insert(
+        _ name: [UInt8], of tracker: Tracker, isOfPrefix: Bool = false, until expiry: WallTime? = nil,
+        at now: WallTime
+    ) -> Bool {
         let key = KeySpace.key(named: name)
-        guard key.count <= Self.maximumKeyByteCount else { return .refused }
+        guard key.count <= Self.maximumKeyByteCount else { return false }
         let (hash, slot) = (ChangeWatch.hash(of: name.span), KeySlot(of: name.span))
         let endsAt = replica.owns(slot) ? nil : now + Self.foreignLifetime
-        let insertion = table.insert(
+        let isTracked = table.insert(
             .init(tracker: tracker, key: key, endsAt: endsAt, isOfPrefix: isOfPrefix), for: hash)
         // Looked up afterwards: a change in between finds the registration, and the store calls here within its locks.
-        if let expiry = replica.store.metadata(forKey: name.span, in: slot)?.expiry {
+        if let expiry = replica.store.metadata(forKey: name.span, in: slot)?.expiry ?? expiry {
             table.shorten(hash, until: expiry)
         }
-        return insertion
-    }
-
-    func remove(_ name: [UInt8], of tracker: Tracker) {
-        table.remove(KeySpace.key(named: name), of: tracker, for: ChangeWatch.hash(of: name.span))
+        return isTracked
     }
 
     /// If others own the key, has those who track a prefix of it told when it changes, or at `expiry`.
     func follow(_ name: [UInt8], until expiry: WallTime? = nil, at now: WallTime) {
         guard hasPrefixes.load(ordering: .relaxed), isForeign(name) else { return }
         for tracker in trackers(withPrefixOf: KeySpace.key(named: name))
-        where insert(name, of: tracker, isOfPrefix: true, at: now) == .refused {
+        where !insert(name, of: tracker, isOfPrefix: true, at: now) {
             // There is no room to remember it, and to be told now would be before the reply.
             clients.withLock { $0.overtaxed[ObjectIdentifier(tracker)] = tracker }
         }

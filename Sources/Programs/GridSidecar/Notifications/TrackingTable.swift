@@ -14,12 +14,6 @@ final class TrackingTable: Sendable {
         var isOfPrefix = false
     }
 
-    enum Insertion {
-        case added
-        case known
-        case refused
-    }
-
     private typealias Segment = [UInt64: [Registration]]
 
     /// So many keys are tracked at most, whatever the limit is.
@@ -40,15 +34,16 @@ final class TrackingTable: Sendable {
             - count.load(ordering: .relaxed)
     }
 
-    func insert(_ registration: Registration, for hash: UInt64) -> Insertion {
+    /// Returns `false` when there is no room.
+    func insert(_ registration: Registration, for hash: UInt64) -> Bool {
         withSegment(of: hash) { segment in
             let known = segment[hash] ?? []
             if known.contains(where: { $0.tracker === registration.tracker && $0.key == registration.key }) {
-                return .known
+                return true
             }
-            guard !known.isEmpty || freeCount > 0 else { return .refused }
+            guard !known.isEmpty || freeCount > 0 else { return false }
             segment[hash] = known + [registration]
-            return .added
+            return true
         }
     }
 
@@ -65,13 +60,6 @@ final class TrackingTable: Sendable {
 
     func removeAll(for hash: UInt64) -> [Registration] {
         withSegment(of: hash) { $0.removeValue(forKey: hash) } ?? []
-    }
-
-    func remove(_ key: [UInt8], of tracker: Tracker, for hash: UInt64) {
-        withSegment(of: hash) { segment in
-            let kept = segment[hash]?.filter { $0.tracker !== tracker || $0.key != key } ?? []
-            segment[hash] = kept.isEmpty ? nil : kept
-        }
     }
 
     func removeAll() {

@@ -62,13 +62,10 @@ final class LoneNode {
 
     func answer(_ request: CacheRequest, at now: WallTime) -> CacheAnswer {
         var effects = DataPlaneEffects()
-        let answer: CacheAnswer =
-            switch plane.begin(request, at: Self.moment(now), into: &effects) {
-            case .answered(let answer): answer
-            case .pending: effects.completed.last?.answer ?? .failed(.notReady)
-            }
-        facilities.keyEvents.note([request], [answer])
-        return answer
+        return switch plane.begin(request, at: Self.moment(now), into: &effects) {
+        case .answered(let answer): answer
+        case .pending: effects.completed.last?.answer ?? .failed(.notReady)
+        }
     }
 
     func findings(_ survey: ClusterSurvey, at now: WallTime) -> Result<SurveyFindings, OperationFailure> {

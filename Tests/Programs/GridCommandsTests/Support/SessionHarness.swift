@@ -111,7 +111,9 @@ final class SessionHarness {
             switch session.next(at: now, using: replica) {
             case .performAll(let batch):
                 requests += batch
-                session.resume(with: batch.map { answer($0) as CacheAnswer })
+                let answers: [CacheAnswer] = batch.map { answer($0) }
+                session.client.facilities.keyEvents.note(batch, answers, as: session.events)
+                session.resume(with: answers)
             case .dispatch:
                 for (request, _, ticket) in CacheRequest.copies({ session.takeRequests($0) }) {
                     requests.append(request)

@@ -1,0 +1,23 @@
+/// The keyspace events of a command that stores a whole key; they replace those of its single changes.
+package struct KeyEventNames: Sendable {
+    /// For the key that it stores.
+    let stored: String
+    let kind: KeyEventSelection
+    /// For a key that it deletes.
+    let deleted: String
+
+    /// `nil` for a command whose changes tell what it has done.
+    init?(command name: String) {
+        switch name {
+        case "rename", "renamenx": (stored, kind, deleted) = ("rename_to", .generic, "rename_from")
+        case "move": (stored, kind, deleted) = ("move_to", .generic, "move_from")
+        case "copy": (stored, kind, deleted) = ("copy_to", .generic, "del")
+        case "restore", "restore-asking": (stored, kind, deleted) = ("restore", .generic, "del")
+        case "sort": (stored, kind, deleted) = ("sortstore", .list, "del")
+        case "sdiffstore", "sinterstore", "sunionstore": (stored, kind, deleted) = (name, .set, "del")
+        case "zdiffstore", "zinterstore", "zrangestore", "zunionstore":
+            (stored, kind, deleted) = (name, .sortedSet, "del")
+        default: return nil
+        }
+    }
+}
