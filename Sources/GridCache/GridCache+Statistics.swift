@@ -214,8 +214,7 @@ extension GridCache {
         replica.store.hotKeys(limit: max(0, limit)).map { hotKey in
             HotKey(
                 key: naming.key(named: hotKey.key), sharePerThousand: hotKey.sharePerThousand,
-                sampledCount: hotKey.sampledCount,
-                sampleSize: hotKey.sampleSize)
+                sampledCount: hotKey.sampledCount, sampleSize: hotKey.sampleSize)
         }
     }
 }

@@ -82,9 +82,8 @@ extension GridCache {
     public func changes(
         key: some CacheBytes, includingValues: Bool = false, after token: ChangeToken? = nil
     ) async throws(GridCacheError) -> CacheChanges {
-        let name = naming.name(of: key)
-        if let problem = Replica.problem(withKey: name) { throw GridCacheError(problem) }
-        let filter = ChangeFilter(name, isPrefix: false, wantsValues: includingValues)
+        if let problem = Replica.problem(withKey: naming.name(of: key)) { throw GridCacheError(problem) }
+        let filter = ChangeFilter(naming.name(of: key), isPrefix: false, wantsValues: includingValues)
         return try await CacheChanges(of: self, filter, after: token)
     }
 }

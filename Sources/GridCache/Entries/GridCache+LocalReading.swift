@@ -1,4 +1,3 @@
-internal import GridCollections
 internal import GridDeterminism
 import GridDriver
 internal import GridNode
@@ -69,14 +68,7 @@ extension GridCache {
 
     @usableFromInline
     func visitLocalValue(forKey key: Span<UInt8>, _ body: (Span<UInt8>) -> Void) -> Bool {
-        guard !naming.escapes(key) else { return visitEscapedValue(forKey: key, body) }
-        return visitLocalValue(forKey: key, replica.store.fingerprint(of: key), body)
-    }
-
-    @inline(never)
-    private func visitEscapedValue(forKey key: Span<UInt8>, _ body: (Span<UInt8>) -> Void) -> Bool {
-        let name = naming.name(of: [UInt8](copying: key))
-        return visitLocalValue(forKey: name.span, replica.store.fingerprint(of: name.span), body)
+        naming.withName(ofBytes: key) { visitLocalValue(forKey: $0, replica.store.fingerprint(of: $0), body) }
     }
 
     @inline(__always)

@@ -7,10 +7,6 @@ struct KeyNaming: Sendable {
     /// Whether the app uses names as its keys; otherwise it has the keys of database 0.
     let isVerbatim: Bool
 
-    /// Whether `key` differs from its name.
-    @inline(__always)
-    func escapes(_ key: Span<UInt8>) -> Bool { KeySpace.escapes(key) && !isVerbatim }
-
     func name(of key: some CacheBytes) -> [UInt8] {
         isVerbatim ? key.copiedBytes : KeySpace.zero.name(of: key.copiedBytes)
     }
@@ -20,10 +16,15 @@ struct KeyNaming: Sendable {
     func withName<Result, Failure: Error>(
         of key: some CacheBytes, _ body: (Span<UInt8>) throws(Failure) -> Result
     ) throws(Failure) -> Result {
-        try key.withCacheBytes { (bytes) throws(Failure) in
-            guard escapes(bytes) else { return try body(bytes) }
-            return try name(of: [UInt8](copying: bytes)).withCacheBytes(body)
-        }
+        try key.withCacheBytes { (bytes) throws(Failure) in try withName(ofBytes: bytes, body) }
+    }
+
+    @inline(__always)
+    func withName<Result, Failure: Error>(
+        ofBytes key: Span<UInt8>, _ body: (Span<UInt8>) throws(Failure) -> Result
+    ) throws(Failure) -> Result {
+        guard KeySpace.escapes(key) else { return try body(key) }
+        return try name(of: [UInt8](copying: key)).withCacheBytes(body)
     }
 
     /// The key that is kept under `name`; a name of another database stays as it is.

@@ -136,7 +136,7 @@ struct TrackingTests {
     func scriptKeys() {
         harness.command("CLIENT TRACKING ON")
 
-        #expect(tracked(by: "EVAL return·redis.call('get','c') 2 a b") == ["a", "b", "c"])
+        #expect(tracked(by: "EVAL return·redis.call('get','{t}c') 2 {t}a {t}b") == ["{t}a", "{t}b", "{t}c"])
         #expect(tracked(by: "EVAL return·1 1 d") == [])
     }
 
