@@ -175,6 +175,9 @@ let programs: [Target] = [
         providers: [.apt(["liblzf-dev"]), .brew(["liblzf"])]),
     .target(name: "CGridCRC64", path: "Sources/Programs/CGridCRC64"),
     module("Sources/Programs", "GridRDB", ["CGridCRC64", "CLZF"]),
+    .systemLibrary(
+        name: "CZlib", path: "Sources/Programs/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
+    module("Sources/Programs", "GridGzip", ["CZlib"]),
     module(
         "Sources/Programs", "GridCommands",
         [
@@ -267,14 +270,12 @@ let simulator: [Target] = [
             "GridDeterminism", "GridDocument", "GridIdentity", "GridMembership", "GridNode", "GridPlacement",
             "GridStore", "GridTraces", "GridVersioning",
         ], resources: [.embedInCode("Report/plan.css")]),
-    .systemLibrary(
-        name: "CZlib", path: "Simulator/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
     .target(name: "CGridScenarios", path: "Simulator/CGridScenarios"),
     .executableTarget(
         name: "gridsim",
         dependencies: [
-            "CGridScenarios", "CZlib", "GridCommandLine", "GridConfiguration", "GridDeterminism",
-            "GridDocument",
+            "CGridScenarios", "GridCommandLine", "GridConfiguration", "GridDeterminism",
+            "GridDocument", "GridGzip",
             "GridIdentity", "GridNode", "GridPlacement", "GridPlanner", "GridReplication",
             "GridScenarioFiles",
             "GridSimulator", "GridTraces",
