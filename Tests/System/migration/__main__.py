@@ -8,64 +8,19 @@ import subprocess
 import tempfile
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from Tests.System.migration import samples
 from Tests.System.migration.samples import FAR_FUTURE, contents, require_same
 from Tests.System.migration.servers import Server, server, server_cluster
+from Tests.System.migration.stage import LIVE_SLACK_MILLISECONDS, Stage, require
 from Tests.System.rig import program
 from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
 from Tests.System.rig.ports import reserve_port
-from Tests.System.rig.resp import CheckError, ErrorReply, RESPClient
+from Tests.System.rig.resp import CheckError, ErrorReply
 
-# A live import takes the time before it asks for a TTL.
-LIVE_SLACK_MILLISECONDS = 30_000
 LIBRARY = "#!lua name=mine\nredis.register_function('f', function() return 1 end)"
-
-
-def require(what: str, found: object, expected: object) -> None:
-    if found != expected:
-        raise CheckError(f"{what}: {found!r}, not {expected!r}")
-
-
-@dataclass(frozen=True)
-class Stage:
-    binaries: Path
-    # The program of the source.
-    program: Path
-    cluster: Cluster
-    folder: Path
-
-    def resp(self, database: int = 0) -> RESPClient:
-        """A client of another node than the one that imports."""
-        return self.cluster.nodes[-1].resp(database)
-
-    def command(self, source: object, *flags: str, port: int | None = None) -> list[str]:
-        target = f"127.0.0.1:{port or self.cluster.nodes[0].port('resp')}"
-        return [str(self.binaries / "gridctl"), "import", str(source), "--target", target, *flags]
-
-    def run(self, source: object, *flags: str, status: int = 0, port: int | None = None) -> str:
-        ended = subprocess.run(
-            self.command(source, *flags, port=port), capture_output=True, timeout=300, check=False
-        )
-        output = (ended.stdout if status == 0 else ended.stdout + ended.stderr).decode()
-        require(f"the exit status after {output}{ended.stderr!r}", ended.returncode, status)
-        return output
-
-    def omissions(self, source: object, *flags: str) -> dict[str, Any]:
-        """The names, or else the count, of what was left out, by reason."""
-        summary = json.loads(self.run(source, "-o", "json", *flags))
-        return {
-            row["reason"]: sorted(example.get("name", "") for example in row["examples"]) or row["count"]
-            for row in summary["omissions"]
-        }
-
-    def refuses(self, text: str, source: object, *flags: str, port: int | None = None) -> str:
-        if text not in (output := self.run(source, *flags, status=1, port=port)):
-            raise CheckError(f"{text!r} is not in {output!r}")
-        return output
 
 
 def fill(source: Server) -> dict[str, Any]:
