@@ -110,6 +110,11 @@ struct SnapshotCommand {
         Self.warn(of: skipped)
         let lines = ExportedLines(of: snapshot.manifest, at: arguments.now)
         var (output, printed) = ("", Set<UInt64>())
+        var writeProblem: String?
+        func flush() {
+            writeProblem = writeProblem ?? StandardStream.output.problem(writing: output)
+            output = ""
+        }
         let problems = try visit(snapshot) { key, metadata, stored in
             if !snapshot.ancestry.layers.isEmpty {
                 var hash = StableHash()
@@ -117,9 +122,14 @@ struct SnapshotCommand {
                 guard printed.insert(hash.value).inserted else { return }
             }
             output += lines.line(forKey: key, metadata, stored) ?? ""
-            if output.utf8.count >= 64 << 10 { StandardStream.output.write(exchange(&output, with: "")) }
+            if output.utf8.count >= 64 << 10 { flush() }
         }
-        StandardStream.output.write(output)
+        flush()
+        if let writeProblem {
+            throw CommandProblem(
+                message: "the export is incomplete: cannot write to standard output: \(writeProblem); "
+                    + "make room there and export again")
+        }
         guard problems.isEmpty else {
             throw CommandProblem(message: "entries are missing: " + problems.joined(separator: "; "))
         }

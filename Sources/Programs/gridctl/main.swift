@@ -14,7 +14,9 @@ do throws(CommandProblem) {
         Array(CommandLine.arguments.dropFirst()), at: SystemClock().wall,
         hasColours: isatty(1) == 1 && !isPlain)
     let result = try command.run()
-    if !result.text.isEmpty { StandardStream.output.write(result.text + "\n") }
+    if !result.text.isEmpty, let reason = StandardStream.output.problem(writing: result.text + "\n") {
+        throw CommandProblem(message: "the command has run, but its output cannot be written: \(reason)")
+    }
     exit(result.isSuccess ? 0 : 1)
 } catch {
     StandardStream.error.write("gridctl: \(error.message)\n")

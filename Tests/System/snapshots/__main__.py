@@ -27,6 +27,10 @@ def resize(site: Site) -> str:
     require(site.control("verify").returncode == 0, "the snapshot is not sound")
     live_count = sum(value is not None for value in site.expected.values())
     require(len(site.control("export").stdout.splitlines()) >= live_count, "the export lacks entries")
+    with Path("/dev/full").open("wb") as full:
+        for command in "export", "list":
+            ended = site.control(command, output=full.fileno())
+            require(ended.returncode == 1 and "No space" in ended.stderr, f"{command} ignores a full disk")
     with site.cluster(1) as cluster:
         nodes = site.start(cluster, "xy")
         site.check(nodes)

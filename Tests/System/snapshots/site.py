@@ -104,9 +104,13 @@ class Site:
                 (found := self.differences(node)) == (0, 0), f"{node.name}: {found} keys missing and wrong"
             )
 
-    def control(self, command: str, *options: str) -> subprocess.CompletedProcess[str]:
+    def control(
+        self, command: str, *options: str, output: int = subprocess.PIPE
+    ) -> subprocess.CompletedProcess[str]:
         words = [str(self.binaries / "gridctl"), "snapshot", command, self.url, *self.access, *options]
-        return subprocess.run(words, capture_output=True, text=True, check=False, env={}, timeout=600)
+        return subprocess.run(
+            words, stdout=output, stderr=subprocess.PIPE, text=True, check=False, env={}, timeout=600
+        )
 
     def listing(self) -> list[dict[str, Any]]:
         return list(json.loads(self.control("list", "-o", "json").stdout))

@@ -12,7 +12,10 @@ package enum StandardStream: Int32, Sendable {
     /// Writes `text` at once, with nothing of other threads in between as long as it is short.
     ///
     /// It blocks while the reader is stalled. What cannot be written is lost: nobody is there to read it.
-    package func write(_ text: String) {
+    package func write(_ text: String) { _ = problem(writing: text) }
+
+    /// Writes a result that must not be lost, such as to a full disk; returns the system's reason if it was.
+    package func problem(writing text: String) -> String? {
         let bytes = Array(text.utf8)
         var writtenCount = 0
         while writtenCount < bytes.count {
@@ -23,10 +26,12 @@ package enum StandardStream: Int32, Sendable {
             }
             guard result > 0 else {
                 if result < 0, errno == EINTR || (errno == EAGAIN && waitForRoom()) { continue }
-                return
+                // The text is copied at once.
+                return unsafe String(cString: strerror(errno))
             }
             writtenCount += result
         }
+        return nil
     }
 
     /// Waits until a stream that the parent process made non-blocking takes more; returns whether to try again.
