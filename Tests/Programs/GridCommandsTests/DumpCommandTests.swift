@@ -1,4 +1,5 @@
 import GridRDB
+import GridStore
 import Testing
 
 @testable import GridCommands
@@ -10,9 +11,10 @@ private let list = DumpPayload(.list([[0x76]])).bytes
 extension SessionHarness {
     /// `words` are the key, the TTL and the options.
     @discardableResult
-    fileprivate func restore(_ payload: [UInt8], _ words: String) -> String {
+    fileprivate func restore(_ payload: [UInt8], _ words: String, tags: [UInt8]? = nil) -> String {
         var arguments = ("RESTORE " + words).split(separator: " ").map { Array($0.utf8) }
         arguments.insert(payload, at: 3)
+        if let tags { arguments += [Array("TAGS".utf8), tags] }
         var request = Array("*\(arguments.count)\r\n".utf8)
         for argument in arguments { request += Array("$\(argument.count)\r\n".utf8) + argument + [13, 10] }
         return String(decoding: send(request), as: UTF8.self)
@@ -95,6 +97,29 @@ struct DumpCommandTests {
 
         #expect(client.restore(payload, "k 0") == "-ERR \(error)\r\n")
         #expect(client.command("EXISTS k") == ":0\r\n")
+    }
+
+    @Test("Tags go from TAG.DUMP to RESTORE", arguments: [false, true])
+    func tags(isDirect: Bool) throws {
+        let client = try LoneNode().connect(isDirect: isDirect)
+        client.command("TAG.SET a v PX 5000 TAGS red")
+        let name = Array("red".utf8)
+        let tags = EntryLabel(tags: [TagID(tag: name.span)]).bytes
+        let expected = [
+            Array("*3\r\n$13\r\n".utf8), text, Array("\r\n:5000\r\n$24\r\n".utf8), tags, [13, 10],
+        ]
+
+        #expect(client.send(SessionHarness.request("TAG.DUMP a")) == Array(expected.joined()))
+        #expect(client.restore(text, "b 0", tags: tags) == "+OK\r\n")
+        #expect(client.restore(text, "b 0", tags: tags) == busy)
+        #expect(client.restore(text, "c 0") == "+OK\r\n")
+        #expect(client.command("GET b") == "$1\r\nv\r\n")
+        #expect(client.command("TAG.DUMP c").hasSuffix("\r\n:-1\r\n$-1\r\n"))
+        #expect(client.restore(text, "d 0", tags: tags + [0]).hasPrefix("-ERR TAGS takes"))
+        #expect(client.restore(list, "d 0", tags: tags) == "-ERR only strings can have tags\r\n")
+        #expect(client.command("TAG.DUMP d") == "$-1\r\n")
+        client.command("TAG.INVALIDATE red")
+        #expect(client.command("MGET a b c") == "*3\r\n$-1\r\n$-1\r\n$1\r\nv\r\n")
     }
 
     @Test("A collection above the limit leaves the key as it is")

@@ -49,6 +49,7 @@ struct CommandManual {
         setnx key value: Sets a value only if the key does not exist.
         setrange key offset value: Overwrites part of a value.
         strlen key: Returns the length of a value in bytes.
+        tag.dump key: Returns the result of DUMP, the TTL in milliseconds, and the tags in the form that RESTORE takes.
         tag.invalidate tag …: Invalidates all entries with these tags, in all databases.
         tag.set key value [NX | XX] [GET] [EX seconds | PX milliseconds | EXAT seconds | PXAT milliseconds | KEEPTTL] TAGS tag …: Sets a value with up to 32 tags.
         substr key start end: Alias of GETRANGE.
@@ -77,7 +78,7 @@ struct CommandManual {
         randomkey: Returns a random key.
         rename key newkey: Renames a key.
         renamenx key newkey: Renames a key only if the new key does not exist.
-        restore key milliseconds payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ number]: Creates a key from the result of DUMP.
+        restore key milliseconds payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ number] [TAGS serialized]: Creates a key from the result of DUMP.
         restore-asking key milliseconds payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ number]: RESTORE, as a node of Redis Cluster sends it.
         scan cursor [MATCH pattern] [COUNT count] [TYPE type]: Iterates over the keys of the whole cluster.
         touch key …: Marks keys as used and counts those that exist.

@@ -3,11 +3,15 @@ import GridDeterminism
 import GridRDB
 import GridReplication
 import GridStore
+import GridVersioning
 
-/// `DUMP` and `RESTORE`, with the payload of Redis.
+/// `DUMP` and `RESTORE`, with the payload of Redis, and `TAG.DUMP` for what that payload has no place for.
 struct DumpCommands {
     static let specifications: [CommandSpecification] =
-        [.init("dump", arity: 2, .readsOnly, .keyspace, keys: .one, dump)]
+        [
+            .init("dump", arity: 2, .readsOnly, .keyspace, keys: .one, dump),
+            .init("tag.dump", arity: 2, [.readsOnly, .notInScripts], .keyspace, keys: .one, dumpWithTags),
+        ]
         // A node of Redis Cluster sends the second for `MIGRATE`.
         + ["restore", "restore-asking"].map {
             .init(
@@ -21,33 +25,61 @@ struct DumpCommands {
     // MARK: DUMP
 
     private static func dump(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
-        dump(request.bytes(at: 1), for: client, readCount: 1)
+        dump(client.read(request.bytes(at: 1))) { payload, _, client in client.reply.writeBulk(payload.bytes)
+        }
     }
 
-    private static func dump(_ key: [UInt8], for client: ClientState, readCount: Int) -> CommandOutcome {
-        .proceed([client.read(key)]) { answers, client in
-            guard let kind = answers[0].entry?.kind else {
-                return reply(with: answers[0].entry.map { .string($0.value) }, to: &client)
-            }
-            return .proceed([client.operate(.listing(of: kind), on: key)]) {
-                answers, client throws(CommandError) in
-                if answers[0].update.collection?.status == .wrongKind, readCount < maximumReadCount {
-                    return dump(key, for: client, readCount: readCount + 1)
-                }
-                let items = try answers[0].collection.copiedItems
-                return reply(with: items.isEmpty ? nil : RedisValue(kind, listed: items), to: &client)
+    /// `TAG.DUMP key`: the payload, the TTL as `PTTL` gives it, and the label or null.
+    private static func dumpWithTags(_ request: RESPRequest, _ client: inout ClientState) -> CommandOutcome {
+        // Only an ordered read is told of the label.
+        dump(.orderedRead(key: request.bytes(at: 1))) { payload, entry, client in
+            let now = client.now.milliseconds
+            client.reply.beginArray(count: 3)
+            client.reply.writeBulk(payload.bytes)
+            client.reply.writeInteger(entry.expiry.map { Int64(max($0.milliseconds, now) - now) } ?? -1)
+            if let label = entry.parsedLabel?.portable {
+                client.reply.writeBulk(label.bytes)
+            } else {
+                client.reply.writeNull()
             }
         }
     }
 
-    private static func reply(with value: RedisValue?, to client: inout ClientState) -> CommandOutcome {
-        if let value { client.reply.writeBulk(DumpPayload(value).bytes) } else { client.reply.writeNull() }
-        return .replied
+    /// Replies with null if `read` finds nothing, and otherwise leaves the reply to `write`.
+    private static func dump(
+        _ read: CacheRequest, readCount: Int = 1,
+        _ write: @escaping @Sendable (DumpPayload, FoundEntry, inout ClientState) -> Void
+    ) -> CommandOutcome {
+        .proceed([read]) { answers, client in
+            guard let entry = answers[0].entry else {
+                client.reply.writeNull()
+                return .replied
+            }
+            guard let kind = entry.kind else {
+                write(DumpPayload(.string(entry.value)), entry, &client)
+                return .replied
+            }
+            return .proceed([client.operate(.listing(of: kind), on: read.key)]) {
+                answers, client throws(CommandError) in
+                if answers[0].update.collection?.status == .wrongKind, readCount < maximumReadCount {
+                    return dump(read, readCount: readCount + 1, write)
+                }
+                let items = try answers[0].collection.copiedItems
+                if items.isEmpty {
+                    client.reply.writeNull()
+                } else {
+                    write(DumpPayload(RedisValue(kind, listed: items)), entry, &client)
+                }
+                return .replied
+            }
+        }
     }
 
     // MARK: RESTORE
 
-    /// `RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ frequency]`; `nil` for a bad TTL or payload.
+    /// `RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ frequency] [TAGS label]`.
+    ///
+    /// Returns `nil` for a bad TTL or payload.
     private static func restore(_ request: RESPRequest, _ client: borrowing ClientState) throws(CommandError)
         -> KeyedCommand?
     {
@@ -83,9 +115,12 @@ struct DumpCommands {
         }
         let expiry = time.map { .at($0) } ?? client.defaultExpiry
         if case .string(let bytes) = value {
-            return .change(
-                UpdateRule(.store, condition: condition, expiry: expiry), to: bytes, then: .restored)
+            var rule = UpdateRule(.store, condition: condition, expiry: expiry)
+            guard let label = options.label else { return .change(rule, to: bytes, then: .restored) }
+            rule.labelling = .given
+            return .change(rule, to: label.bytes + bytes, then: .restored)
         }
+        guard options.label == nil else { throw CommandError("ERR only strings can have tags") }
         return .change(
             UpdateRule(.operate(isRead: false), condition: condition, expiry: expiry),
             by: try value.replacement(), then: .restored)
@@ -118,6 +153,17 @@ struct DumpCommands {
         case .unsupported(let type):
             throw CommandError("ERR Bad data format: the type is not supported (\(type))")
         }
+    }
+}
+
+extension EntryLabel {
+    /// What holds in another cluster too; `nil` if that is nothing.
+    ///
+    /// Stamps and leases belong to the cluster that made them. Without a basis, the value counts as current when it is restored.
+    var portable: EntryLabel? {
+        var label = EntryLabel(tags: tags, staleWindow: staleWindow)
+        if case .item(let item) = mark, item.isStale { label.mark = .item(ItemMark(isStale: true)) }
+        return label == EntryLabel(tags: []) ? nil : label
     }
 }
 
