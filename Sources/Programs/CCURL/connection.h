@@ -5,10 +5,14 @@
 // Connects to the host of an http or https URL, without a proxy and without sending a request.
 //
 // The paths name files in PEM; empty ones stand for the system's authorities, and for no certificate. `problem` has
-// room for CURL_ERROR_SIZE bytes.
+// room for CURL_ERROR_SIZE bytes. The connection goes to `route`, as "::HOST:PORT"; the host of the URL is the one
+// that the certificate must name.
 static inline CURLcode cgrid_curl_connect(
-    CURL *transfer, const char *url, const char *authorities, const char *certificate, const char *key, long seconds,
-    char *problem) {
+    CURL *transfer, const char *url, const char *route, const char *authorities, const char *certificate,
+    const char *key, long seconds, char *problem) {
+    struct curl_slist *routes = curl_slist_append(NULL, route);
+    if (!routes) return CURLE_OUT_OF_MEMORY;
+    curl_easy_setopt(transfer, CURLOPT_CONNECT_TO, routes);
     curl_easy_setopt(transfer, CURLOPT_URL, url);
     curl_easy_setopt(transfer, CURLOPT_CONNECT_ONLY, 1L);
     curl_easy_setopt(transfer, CURLOPT_PROXY, "");
@@ -24,6 +28,8 @@ static inline CURLcode cgrid_curl_connect(
     curl_easy_setopt(transfer, CURLOPT_ERRORBUFFER, problem);
     CURLcode result = curl_easy_perform(transfer);
     curl_easy_setopt(transfer, CURLOPT_ERRORBUFFER, NULL);
+    curl_easy_setopt(transfer, CURLOPT_CONNECT_TO, NULL);
+    curl_slist_free_all(routes);
     return result;
 }
 

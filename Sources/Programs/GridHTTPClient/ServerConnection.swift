@@ -36,12 +36,13 @@ private import CCURL
     private var descriptor: Int32 = -1
     private var buffer = [UInt8](repeating: 0, count: 65_536)
 
-    /// Connects to `HOST:PORT`.
-    package init(to address: String, encryption: Encryption?) throws(Failure) {
+    /// Connects to `HOST:PORT`; with an `alias` of the same form, the certificate must name its host instead.
+    package init(to address: String, knownAs alias: String? = nil, encryption: Encryption?) throws(Failure) {
         unsafe transfer = curl_easy_init()
         var problem = [CChar](repeating: 0, count: Int(CURL_ERROR_SIZE))
         let result = unsafe cgrid_curl_connect(
-            transfer, (encryption == nil ? "http://" : "https://") + address, encryption?.authorities ?? "",
+            transfer, (encryption == nil ? "http://" : "https://") + (alias ?? address), "::" + address,
+            encryption?.authorities ?? "",
             encryption?.certificate ?? "", encryption?.key ?? "", Self.connectTimeoutInSeconds, &problem)
         guard result == CURLE_OK else {
             let text = String(
