@@ -242,8 +242,8 @@ let programs: [Target] = [
         name: "gridctl",
         dependencies: [
             "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridFolder", "GridHTTPClient", "GridIdentity", "GridNode", "GridRDB", "GridRuntime", "GridS3",
-            "GridSnapshot", "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridYAML",
+            "GridFolder", "GridGzip", "GridHTTPClient", "GridIdentity", "GridNode", "GridRDB", "GridRuntime",
+            "GridS3", "GridSnapshot", "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridYAML",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),
 ]
@@ -408,7 +408,7 @@ let testing: [Target] = [
         "Programs", "gridctl",
         [
             "GridCommandLine", "GridDeterminism", "GridDocument", "GridIdentity", "GridSnapshot", "GridStore",
-            "GridHTTPClient", "GridTLS", "GridVersioning", "GridYAML", "gridctl",
+            "GridHTTPClient", "GridRDB", "GridTLS", "GridVersioning", "GridYAML", "gridctl",
         ]),
     .testTarget(
         name: "GridCacheTests",

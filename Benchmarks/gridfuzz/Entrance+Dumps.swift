@@ -3,16 +3,22 @@ import GridRDB
 
 private let limits = RDBLimits(maximumByteCount: 4_096, maximumElementCount: 200)
 
-/// Reads the bytes as the records of a file and as a payload; header and checksum are right, or nothing else were tried.
+/// Reads the bytes as the records of a file, as logged commands and as a payload; header and checksum are right, or nothing else were tried.
 func readDump(_ span: Span<UInt8>, restoringAt host: ClientHost) {
     guard !span.isEmpty else { return }
     let (isOfValkey, body) = (span[0] & 1 == 1, [UInt8](copying: span.extracting(1...)))
-    let file = Array((isOfValkey ? "VALKEY080" : "REDIS0014").utf8) + body
+    let file = Array((isOfValkey ? "VALKEY080" : "REDIS0015").utf8) + body
     let whole = records(in: file, chunkByteCount: file.count, isSized: true)
     precondition(
         records(in: file, chunkByteCount: 7, isSized: false) == whole, "it matters how a file is cut")
 
-    let payload = DumpPayload(sealing: body, version: isOfValkey ? 80 : 14)
+    var chunk: [UInt8]? = body
+    var log = LoggedCommandReader(byteCount: nil) { chunk.take() ?? [] }
+    while let command = try? log.next(maximumArgumentByteCount: limits.maximumByteCount) {
+        precondition(!command.arguments.isEmpty, "a command has no name")
+    }
+
+    let payload = DumpPayload(sealing: body, version: isOfValkey ? 80 : 15)
     // Most payloads are malformed.
     guard case .value(let value) = try? payload.content(within: limits) else { return }
     precondition(value.elementCount <= limits.maximumElementCount, "\(value.elementCount) elements were kept")

@@ -40,7 +40,7 @@ package struct DumpPayload {
         guard let type = RDBType(byte, in: version) else {
             throw RDBProblem(.unknownType(byte), at: input.offset - 1)
         }
-        let content = try input.content(of: type, in: version, within: limits)
+        let content = try input.content(of: type, in: version, within: limits, templates: HashTemplates())
         guard input.isAtEnd() else { throw RDBProblem(.damaged("end of the value"), at: input.offset) }
         return content
     }

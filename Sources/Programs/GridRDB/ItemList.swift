@@ -21,7 +21,7 @@ struct ItemList {
 
     private let shape: Shape
     private let limits: RDBLimits
-    private var items: [[UInt8]] = []
+    private(set) var items: [[UInt8]] = []
     /// How many more bytes fit; negative once a limit is exceeded.
     private(set) var room: Int
 

@@ -21,7 +21,17 @@ package struct RDBFileReader {
         case moduleState(String)
     }
 
+    /// What a server has written the dump for.
+    package enum Purpose: Hashable, Sendable {
+        case snapshot
+        /// The start of an append-only file of Redis 4 to 6, whose commands follow in the same file.
+        case preamble
+        /// The base of an append-only folder, whose commands are in other files.
+        case base
+    }
+
     private enum Opcode: UInt8 {
+        case hashTemplate = 242
         /// In Redis what modules attach to a key; in Valkey the slots that a node is importing.
         case keyMetadataOrSlotImport = 243
         case slotSizes = 244
@@ -40,15 +50,18 @@ package struct RDBFileReader {
     /// The longest key, or source of a library, that is read.
     package static let maximumNameByteCount = 1 << 20
 
-    private var input: RDBInput
+    private(set) var input: RDBInput
     private let version: RDBVersion
     private let limits: RDBLimits
     private var database: UInt64 = 0
     /// Of the next key.
     private var expiry: UInt64?
     private var hasEnded = false
-    /// Whether something follows the checksum, as commands do in an append-only file; known after the last record.
-    package private(set) var hasTrailingBytes = false
+    private var templates = HashTemplates()
+    /// Known after the first record.
+    package private(set) var purpose = Purpose.snapshot
+    /// The first byte after the checksum, if there is one; known after the last record.
+    package private(set) var trailingByte: UInt8?
 
     /// Reads the header.
     ///
@@ -77,7 +90,6 @@ package struct RDBFileReader {
     }
 
     private static func version(inHeader header: [UInt8]) throws(RDBProblem) -> RDBVersion {
-        if header.starts(with: [0x1F, 0x8B]) { throw RDBProblem(.compressed("gzip"), at: 0) }
         if header.starts(with: [0x28, 0xB5, 0x2F, 0xFD]) { throw RDBProblem(.compressed("zstd"), at: 0) }
         guard let magic = ["REDIS", "VALKEY"].first(where: { header.starts(with: $0.utf8) }),
             let number = UInt16(String(decoding: header.dropFirst(magic.count), as: UTF8.self))
@@ -94,7 +106,7 @@ package struct RDBFileReader {
         }
         let key = try input.string(maximumByteCount: Self.maximumNameByteCount) ?? []
         do throws(RDBProblem) {
-            let content = try input.content(of: type, in: version, within: limits)
+            let content = try input.content(of: type, in: version, within: limits, templates: templates)
             return Entry(database: database, key: key, expiry: expiry.take(), content: content)
         } catch var problem {
             problem.key = key
@@ -104,6 +116,9 @@ package struct RDBFileReader {
 
     private mutating func follow(_ opcode: Opcode) throws(RDBProblem) -> Record? {
         switch opcode {
+        case .hashTemplate where version.isOfValkey:
+            throw RDBProblem(.unknownType(opcode.rawValue), at: offset - 1)
+        case .hashTemplate: try templates.define(from: &input)
         case .keyMetadataOrSlotImport where version.isOfValkey:
             try input.skipString()
             for _ in 0..<(try input.count()) { try input.skipNumbers(2) }
@@ -115,7 +130,7 @@ package struct RDBFileReader {
         case .moduleState: return .moduleState(try input.skipModuleValue())
         case .idleTime: try input.skipNumbers(1)
         case .frequency: try input.skip(1)
-        case .auxiliaryField: for _ in 0..<2 { try input.skipString() }
+        case .auxiliaryField: try readAuxiliaryField()
         case .databaseSizes: try input.skipNumbers(2)
         case .expiryInMilliseconds:
             expiry = UInt64(clamping: Int64(bitPattern: try input.littleEndian(byteCount: 8)))
@@ -124,6 +139,13 @@ package struct RDBFileReader {
         case .end: try finish()
         }
         return nil
+    }
+
+    private mutating func readAuxiliaryField() throws(RDBProblem) {
+        let name = try input.string(maximumByteCount: 16)
+        guard try input.string(maximumByteCount: 1) == [UInt8(ascii: "1")] else { return }
+        if name == Array("aof-preamble".utf8) { purpose = .preamble }
+        if name == Array("aof-base".utf8) { purpose = .base }
     }
 
     /// The source begins with a line such as `#!lua name=mine`.
@@ -140,6 +162,6 @@ package struct RDBFileReader {
                 throw RDBProblem(.wrongChecksum, at: start)
             }
         }
-        (hasEnded, hasTrailingBytes) = (true, !input.isAtEnd())
+        (hasEnded, trailingByte) = (true, input.peek())
     }
 }

@@ -1,7 +1,9 @@
 // The encodings of the five types.
 extension RDBInput {
     /// Reads a value to its end, whether or not it is kept.
-    mutating func content(of type: RDBType, in version: RDBVersion, within limits: RDBLimits)
+    mutating func content(
+        of type: RDBType, in version: RDBVersion, within limits: RDBLimits, templates: HashTemplates
+    )
         throws(RDBProblem) -> RDBContent
     {
         let shape: ItemList.Shape
@@ -17,6 +19,8 @@ extension RDBInput {
         case .array:
             try skipArray()
             return .unsupported("array")
+        case .templateHash, .templateHashByReference, .templateHashListpack, .templateHashListpackByReference:
+            return try templates.hash(of: type, from: &self, within: limits)
         case .list, .listZiplist, .quicklistOfZiplists, .quicklistOfListpacks: shape = .listElement
         case .set, .intset, .setListpack: shape = .setMember
         case .sortedSetWithTextScores, .sortedSetZiplist, .sortedSetListpack: shape = .memberAndTextScore
@@ -59,16 +63,17 @@ extension RDBInput {
         case .hashWithEarliestExpiry:
             try readFieldsOfRedis(earliestExpiry: try littleEndian(byteCount: 8), into: &items)
         case .string, .module, .array, .stream, .streamWithOffsets, .streamWithActivity, .streamWithProducers,
-            .streamWithReleases:
+            .streamWithReleases, .templateHash, .templateHashByReference, .templateHashListpack,
+            .templateHashListpackByReference:
             preconditionFailure("\(type) has no items")
         }
     }
 
-    private mutating func readStrings(_ count: Int, into items: inout ItemList) throws(RDBProblem) {
+    mutating func readStrings(_ count: Int, into items: inout ItemList) throws(RDBProblem) {
         for _ in 0..<count { items.append(try string(maximumByteCount: items.room)) }
     }
 
-    private mutating func unpack(_ form: PackedForm, into items: inout ItemList) throws(RDBProblem) {
+    mutating func unpack(_ form: PackedForm, into items: inout ItemList) throws(RDBProblem) {
         let start = offset
         guard let bytes = try string(maximumByteCount: items.packedRoom) else { return items.append(nil) }
         guard form.unpack(bytes, into: &items) else { throw RDBProblem(.damaged(form.rawValue), at: start) }

@@ -33,6 +33,9 @@ struct RDBInput {
 
     mutating func isAtEnd() -> Bool { offset == end || position == chunk.count && !advance() }
 
+    /// The next byte, which stays unread; `nil` at the end.
+    mutating func peek() -> UInt8? { isAtEnd() ? nil : chunk[position] }
+
     private mutating func advance() -> Bool {
         guard let nextChunk else { return false }
         earlierChecksum.combine(chunk, count: chunk.count)

@@ -42,7 +42,7 @@ package struct RDBProblem: Error, Hashable, Sendable, CustomStringConvertible {
     /// What to do about a file with this problem.
     package var remedy: String {
         switch cause {
-        case .notRDB: "name the file that SAVE or 'redis-cli --rdb' writes"
+        case .notRDB: "name the file that SAVE or 'redis-cli --rdb' writes, or an append-only file or folder"
         case .compressed: "decompress it first"
         case .unknownVersion: "import from the running server instead"
         case .unknownType: "check the file with redis-check-rdb, or import from the running server"

@@ -28,10 +28,14 @@ enum RDBType: UInt8 {
     case streamWithProducers = 26
     case streamWithReleases = 27
     case array = 28
+    case templateHashListpack = 29
+    case templateHashListpackByReference = 30
+    case templateHash = 31
+    case templateHashByReference = 32
 
     /// `nil` when the byte means nothing, or something unknown, in this version.
     init?(_ byte: UInt8, in version: RDBVersion) {
-        let last: RDBType = version.isOfValkey ? .hashWithExpiries : .array
+        let last: RDBType = version.isOfValkey ? .hashWithExpiries : .templateHashByReference
         guard byte <= last.rawValue else { return nil }
         self.init(rawValue: byte)
     }

@@ -2,8 +2,8 @@
 ///
 /// Redis and Valkey share 1 to 11; then Redis counts on from 12, and Valkey from 80.
 struct RDBVersion: Hashable, Sendable {
-    /// Redis 8.8.
-    static let latestOfRedis = 14
+    /// Redis 8.10.
+    static let latestOfRedis = 15
     /// Valkey 9.0 and 9.1.
     static let latestOfValkey = 80
 

@@ -134,10 +134,11 @@ extension CommandSpecification {
         CommandSpecification(
             "import", followedBy: Operand(placeholder: "SOURCE", completion: .file),
             ImportCommand.options + [output],
-            "Copies the strings, hashes, sets, sorted sets and lists of Redis or Valkey into the cluster, with their "
-                + "TTLs and databases. SOURCE is an RDB file, - for standard input, or a server or any node of a "
-                + "cluster as redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE] (rediss:// for TLS). The summary names "
-                + "what was skipped. Exits with 1 if the import stops early or a server refuses a key."
+            "Copies the strings, hashes, sets, sorted sets and lists of Redis, Valkey or another GridCache cluster, "
+                + "with their TTLs, tags and databases. SOURCE is an RDB file or an append-only file or folder, plain or "
+                + "in gzip; - for standard input; or a server or any node of a cluster as "
+                + "redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE] (rediss:// for TLS). The summary names what was "
+                + "skipped. Exits with 1 if the import stops early or the current value of a key cannot be copied."
         ) { arguments throws(CommandProblem) in try ImportCommand(arguments).run() },
         CommandSpecification(
             "log-level",

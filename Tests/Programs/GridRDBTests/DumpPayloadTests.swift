@@ -27,7 +27,7 @@ private let recorded: [(payload: String, value: RedisValue)] = [
     ("187bd8c32cbb03000001010167c002 0e0015a40bdef5e7a82b", .hash([field("g", "2", farFuture)])),
 ]
 
-/// Types and values that no current server writes.
+/// Types and values of old servers, and rare ones: what modules attach, and hashes with a template.
 private let old: [(encoded: String, value: RedisValue)] = [
     ("03 02 0161 03312e35 0162 fe", scoredSample),
     ("09 09 01 0166 0102765f5f ff", .hash([field("f", "v")])),
@@ -36,6 +36,8 @@ private let old: [(encoded: String, value: RedisValue)] = [
     ("0e 01 0e 0e000000 0a000000 0100 000161 ff", .list(items("a"))),
     ("16 01 05 0166 0176", .hash([field("f", "v", 5)])),
     ("f3 01 6b6d6574 0205 00  00 0161", .string(bytes("a"))),
+    ("1d 00 0a 0a000000 0100 816602 ff 0c 0c000000 0200 0701 817602 ff", .hash([field("f", "v")])),
+    ("1f 01 02 0166 0167 0176 c002", .hash([field("f", "v"), field("g", "2")])),
 ]
 
 private func content(_ encoded: [UInt8], version: UInt16 = 14, within limits: RDBLimits = roomy)
@@ -137,7 +139,7 @@ struct DumpPayloadTests {
     }
 
     @Test(
-        "A later version is refused, unless the caller accepts the types that are known", arguments: [15, 81])
+        "A later version is refused, unless the caller accepts the types that are known", arguments: [16, 81])
     func laterVersion(number: UInt16) throws {
         let payload = DumpPayload(sealing: hex("00 0161"), version: number)
 

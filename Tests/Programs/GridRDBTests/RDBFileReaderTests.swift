@@ -88,10 +88,10 @@ struct RDBFileReaderTests {
     @Test(
         "What is no dump of a known version is told from damage",
         arguments: [
-            (bytes("REDIS0015"), RDBProblem.Cause.unknownVersion(15)),
+            (bytes("REDIS0016"), RDBProblem.Cause.unknownVersion(16)),
             (bytes("VALKEY081"), .unknownVersion(81)),
             (bytes("REDIS0080"), .damaged("header")), (bytes("*2\r\n$6\r\nSELECT"), .notRDB), ([], .notRDB),
-            (hex("1f8b08000000000000"), .compressed("gzip")),
+            (hex("28b52ffd0000000000"), .compressed("zstd")),
             (file("VALKEY080", "17 0161"), .unknownType(23)),
         ])
     func headers(file: [UInt8], cause: RDBProblem.Cause) {
@@ -106,6 +106,37 @@ struct RDBFileReaderTests {
         var reader = try RDBFileReader(byteCount: nil, within: roomy) { chunks.removeFirst() }
 
         #expect(try reader.next() == nil)
-        #expect(reader.hasTrailingBytes == isFollowed)
+        #expect(reader.trailingByte == (isFollowed ? UInt8(ascii: "*") : nil))
+    }
+
+    @Test("Hashes take their field names from the templates of the file")
+    func templates() throws {
+        let template = "f2 07 02 0166 0167"
+        let sound = file(
+            "REDIS0015", "\(template) 1e 0161 0e 0e000000 0300 0701 817602 0201 ff 20 0162 07 0176 c002")
+        let hash = RDBContent.value(.hash([field("f", "v"), field("g", "2")]))
+
+        #expect(try records(of: sound) == [entry("a", hash), entry("b", hash)])
+        #expect(try records(of: sound, limits: .nothing) == [entry("a", .oversized), entry("b", .oversized)])
+        for body in ["20 0162 08 0176 0176", "1e 0161 0c 0c000000 0200 0701 817602 ff", template] {
+            let problem = #expect(throws: RDBProblem.self) {
+                try records(of: file("REDIS0015", template + body))
+            }
+            #expect(problem?.cause == .damaged("hash template"))
+        }
+    }
+
+    @Test(
+        "A dump tells whether it is a part of an append-only file",
+        arguments: [
+            ("08 616f662d62617365 c000", RDBFileReader.Purpose.snapshot), ("08 616f662d62617365 c001", .base),
+            ("0c 616f662d707265616d626c65 c001", .preamble),
+        ])
+    func purpose(field: String, purpose: RDBFileReader.Purpose) throws {
+        var chunks = [file("REDIS0009", "fa" + field), []]
+        var reader = try RDBFileReader(byteCount: nil, within: roomy) { chunks.removeFirst() }
+
+        #expect(try reader.next() == nil)
+        #expect(reader.purpose == purpose)
     }
 }

@@ -11,7 +11,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from Tests.System.migration import samples
+from Tests.System.migration import append_only, clusters, samples, states
 from Tests.System.migration.samples import FAR_FUTURE, contents, require_same
 from Tests.System.migration.servers import Server, server, server_cluster
 from Tests.System.migration.stage import LIVE_SLACK_MILLISECONDS, Stage, require
@@ -290,18 +290,34 @@ CASES: dict[str, Callable[[Stage], str]] = {
     "options": check_options,
     "damage": check_damage,
     "security": check_security,
+    "commands": append_only.check_commands,
+    "forms": append_only.check_forms,
+    "logs": append_only.check_logs,
+    "hidden-databases": states.check_hidden_databases,
+    "temporary-errors": states.check_temporary_errors,
+    "replica": states.check_replica,
+    "resharding": states.check_resharding,
+    "cluster-certificate": states.check_cluster_certificate,
+    "new-encodings": states.check_new_encodings,
+    "idle-times": states.check_idle_times,
+    "full-target": states.check_full_target,
+    "gridcache": clusters.check_gridcache,
+    "old-gridcache": clusters.check_old_gridcache,
 }
+# These do not depend on the kind of server.
+SINGLE_CASES = {"logs", "gridcache", "old-gridcache", "memory", "replay-memory"}
 
 
 def check(options: argparse.Namespace) -> list[str]:
     findings, binaries = [], options.binaries.resolve()
     cases = CASES | {"memory": lambda stage: check_memory(stage, options.operations)}
+    cases["replay-memory"] = lambda stage: append_only.check_replay_memory(stage, options.operations // 10)
     # With every key at every node and all copies confirmed, a read through any node is current.
     flags = ["--storage-max-memory-mb", "256", *SMALL_MEMORY[2:], "--write-concern", "all"]
     with Cluster(3, flags) as cluster:
         cluster.start(binaries, 3)
         for name in options.cases or cases:
-            for source in options.server[:1] if name == "memory" else options.server:
+            for source in options.server[:1] if name in SINGLE_CASES else options.server:
                 try:
                     with tempfile.TemporaryDirectory(prefix="gridcache-") as folder:
                         stage = Stage(binaries, source, cluster, Path(folder))
@@ -317,5 +333,5 @@ if __name__ == "__main__":
     parser.add_argument(
         "--server", type=Path, action="append", required=True, help="redis-server or valkey-server"
     )
-    parser.add_argument("cases", nargs="*", help=f"some of {', '.join(CASES)}, memory")
+    parser.add_argument("cases", nargs="*", help=f"some of {', '.join(CASES)}, memory, replay-memory")
     program.run(lambda: check(parser.parse_args()))

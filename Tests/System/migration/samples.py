@@ -91,6 +91,16 @@ def string(content: bytes) -> bytes:
     return (bytes([len(content)]) if len(content) < 64 else struct.pack(">BI", 0x80, len(content))) + content
 
 
+def sealed(value: bytes, version: int) -> bytes:
+    """The payload of DUMP for an encoded type and value."""
+    body, checksum = value + struct.pack("<H", version), 0
+    for byte in body:
+        checksum ^= byte
+        for _ in range(8):
+            checksum = checksum >> 1 ^ (0x95AC9329AC4BC9B5 if checksum & 1 else 0)
+    return body + struct.pack("<Q", checksum)
+
+
 def ziplist(items: Sequence[bytes | int]) -> bytes:
     body, previous = b"", 0
     for item in items:

@@ -6,7 +6,7 @@ import GridRDB
 import GridRuntime
 import GridStore
 
-/// Copies the keys of a Redis or Valkey server, or of an RDB file, into a cluster.
+/// Copies the keys of a running Redis, Valkey or GridCache, or of the files of Redis, into a cluster.
 struct ImportCommand {
     static let options =
         BenchCommand.targetOptions + [
@@ -22,6 +22,7 @@ struct ImportCommand {
             CommandOption("--prefix", "TEXT", "Import only the keys that start with TEXT."),
             CommandOption("--rate", "COUNT", "Import at most COUNT keys per second (default: no limit)."),
             CommandOption("--replace", "", "Overwrite keys that the target already has."),
+            CommandOption("--without-tags", "", "Import the keys of a GridCache source without their tags."),
             CommandOption(
                 "--max-value-size", "SIZE", "Skip larger values without loading them (default: 64MiB)."),
         ]
@@ -36,12 +37,14 @@ struct ImportCommand {
     private let prefix: [UInt8]
     private let keysPerSecond: Int?
     private let replaces: Bool
+    private let copiesTags: Bool
     private let limits: RDBLimits
     private let wantsJSON: Bool
 
     init(_ arguments: CommandArguments) throws(CommandProblem) {
         wantsJSON = try arguments.wantsJSON
         (prefix, replaces) = (Array((arguments["--prefix"] ?? "").utf8), arguments.contains("--replace"))
+        copiesTags = !arguments.contains("--without-tags")
         keysPerSecond =
             arguments.contains("--rate")
             ? try arguments.count("--rate", in: 1...100_000_000, standard: 1) : nil
@@ -64,15 +67,14 @@ struct ImportCommand {
         let copy: (inout Importer) throws(CommandProblem) -> Void
         switch source {
         case .file(let path):
-            let file = try DumpFile(path)
+            let file = try FileSource(path)
             // The check of a large file takes long: a wrong target should not have to wait for it.
             _ = try connect()
             defer { progress.end() }
-            do throws(CommandProblem) { try file.check(showing: &progress) } catch {
+            do throws(CommandProblem) { copy = try file.prepare(within: limits, showing: &progress) } catch {
                 throw CommandProblem(message: error.message + "; nothing was imported")
             }
-            copy = file.copy
-        case .server(let endpoint): copy = try LiveSource(endpoint).copy
+        case .server(let endpoint): copy = try LiveSource(endpoint, copiesTags: copiesTags).copy
         }
         var importer = Importer(to: try connect(), prefix: prefix, limits: limits, progress: progress)
         var problem: CommandProblem?

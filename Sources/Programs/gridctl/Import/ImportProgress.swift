@@ -39,8 +39,12 @@ struct ImportProgress {
         (self.activity, self.total, self.unit, start) = (activity, total, unit, SystemClock().monotonic)
     }
 
-    mutating func advance(to count: Int) throws(CommandProblem) {
+    static func requireNoInterruption() throws(CommandProblem) {
         guard !isInterrupted.load(ordering: .relaxed) else { throw CommandProblem(message: "interrupted") }
+    }
+
+    mutating func advance(to count: Int) throws(CommandProblem) {
+        try Self.requireNoInterruption()
         let now = SystemClock().monotonic
         guard now >= shownAt + (isTerminal ? .milliseconds(200) : .seconds(5)) else { return }
         let line = Self.line(

@@ -14,10 +14,13 @@ struct ImportSummary {
         case empty
         case noDatabase = "no_database"
         case refused
+        case notReplayed = "not_replayed"
         case functions
         case moduleState = "module_state"
         case trailingBytes = "trailing_bytes"
+        case truncatedTail = "truncated_tail"
         case fieldExpiry = "field_expiry"
+        case evicted
 
         var explanation: String {
             switch self {
@@ -30,16 +33,22 @@ struct ImportSummary {
             case .empty: "without elements"
             case .noDatabase: "in a database that the target does not have"
             case .refused: "refused by a server; remove the cause and import again"
+            case .notReplayed:
+                "whose value cannot be computed from the commands; run BGREWRITEAOF or SAVE and import that"
             case .functions: "function library, not imported"
             case .moduleState: "global data of a module, not imported"
-            case .trailingBytes:
-                "data after the dump, such as the commands of an append-only file, not imported"
+            case .trailingBytes: "data after the dump, not imported"
+            case .truncatedTail: "incomplete command or transaction at the end, dropped as Redis does"
+            case .evicted:
+                "keys that the target node evicted meanwhile; raise storage.max_memory_mb to keep all"
             case .fieldExpiry: "hash whose fields lose their TTLs"
             }
         }
 
         /// Whether it leaves out a whole key.
-        var skipsKey: Bool { ![.functions, .moduleState, .trailingBytes, .fieldExpiry].contains(self) }
+        var skipsKey: Bool {
+            ![.functions, .moduleState, .trailingBytes, .truncatedTail, .fieldExpiry, .evicted].contains(self)
+        }
     }
 
     /// A key, or something else with a name.
@@ -61,10 +70,10 @@ struct ImportSummary {
     var skippedCount: Int { omissions.reduce(0) { $0 + ($1.key.skipsKey ? $1.value.count : 0) } }
 
     /// Whether another run could import no more.
-    var isComplete: Bool { failure == nil && omissions[.refused] == nil }
+    var isComplete: Bool { failure == nil && omissions[.refused] == nil && omissions[.notReplayed] == nil }
 
-    mutating func note(_ reason: Reason, _ example: Example? = nil) {
-        omissions[reason, default: (0, [])].count += 1
+    mutating func note(_ reason: Reason, _ example: Example? = nil, count: Int = 1) {
+        omissions[reason, default: (0, [])].count += count
         guard let example, omissions[reason]?.examples.count ?? 0 < Self.maximumExampleCount else { return }
         let name = Array(example.name.prefix(Self.maximumNameByteCount))
         omissions[reason]?.examples.append(

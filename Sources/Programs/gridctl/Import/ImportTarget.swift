@@ -2,12 +2,6 @@ import GridCommandLine
 import GridDeterminism
 import GridRuntime
 
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
-
 /// Sends keys to one node as pipelined `RESTORE` commands; the node passes each on to its primary.
 ///
 /// One batch is under way while the next is gathered, so memory is bounded by two.
@@ -18,6 +12,10 @@ struct ImportTarget {
         /// In milliseconds since 1970.
         let expiry: UInt64?
         let payload: [UInt8]
+        /// As `TAG.DUMP` returns them.
+        let tags: [UInt8]?
+        /// Whether an attempt that the node did not confirm may have stored it.
+        var hasTimedOut = false
 
         func example(_ detail: String? = nil) -> ImportSummary.Example {
             .init(name: name, database: database, detail: detail)
@@ -26,16 +24,13 @@ struct ImportTarget {
 
     private static let maximumBatchKeyCount = 512
     private static let maximumBatchByteCount = 1 << 20
-    /// Errors after which a `RESTORE` may succeed.
-    ///
-    /// After `TIMEOUT` it may have been applied; repeating it is harmless.
-    private static let passingErrors: [Substring] = ["TRYAGAIN", "CLUSTERDOWN", "LOADING", "BUSY", "TIMEOUT"]
-    /// The pauses before the repetitions of a batch; they add up to about a minute.
-    private static let pauses: [Duration] = (0..<16).map { .milliseconds(min(50 << $0, 6_000)) }
 
     private let connection: RedisConnection
     private let options: [[UInt8]]
     private let keysPerSecond: Int?
+    private let isGridCache: Bool
+    /// How many keys the node had evicted before the import, if it tells.
+    private var earlierEvictionCount: Int?
     /// How far the target's clock is ahead of this one.
     private var clockOffsetInMilliseconds: Int64 = 0
     private var gathered: (keys: [Key], byteCount: Int) = ([], 0)
@@ -52,6 +47,8 @@ struct ImportTarget {
             ))
         options = (replaces ? ["ABSTTL", "REPLACE"] : ["ABSTTL"]).map { Array($0.utf8) }
         self.keysPerSecond = keysPerSecond
+        isGridCache = try connection.isGridCache()
+        earlierEvictionCount = try evictionCount()
         // A user who may not ask gets this machine's clock.
         let time = try connection.call("TIME").items.compactMap { $0.text.flatMap { UInt32($0) } }
         guard time.count == 2 else { return }
@@ -73,17 +70,31 @@ struct ImportTarget {
         try sendGathered(&summary)
     }
 
-    /// Waits until every key has its outcome.
+    /// Waits until every key has its outcome and has been sent to its replicas, and notes whether the node ran out of room.
     ///
     /// After a problem, nothing is left to send.
     mutating func finish(_ summary: inout ImportSummary) throws(CommandProblem) {
+        try drain(&summary)
+        guard summary.failure == nil else { return }
+        // The count is that of the largest `replica_count`; a node replies as soon as the members have answered.
+        if isGridCache { _ = try connection.call("WAIT", "7", "0") }
+        if let earlierEvictionCount, let count = try evictionCount(), count > earlierEvictionCount {
+            summary.note(.evicted, count: count - earlierEvictionCount)
+        }
+    }
+
+    private func evictionCount() throws(CommandProblem) -> Int? {
+        try connection.facts(of: "stats")?["evicted_keys"].flatMap { UInt64($0) }.map { Int(clamping: $0) }
+    }
+
+    private mutating func drain(_ summary: inout ImportSummary) throws(CommandProblem) {
         try sendGathered(&summary)
         try settle(exchange(&sent, with: []), &summary)
     }
 
     /// Not pipelined: the keys behind a `SELECT` that fails would land in another database.
     private mutating func select(_ database: UInt64, _ summary: inout ImportSummary) throws(CommandProblem) {
-        try finish(&summary)
+        try drain(&summary)
         let reply = try connection.call("SELECT", String(database))
         guard [nil, "ERR"].contains(reply.errorCode) else { throw connection.refusal(of: "SELECT", reply) }
         selected = (database, reply.errorCode == nil)
@@ -94,7 +105,7 @@ struct ImportTarget {
         try settle(exchange(&sent, with: []), &summary)
         if let keysPerSecond, !keys.isEmpty {
             let now = SystemClock().monotonic
-            Self.pause(nextBatchAt.elapsed(since: now))
+            Backoff.sleep(nextBatchAt.elapsed(since: now))
             nextBatchAt = max(now, nextBatchAt) + .seconds(keys.count) / keysPerSecond
         }
         try send(keys)
@@ -102,29 +113,28 @@ struct ImportTarget {
     }
 
     private func send(_ keys: [Key]) throws(CommandProblem) {
-        let name = Array("RESTORE".utf8)
+        let (name, tagOption) = (Array("RESTORE".utf8), Array("TAGS".utf8))
         for key in keys {
             let expiry = Array(String(Int64(clamping: key.expiry ?? 0)).utf8)
-            connection.enqueue([name, key.name, expiry, key.payload] + options)
+            let tags = key.tags.map { [tagOption, $0] } ?? []
+            connection.enqueue([name, key.name, expiry, key.payload] + options + tags)
         }
         try connection.flush()
     }
 
-    /// Reads the replies to a batch, and repeats what has met a passing error.
+    /// Reads the replies to a batch, and repeats what has met a temporary error.
     private func settle(_ batch: [Key], _ summary: inout ImportSummary) throws(CommandProblem) {
-        var (keys, pauses) = (batch, Self.pauses[...])
+        var (keys, backoff) = (batch, Backoff())
         while true {
             var open: [(key: Key, reply: RedisReply)] = []
-            for key in keys {
+            for var key in keys {
                 let reply = try connection.reply()
+                if reply.errorCode == "TIMEOUT" { key.hasTimedOut = true }
                 if !Self.count(reply, to: key, in: &summary) { open.append((key, reply)) }
             }
             guard let first = open.first else { return }
-            let lasting = open.first { !Self.passingErrors.contains($0.reply.errorCode ?? "") }
-            guard lasting == nil, let pause = pauses.popFirst() else {
-                throw problem(with: (lasting ?? first).reply)
-            }
-            Self.pause(pause)
+            let lasting = open.first { !$0.reply.isTemporaryError }
+            guard lasting == nil, try backoff.pause() else { throw problem(with: lasting ?? first) }
             keys = open.map(\.key)
             try send(keys)
         }
@@ -138,7 +148,10 @@ struct ImportTarget {
             return true
         }
         switch reply.errorCode {
-        case "BUSYKEY": summary.note(.exists, key.example())
+        case "BUSYKEY":
+            summary.note(
+                .exists,
+                key.example(key.hasTimedOut ? "perhaps from an attempt of this import that timed out" : nil))
         case "ERR" where text.contains("exceed") || text.contains("at most"):
             summary.note(.tooLarge, key.example("above the target's storage.max_value_mb"))
         case "ERR" where text.contains("Bad data format"), "NOPERM" where text.contains("key"):
@@ -148,13 +161,18 @@ struct ImportTarget {
         return true
     }
 
-    private func problem(with reply: RedisReply) -> CommandProblem {
+    private func problem(with refused: (key: Key, reply: RedisReply)) -> CommandProblem {
+        let (key, reply) = refused
         let hint =
-            reply.errorCode == "OOM"
-            ? "; raise storage.max_memory_mb"
-            : reply.quotation.contains("unknown command") ? "; upgrade the node" : ""
+            if reply.errorCode == "OOM" {
+                "; raise storage.max_memory_mb"
+            } else if reply.quotation.contains("unknown command") {
+                "; upgrade the node"
+            } else if key.tags != nil, reply.quotation.contains("syntax") {
+                "; it cannot restore tags, so upgrade the node or pass --without-tags"
+            } else {
+                ""
+            }
         return CommandProblem(message: connection.refusal(of: "RESTORE", reply).message + hint)
     }
-
-    private static func pause(_ duration: Duration) { usleep(UInt32(duration / .microseconds(1))) }
 }

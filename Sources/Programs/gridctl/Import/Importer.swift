@@ -32,7 +32,9 @@ struct Importer {
     }
 
     /// Takes a key that it ``wants(_:in:)``.
-    mutating func take(_ key: [UInt8], in database: UInt64, expiry: UInt64?, _ content: RDBContent)
+    mutating func take(
+        _ key: [UInt8], in database: UInt64, expiry: UInt64?, _ content: RDBContent, tags: [UInt8]? = nil
+    )
         throws(CommandProblem)
     {
         let now = now
@@ -50,7 +52,9 @@ struct Importer {
             guard let live = value.withoutExpiredFields(at: now) else { return try skip(.expired) }
             if live.hasExpiringFields { summary.note(.fieldExpiry, example) }
             try target.add(
-                .init(name: key, database: database, expiry: expiry, payload: DumpPayload(live).bytes),
+                .init(
+                    name: key, database: database, expiry: expiry, payload: DumpPayload(live).bytes,
+                    tags: tags),
                 to: &summary)
             try advance()
         }

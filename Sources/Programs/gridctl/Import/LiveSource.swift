@@ -1,40 +1,46 @@
 import GridCommandLine
 
-/// A running Redis or Valkey as the source of an import: one server, or the primaries of a cluster one after the other.
+/// A running Redis, Valkey or GridCache as the source of an import: one server, or the primaries of a cluster one after the other.
 struct LiveSource {
     /// Slots and who serves them.
-    private struct SlotRange: Equatable {
+    private struct SlotRange {
         let first: Int64
         let last: Int64
         let primary: RedisEndpoint
+        let primaryID: String?
+
+        /// Nodes may know one primary by different addresses.
+        func agrees(with other: SlotRange) -> Bool {
+            first == other.first && last == other.last && primaryID == other.primaryID
+        }
     }
 
     private static let slotCount: Int64 = 16_384
 
     private let seed: RedisEndpoint
+    private let copiesTags: Bool
     /// `nil` for a single server.
     private let slots: [SlotRange]?
     private var servers: [(endpoint: RedisEndpoint, databases: [UInt64])] = []
     private var keyCount = 0
 
-    /// Asks every server what it has, so that an unreachable one is found before anything is imported.
-    init(_ seed: RedisEndpoint) throws(CommandProblem) {
-        self.seed = seed
-        slots = try Self.slots(at: seed)
+    /// Asks every server what it has, so that one that is unreachable or not current is found before anything is imported.
+    init(_ seed: RedisEndpoint, copiesTags: Bool) throws(CommandProblem) {
+        (self.seed, self.copiesTags) = (seed, copiesTags)
+        slots = try Self.slots(of: try SourceServer.connect(to: seed), seed: seed)
         for endpoint in slots?.map(\.primary) ?? [seed]
         where !servers.contains(where: { $0.endpoint == endpoint }) {
-            let databases = try SourceServer(endpoint).databases().filter {
-                seed.database ?? $0.number == $0.number
-            }
-            servers.append((endpoint, databases.map(\.number).sorted()))
-            keyCount += databases.reduce(0) { $0 + $1.keyCount }
+            let databases = try SourceServer(endpoint, copiesTags: copiesTags).databases(only: seed.database)
+            servers.append((endpoint, databases.keys.sorted()))
+            keyCount += databases.values.reduce(0, +)
         }
+        try requireStableSlots()
     }
 
     func copy(to importer: inout Importer) throws(CommandProblem) {
         importer.progress.begin("Importing", of: keyCount > 0 ? keyCount : nil, "keys")
         for (endpoint, databases) in servers {
-            var server = try SourceServer(endpoint)
+            var server = try SourceServer(endpoint, copiesTags: copiesTags)
             for database in databases { try server.copy(database: database, to: &importer) }
         }
         guard let slots else { return }
@@ -44,15 +50,36 @@ struct LiveSource {
                 message: "only \(servedCount) of the source's \(Self.slotCount) slots have a primary; "
                     + "repair its cluster and import again")
         }
-        guard try Self.slots(at: seed) == slots else {
-            throw CommandProblem(
-                message:
-                    "slots of the source have moved during the import, so keys may be missing; import again")
+        try requireStableSlots()
+    }
+
+    /// Requires that every primary has the map of slots that the import began with, and is moving none.
+    ///
+    /// Keys move before their slot changes its owner, and only the two nodes involved know of that.
+    private func requireStableSlots() throws(CommandProblem) {
+        guard let slots else { return }
+        let remedy = "so keys may be missed; import again when the cluster is stable"
+        for (endpoint, _) in servers {
+            let connection = try SourceServer.connect(to: endpoint)
+            let nodes = try connection.call("CLUSTER", "NODES")
+            guard let text = nodes.text else { throw connection.refusal(of: "CLUSTER NODES", nodes) }
+            // Such as `[93->-ID]` for a slot that leaves, and `[93-<-ID]` for one that arrives.
+            let moving = text.split(whereSeparator: \.isWhitespace).first {
+                $0.contains("->-") || $0.contains("-<-")
+            }
+            if let slot = moving?.dropFirst().prefix(while: \.isNumber) {
+                throw CommandProblem(message: "\(connection.name) is migrating slot \(slot), \(remedy)")
+            }
+            let current = try Self.slots(of: connection, seed: seed) ?? []
+            guard current.elementsEqual(slots, by: { $0.agrees(with: $1) }) else {
+                throw CommandProblem(message: "slots have moved according to \(connection.name), \(remedy)")
+            }
         }
     }
 
-    private static func slots(at seed: RedisEndpoint) throws(CommandProblem) -> [SlotRange]? {
-        let connection = try SourceServer(seed).connection
+    private static func slots(of connection: RedisConnection, seed: RedisEndpoint) throws(CommandProblem)
+        -> [SlotRange]?
+    {
         let reply = try connection.call("CLUSTER", "SLOTS")
         guard case .array(let rows) = reply else {
             // Every user may call HELLO. One node of a cluster must not pass for all of it.
@@ -80,6 +107,7 @@ struct LiveSource {
         let hosts = [names.drop { $0 != "hostname" }.dropFirst().first, node[0].text].compactMap { $0 }
         var primary = seed
         (primary.host, primary.port) = (hosts.first { RedisEndpoint.isHost($0) } ?? seed.host, port)
-        return SlotRange(first: first, last: last, primary: primary)
+        if primary.host != seed.host { primary.clusterAddress = seed.address }
+        return SlotRange(first: first, last: last, primary: primary, primaryID: node.dropFirst(2).first?.text)
     }
 }

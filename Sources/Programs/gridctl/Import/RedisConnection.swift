@@ -12,6 +12,8 @@ final class RedisConnection {
     let name: String
     /// The strings of one reply may have so many bytes; further ones are passed over.
     var maximumReplyByteCount = 64 << 20
+    /// How many replies have said that the server is loading its keys.
+    private(set) var loadingReplyCount = 0
     private let connection: ServerConnection
     private var output: [UInt8] = []
     private var input: [UInt8] = []
@@ -23,7 +25,7 @@ final class RedisConnection {
     {
         name = "the \(role) \(endpoint.address)"
         do throws(ServerConnection.Failure) {
-            connection = try ServerConnection(to: endpoint.address, encryption: endpoint.encryption)
+            connection = try Self.connect(to: endpoint)
         } catch {
             throw CommandProblem(message: "cannot connect to \(name): \(error.details); \(hints.address)")
         }
@@ -41,6 +43,20 @@ final class RedisConnection {
         // A server that does not know AUTH quotes its arguments.
         let reason = code == "ERR" ? "the password is wrong or not needed" : greeting.quotation
         throw CommandProblem(message: "cannot log in to \(name): \(reason); \(hints.login)")
+    }
+
+    private static func connect(to endpoint: RedisEndpoint) throws(ServerConnection.Failure)
+        -> ServerConnection
+    {
+        do throws(ServerConnection.Failure) {
+            return try ServerConnection(to: endpoint.address, encryption: endpoint.encryption)
+        } catch {
+            // Managed clusters list their nodes by IP address, and give them all one certificate with the cluster's name.
+            guard let encryption = endpoint.encryption, let alias = endpoint.clusterAddress else {
+                throw error
+            }
+            return try ServerConnection(to: endpoint.address, knownAs: alias, encryption: encryption)
+        }
     }
 
     // MARK: Sending
@@ -70,23 +86,60 @@ final class RedisConnection {
         do throws(ServerConnection.Failure) { try connection.send(output) } catch { throw loss(error) }
     }
 
+    /// Sends one command, again after each temporary error, and returns its reply.
+    ///
     /// - Precondition: no other reply is outstanding.
     func call(_ words: String...) throws(CommandProblem) -> RedisReply {
-        enqueue(words.map { Array($0.utf8) })
-        try flush()
-        return try reply()
+        try call(words.map { Array($0.utf8) })
+    }
+
+    func call(_ command: [[UInt8]]) throws(CommandProblem) -> RedisReply {
+        var backoff = Backoff()
+        while true {
+            enqueue(command)
+            try flush()
+            let reply = try reply()
+            guard reply.isTemporaryError else { return reply }
+            guard try backoff.pause() else {
+                throw refusal(of: String(decoding: command[0], as: UTF8.self), reply)
+            }
+        }
+    }
+
+    /// The fields of a section of `INFO`; `nil` if the server hides the section or the user may not ask.
+    func facts(of section: String) throws(CommandProblem) -> [Substring: Substring]? {
+        let lines = try call("INFO", section).text?.split(whereSeparator: \.isNewline) ?? []
+        let fields = lines.map { $0.split(separator: ":", maxSplits: 1) }.filter { $0.count == 2 }
+        guard !fields.isEmpty || lines.contains(where: { $0.lowercased() == "# \(section)" }) else {
+            return nil
+        }
+        return Dictionary(fields.map { ($0[0], $0[1]) }) { first, _ in first }
+    }
+
+    /// Whether the server is a node of GridCache.
+    func isGridCache() throws(CommandProblem) -> Bool {
+        if let facts = try facts(of: "server") { return facts["gridcache_version"] != nil }
+        // A server checks that a command exists before it checks the arguments and the user's permissions.
+        let reply = try call("TAG.SET")
+        return reply.errorCode == "NOPERM" || reply.quotation.contains("wrong number of arguments")
     }
 
     // MARK: Receiving
 
     func reply() throws(CommandProblem) -> RedisReply {
         var room = (byteCount: maximumReplyByteCount, itemCount: Self.maximumItemCount)
-        return try reply(depth: 0, &room)
+        let reply = try reply(depth: 0, &room)
+        if reply.errorCode == "LOADING" { loadingReplyCount += 1 }
+        return reply
     }
 
     /// The problem of a command that did not get the reply it needs.
     func refusal(of command: String, _ reply: RedisReply) -> CommandProblem {
-        CommandProblem(message: "\(name) answered \(command) with \(reply.quotation)")
+        let remedy =
+            reply.isTemporaryError
+            ? " for about a minute; import again when it has recovered"
+            : reply.errorCode == "NOPERM" ? "; allow the user this command" : ""
+        return CommandProblem(message: "\(name) answered \(command) with \(reply.quotation)\(remedy)")
     }
 
     private func reply(depth: Int, _ room: inout (byteCount: Int, itemCount: Int)) throws(CommandProblem)
@@ -156,7 +209,7 @@ final class RedisConnection {
     }
 
     private func loss(_ failure: ServerConnection.Failure) -> CommandProblem {
-        CommandProblem(message: "lost \(name): \(failure.details)")
+        CommandProblem(message: "lost \(name): \(failure.details); import again when it is reachable")
     }
 
     private var violation: CommandProblem {

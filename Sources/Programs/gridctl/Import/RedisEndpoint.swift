@@ -10,6 +10,8 @@ struct RedisEndpoint: Equatable {
     var user: [UInt8]?
     var password: [UInt8]?
     var encryption: ServerConnection.Encryption?
+    /// Of a node of a cluster: the address in the URL, whose host its certificate may name instead of its own.
+    var clusterAddress: String?
     /// The number behind the slash of a URL.
     private(set) var database: UInt64?
 

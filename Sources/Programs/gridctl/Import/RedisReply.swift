@@ -13,12 +13,21 @@ enum RedisReply: Equatable {
 
     var items: [RedisReply] { if case .array(let items) = self { items } else { [] } }
 
+    var bytes: [UInt8]? { if case .string(let bytes) = self { bytes } else { nil } }
+
     var text: String? {
         if case .string(let bytes) = self { String(decoding: bytes, as: UTF8.self) } else { nil }
     }
 
     /// The first word of an error, such as `BUSYKEY`.
     var errorCode: Substring? { if case .error(let text) = self { text.prefix { $0 != " " } } else { nil } }
+
+    /// Whether it is an error after which the same command may succeed.
+    ///
+    /// After `TIMEOUT` a `RESTORE` may have been applied; repeating it is harmless.
+    var isTemporaryError: Bool {
+        ["TRYAGAIN", "CLUSTERDOWN", "LOADING", "BUSY", "TIMEOUT"].contains(errorCode ?? "")
+    }
 
     /// For a message about a reply that was not expected.
     var quotation: String {

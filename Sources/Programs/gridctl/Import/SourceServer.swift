@@ -1,20 +1,33 @@
 import GridCommandLine
 import GridRDB
 
-/// One Redis or Valkey server, or one primary of a cluster, whose keys are read with `SCAN`, `DUMP` and `PTTL`.
+/// One server, or one primary of a cluster, whose keys are read with `SCAN`, `DUMP` and `PTTL`.
 ///
-/// These work on managed services, too, and make the server fork no snapshot.
+/// These work on managed services, too, and make the server fork no snapshot. GridCache has `TAG.DUMP` for the last two.
 struct SourceServer {
+    /// The replies about one key.
+    private struct Dump {
+        let payload: RedisReply
+        let timeToLive: RedisReply
+        var tags: [UInt8]?
+    }
+
     private static let scanCount = 1_000
     private static let maximumBatchKeyCount = 256
     /// A server holds all replies to a pipeline in its memory, so a batch aims at this size.
     private static let batchByteCount = 4 << 20
+    private static let maximumProbedDatabaseCount: UInt64 = 1_024
+    /// How often the scan of a database begins anew because the server has reloaded its keys.
+    private static let maximumRestartCount = 3
 
-    let connection: RedisConnection
+    private let connection: RedisConnection
+    private let isReplica: Bool
+    private let isGridCache: Bool
+    private let readsTags: Bool
     private var batchKeyCount = 4
 
-    init(_ endpoint: RedisEndpoint) throws(CommandProblem) {
-        connection = try RedisConnection(
+    static func connect(to endpoint: RedisEndpoint) throws(CommandProblem) -> RedisConnection {
+        try RedisConnection(
             to: endpoint, as: "source",
             hints: (
                 "check the URL; TLS needs rediss:// and perhaps --source-ca-file",
@@ -22,28 +35,46 @@ struct SourceServer {
             ))
     }
 
-    /// The databases that have keys, and how many.
-    func databases() throws(CommandProblem) -> [(number: UInt64, keyCount: Int)] {
-        guard let text = try connection.call("INFO", "keyspace").text else { return try probedDatabases() }
-        // Such as `db0:keys=12,expires=0,avg_ttl=0`.
-        return text.split(whereSeparator: \.isNewline).filter { $0.hasPrefix("db") }.compactMap { line in
-            let numbers = line.split { !$0.isNumber }.compactMap { UInt32($0) }
-            return numbers.count < 2 ? nil : (UInt64(numbers[0]), Int(numbers[1]))
-        }
+    /// Connects, and makes sure that the server has the current keys.
+    init(_ endpoint: RedisEndpoint, copiesTags: Bool) throws(CommandProblem) {
+        connection = try Self.connect(to: endpoint)
+        isReplica = try SourceState(connection: connection).requireLink()
+        try SourceState(connection: connection).awaitLoading()
+        isGridCache = try connection.isGridCache()
+        readsTags = isGridCache && copiesTags
+        // Keeps the order in which the source evicts; a server before Redis 7.2 refuses it.
+        _ = try connection.call("CLIENT", "NO-TOUCH", "ON")
+        guard readsTags, try connection.call("TAG.DUMP").quotation.contains("unknown command") else { return }
+        throw CommandProblem(
+            message:
+                "\(connection.name) runs a release of GridCache that cannot export tags; upgrade its cluster "
+                + "first, or pass --without-tags if no key has tags or a namespace")
     }
 
-    /// For a user who may not call `INFO`.
-    private func probedDatabases() throws(CommandProblem) -> [(number: UInt64, keyCount: Int)] {
-        var found: [(number: UInt64, keyCount: Int)] = []
-        for number in 0..<UInt64(1_024) {
-            guard try connection.call("SELECT", String(number)).errorCode == nil || number == 0 else { break }
-            guard case .integer(let count) = try connection.call("DBSIZE") else {
-                found.append((number, 0))
-                continue
-            }
-            if count > 0 { found.append((number, Int(UInt32(clamping: count)))) }
+    // MARK: Databases
+
+    /// The databases that may have keys, and about how many.
+    func databases(only named: UInt64?) throws(CommandProblem) -> [UInt64: Int] {
+        let facts = try connection.facts(of: "keyspace")
+        var keyCounts: [UInt64: Int] = [0: 0]
+        // Such as `db0:keys=12,expires=0,avg_ttl=0`.
+        for (name, value) in facts ?? [:] where name.hasPrefix("db") {
+            guard let number = UInt64(name.dropFirst(2)) else { continue }
+            let count = value.split { !$0.isNumber }.first.flatMap { UInt32($0) }
+            keyCounts[number] = isGridCache ? 0 : Int(count ?? 0)
         }
-        return found
+        if let named { return [named: keyCounts[named] ?? 0] }
+        // A node of GridCache lists the databases of which it holds keys itself, but scans those of its whole cluster.
+        guard facts == nil || isGridCache else { return keyCounts }
+        for number in 1...Self.maximumProbedDatabaseCount {
+            let reply = try connection.call("SELECT", String(number))
+            guard reply.errorCode != "NOPERM" else { break }
+            guard reply.errorCode == nil else { return keyCounts }
+            keyCounts[number] = 0
+        }
+        throw CommandProblem(
+            message: "cannot tell which databases \(connection.name) has; allow the user INFO and SELECT, "
+                + "or name one database in the URL, such as /0")
     }
 
     /// - Precondition: the databases are copied in ascending order, on a new connection.
@@ -53,59 +84,104 @@ struct SourceServer {
         {
             throw connection.refusal(of: "SELECT \(database)", reply)
         }
+        for _ in 0...Self.maximumRestartCount {
+            guard try scan(database, to: &importer) else { continue }
+            try SourceState(connection: connection).requireLink()
+            return
+        }
+        throw CommandProblem(
+            message: "\(connection.name) keeps reloading its keys; import again when it is stable")
+    }
+
+    /// Returns `false` if the server has reloaded its keys, after which a cursor may skip some.
+    private mutating func scan(_ database: UInt64, to importer: inout Importer) throws(CommandProblem) -> Bool
+    {
         var cursor = "0"
+        var loadingReplyCount = 0
         repeat {
+            try ImportProgress.requireNoInterruption()
             connection.maximumReplyByteCount = 256 << 20
+            if isReplica { try SourceState(connection: connection).requireLink() }
             let page = try connection.call("SCAN", cursor, "COUNT", String(Self.scanCount))
+            if cursor == "0" { loadingReplyCount = connection.loadingReplyCount }
+            guard connection.loadingReplyCount == loadingReplyCount else { return false }
             guard page.items.count == 2, let next = page.items[0].text else {
                 throw connection.refusal(of: "SCAN", page)
             }
             var keys: ArraySlice<[UInt8]> = []
             for item in page.items[1].items {
-                let key: [UInt8] = if case .string(let bytes) = item { bytes } else { [] }
+                let key = item.bytes ?? []
                 if try importer.wants(key, in: database) { keys.append(key) }
             }
             while !keys.isEmpty {
-                let batch = keys.prefix(batchKeyCount)
+                var (batch, backoff) = (Array(keys.prefix(batchKeyCount)), Backoff())
                 keys.removeFirst(batch.count)
-                try copy(batch, in: database, to: &importer)
+                while case let open = try copy(batch, in: database, to: &importer),
+                    let reply = open.first?.reply
+                {
+                    guard try backoff.pause() else { throw connection.refusal(of: dumpCommand, reply) }
+                    batch = open.map(\.key)
+                }
             }
             cursor = next
         } while cursor != "0"
+        return true
     }
 
-    private mutating func copy(_ keys: ArraySlice<[UInt8]>, in database: UInt64, to importer: inout Importer)
-        throws(CommandProblem)
+    // MARK: Keys
+
+    private var dumpCommand: String { readsTags ? "TAG.DUMP" : "DUMP" }
+
+    /// Returns the keys that have met a temporary error.
+    private mutating func copy(_ keys: [[UInt8]], in database: UInt64, to importer: inout Importer)
+        throws(CommandProblem) -> [(key: [UInt8], reply: RedisReply)]
     {
-        let commands = ["DUMP", "PTTL"].map { Array($0.utf8) }
+        let commands = (readsTags ? [dumpCommand] : [dumpCommand, "PTTL"]).map { Array($0.utf8) }
         for key in keys { for command in commands { connection.enqueue([command, key]) } }
         // Taken before the server looks, so that no TTL grows.
         let askedAt = importer.now
         try connection.flush()
         connection.maximumReplyByteCount = importer.limits.maximumEncodedByteCount
         var byteCount = 1
+        var open: [(key: [UInt8], reply: RedisReply)] = []
+        var unknown: [ImportSummary.Example] = []
         for key in keys {
-            let (dump, timeToLive) = (try connection.reply(), try connection.reply())
-            if case .string(let bytes) = dump { byteCount += bytes.count }
-            if case .oversized = dump { byteCount += connection.maximumReplyByteCount }
+            let dump = try nextDump()
+            if let reply = [dump.payload, dump.timeToLive].first(where: \.isTemporaryError) {
+                open.append((key, reply))
+                continue
+            }
+            byteCount +=
+                dump.payload == .oversized ? connection.maximumReplyByteCount : dump.payload.bytes?.count ?? 0
             let example = ImportSummary.Example(name: key, database: database)
-            guard let content = try content(of: example, dump, timeToLive, &importer),
-                case .integer(let milliseconds) = timeToLive
+            guard let content = try content(of: example, dump, &importer, unknown: &unknown),
+                case .integer(let milliseconds) = dump.timeToLive
             else { continue }
             let expiry = milliseconds == -1 ? nil : askedAt + UInt64(clamping: milliseconds)
-            try importer.take(key, in: database, expiry: expiry, content)
+            try importer.take(key, in: database, expiry: expiry, content, tags: dump.tags)
         }
+        for key in unknown { try skip(unknown: key, &importer) }
         let fitting = Self.batchByteCount * keys.count / byteCount
         batchKeyCount = max(1, min(fitting, 2 * batchKeyCount, Self.maximumBatchKeyCount))
+        return open
     }
 
-    /// `nil` for a key that is skipped.
+    private func nextDump() throws(CommandProblem) -> Dump {
+        let reply = try connection.reply()
+        guard readsTags else { return Dump(payload: reply, timeToLive: try connection.reply()) }
+        guard case let items = reply.items, items.count == 3 else {
+            return Dump(payload: reply, timeToLive: .integer(-2))
+        }
+        return Dump(payload: items[0], timeToLive: items[1], tags: items[2].bytes)
+    }
+
+    /// `nil` for a key that is skipped, or appended to `unknown` because of its encoding.
     private func content(
-        of key: ImportSummary.Example, _ dump: RedisReply, _ timeToLive: RedisReply,
-        _ importer: inout Importer
+        of key: ImportSummary.Example, _ dump: Dump, _ importer: inout Importer,
+        unknown: inout [ImportSummary.Example]
     ) throws(CommandProblem) -> RDBContent? {
         var refused = key
-        switch (dump, timeToLive) {
+        switch (dump.payload, dump.timeToLive) {
         case (.null, .integer), (.string, .integer(-2)):
             try importer.skip(.expired)
             return nil
@@ -115,11 +191,16 @@ struct SourceServer {
                 return try DumpPayload(bytes: bytes).content(
                     within: importer.limits, acceptsLaterVersions: true)
             } catch {
-                if case .unknownType(let type) = error.cause { return .unsupported("RDB type \(type)") }
+                if case .unknownType(let type) = error.cause {
+                    unknown.append(.init(name: key.name, database: key.database, detail: "RDB type \(type)"))
+                    return nil
+                }
                 refused.detail = "source: \(error)"
             }
         default:
-            let (command, reply) = dump.errorCode == nil ? ("PTTL", timeToLive) : ("DUMP", dump)
+            let (command, reply) =
+                dump.timeToLive.errorCode != nil && dump.payload.errorCode == nil
+                ? ("PTTL", dump.timeToLive) : (dumpCommand, dump.payload)
             let isOfKey =
                 ["MOVED", "ASK"].contains(reply.errorCode)
                 || reply.errorCode == "NOPERM" && reply.quotation.contains("key")
@@ -128,5 +209,16 @@ struct SourceServer {
         }
         try importer.skip(.refused, refused)
         return nil
+    }
+
+    /// A new encoding may be that of a type that GridCache has, and then the import is incomplete.
+    private func skip(unknown key: ImportSummary.Example, _ importer: inout Importer) throws(CommandProblem) {
+        let type = try connection.call([Array("TYPE".utf8), key.name]).text
+        guard type.map(["string", "list", "set", "zset", "hash"].contains) ?? true else {
+            return try importer.skip(type == "none" ? .expired : .unsupportedType, key)
+        }
+        var refused = key
+        refused.detail = "source: \(key.detail ?? "") is newer than this gridctl; upgrade it"
+        try importer.skip(.refused, refused)
     }
 }

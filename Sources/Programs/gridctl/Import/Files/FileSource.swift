@@ -1,102 +1,107 @@
 import GridCommandLine
 import GridRDB
 
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
+/// An RDB file, or an append-only file or folder, as the source of an import.
+struct FileSource {
+    typealias Copy = (inout Importer) throws(CommandProblem) -> Void
 
-/// An RDB file as the source of an import.
-///
-/// Memory safety: every pointer is lent for the call to which it is handed, with its length.
-final class DumpFile {
-    private static let chunkByteCount = 256 << 10
+    /// In the order in which a server loads them.
+    private let files: [InputFile]
+    /// Whether a manifest says that these files are all there is.
+    private let isListed: Bool
 
-    private let path: String
-    private let descriptor: Int32
-    /// `nil` for a pipe, which can be read only once.
-    private let byteCount: Int?
-    private var keyCount: Int?
-    private var readError: Int32?
-
-    /// Opens the file; `-` is standard input.
+    /// Opens the files; `-` is standard input.
     init(_ path: String) throws(CommandProblem) {
-        self.path = path == "-" ? "standard input" : path
-        descriptor = path == "-" ? dup(STDIN_FILENO) : unsafe open(path, O_RDONLY | O_CLOEXEC)
-        var status = stat()
-        guard descriptor >= 0, unsafe fstat(descriptor, &status) == 0 else {
-            let hint = errno == ENOENT && path.contains(":") ? "; a server is named as redis://HOST:PORT" : ""
-            throw CommandProblem(message: "cannot read \(path): \(Self.text(of: errno))\(hint)")
+        if let listed = try AppendOnlyFolder.files(at: path) {
+            (files, isListed) = (listed, true)
+        } else {
+            (files, isListed) = ([try InputFile(path)], false)
         }
-        byteCount = status.st_mode & S_IFMT == S_IFREG ? Int(status.st_size) : nil
     }
 
-    deinit { close(descriptor) }
-
-    /// Walks through a regular file without decoding values, so that damage is found before anything is imported.
-    func check(showing progress: inout ImportProgress) throws(CommandProblem) {
-        guard let byteCount else { return }
-        progress.begin("Checking", of: byteCount >> 20, "MiB")
-        var count = 0
-        _ = try read(within: .nothing) { record, offset throws(CommandProblem) in
-            if case .entry = record { count += 1 }
-            try progress.advance(to: offset >> 20)
+    /// Does what can fail before the first key is sent, and returns the step that sends the keys.
+    func prepare(within limits: RDBLimits, showing progress: inout ImportProgress) throws(CommandProblem)
+        -> Copy
+    {
+        var purpose = RDBFileReader.Purpose.snapshot
+        if !isListed, case let beginning = try files[0].beginning(),
+            !LoggedCommandReader.canBegin(with: beginning.first)
+        {
+            purpose = Self.purpose(ofDump: beginning)
+            if purpose == .snapshot, let copy = try Self.check(files[0], showing: &progress) { return copy }
         }
-        keyCount = count
+        let replay = try AppendOnlyReplay(of: files, within: limits, showing: &progress)
+        guard purpose != .base || replay.hasCommands else {
+            throw AppendOnlyFolder.problem(ofPart: files[0].name)
+        }
+        return replay.copy
     }
 
-    func copy(to importer: inout Importer) throws(CommandProblem) {
+    private static func purpose(ofDump beginning: [UInt8]) -> RDBFileReader.Purpose {
+        var chunk: [UInt8]? = beginning
+        // Damage is reported when the whole file is read.
+        var reader = try? RDBFileReader(byteCount: nil, within: .nothing) { chunk.take() ?? [] }
+        _ = try? reader?.next()
+        return reader?.purpose ?? .snapshot
+    }
+
+    /// Walks through a regular file without decoding values; returns `nil` if commands follow the dump.
+    private static func check(_ file: InputFile, showing progress: inout ImportProgress)
+        throws(CommandProblem) -> Copy?
+    {
+        var keyCount: Int?
+        if let byteCount = file.byteCount {
+            progress.begin("Checking", of: byteCount >> 20, "MiB")
+            var (reader, count) = (try file.dumpReader(within: .nothing), 0)
+            while let record = try file.explained({ () throws(RDBProblem) in try reader.next() }) {
+                if case .entry = record { count += 1 }
+                if count.isMultiple(of: 256) { try progress.advance(to: file.offset >> 20) }
+            }
+            file.rewind()
+            guard !LoggedCommandReader.canBegin(with: reader.trailingByte) else { return nil }
+            try requireEnd(of: file, after: reader)
+            keyCount = count
+        }
+        return { [keyCount] importer throws(CommandProblem) in
+            try copy(file, keyCount: keyCount, to: &importer)
+        }
+    }
+
+    private static func copy(_ file: InputFile, keyCount: Int?, to importer: inout Importer)
+        throws(CommandProblem)
+    {
         importer.progress.begin("Importing", of: keyCount, "keys")
-        let hasTrailingBytes = try read(within: importer.limits) { record, _ throws(CommandProblem) in
-            switch record {
-            case .entry(let entry):
-                guard try importer.wants(entry.key, in: entry.database) else { return }
-                try importer.take(entry.key, in: entry.database, expiry: entry.expiry, entry.content)
-            case .functions(let name): importer.summary.note(.functions, .init(name: name))
-            case .moduleState(let name): importer.summary.note(.moduleState, .init(name: Array(name.utf8)))
-            }
+        var reader = try file.dumpReader(within: importer.limits)
+        while let record = try file.explained({ () throws(RDBProblem) in try reader.next() }) {
+            guard let entry = importer.summary.entry(of: record),
+                try importer.wants(entry.key, in: entry.database)
+            else { continue }
+            try importer.take(entry.key, in: entry.database, expiry: entry.expiry, entry.content)
         }
-        if hasTrailingBytes { importer.summary.note(.trailingBytes) }
+        try requireEnd(of: file, after: reader)
+        if reader.trailingByte != nil { importer.summary.note(.trailingBytes) }
     }
 
-    /// Visits each record with the offset of its end; returns whether bytes follow the dump.
-    private func read(
-        within limits: RDBLimits, _ visit: (RDBFileReader.Record, Int) throws(CommandProblem) -> Void
-    ) throws(CommandProblem) -> Bool {
-        if byteCount != nil { lseek(descriptor, 0, SEEK_SET) }
-        var reader = try explained { () throws(RDBProblem) in
-            try RDBFileReader(byteCount: byteCount, within: limits, nextChunk: nextChunk)
-        }
-        while let record = try explained({ () throws(RDBProblem) in try reader.next() }) {
-            try visit(record, reader.offset)
-        }
-        return reader.hasTrailingBytes
+    /// Throws if commands or another dump follow; `redis-cli --rdb -` leaves a harmless marker there.
+    private static func requireEnd(of file: InputFile, after reader: RDBFileReader) throws(CommandProblem) {
+        try file.requireSoundInput()
+        guard let byte = reader.trailingByte,
+            LoggedCommandReader.canBegin(with: byte) || "RV".utf8.contains(byte)
+        else { return }
+        throw CommandProblem(
+            message: "\(file.name): commands or another dump follow at byte \(reader.offset); "
+                + "import each dump from a regular file of its own, with --replace")
     }
-
-    private func nextChunk() -> [UInt8] {
-        var chunk = [UInt8](repeating: 0, count: Self.chunkByteCount)
-        let count = unsafe readBytes(descriptor, &chunk, chunk.count)
-        if count < 0 { readError = errno }
-        chunk.removeLast(chunk.count - max(0, count))
-        return chunk
-    }
-
-    private func explained<Value>(_ step: () throws(RDBProblem) -> Value) throws(CommandProblem) -> Value {
-        do throws(RDBProblem) {
-            return try step()
-        } catch {
-            if let readError {
-                throw CommandProblem(message: "cannot read \(path): \(Self.text(of: readError))")
-            }
-            let key = error.key.map { ", in the key \(ImportSummary.quoted($0))" } ?? ""
-            throw CommandProblem(message: "\(path): \(error)\(key); \(error.remedy)")
-        }
-    }
-
-    private static func text(of code: Int32) -> String { unsafe String(cString: strerror(code)) }
 }
 
-private func readBytes(_ descriptor: Int32, _ bytes: UnsafeMutableRawPointer, _ count: Int) -> Int {
-    unsafe read(descriptor, bytes, count)
+extension ImportSummary {
+    /// The key in a record; any other record is noted as left out.
+    mutating func entry(of record: RDBFileReader.Record) -> RDBFileReader.Entry? {
+        switch record {
+        case .entry(let entry): return entry
+        case .functions(let name): note(.functions, .init(name: name))
+        case .moduleState(let name): note(.moduleState, .init(name: Array(name.utf8)))
+        }
+        return nil
+    }
 }
