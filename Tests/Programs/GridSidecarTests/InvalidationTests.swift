@@ -67,13 +67,13 @@ struct InvalidationTests {
     func limit() {
         let (table, tracker) = (TrackingTable(), Tracker {})
         for hash: UInt64 in 0..<40 {
-            _ = table.insert(.init(tracker: tracker, key: [UInt8(hash)]), for: hash)
+            _ = table.insert(.init(tracker: tracker, name: [UInt8(hash)]), for: hash)
         }
 
         table.maximumKeyCount = 3
 
         #expect(table.removeEnded(at: WallTime(milliseconds: 0)).count == 37)
-        #expect(!table.insert(.init(tracker: tracker, key: [99]), for: 99))
+        #expect(!table.insert(.init(tracker: tracker, name: [99]), for: 99))
         #expect(table.statistics.keyCount == 3)
     }
 }

@@ -112,12 +112,11 @@ final class TrackedKeys: Sendable {
         _ name: [UInt8], of tracker: Tracker, isOfPrefix: Bool = false, until expiry: WallTime? = nil,
         at now: WallTime
     ) -> Bool {
-        let key = KeySpace.key(named: name)
-        guard key.count <= Self.maximumKeyByteCount else { return false }
+        guard KeySpace.key(named: name).count <= Self.maximumKeyByteCount else { return false }
         let (hash, slot) = (ChangeWatch.hash(of: name.span), KeySlot(of: name.span))
         let endsAt = replica.owns(slot) ? nil : now + Self.foreignLifetime
         let isTracked = table.insert(
-            .init(tracker: tracker, key: key, endsAt: endsAt, isOfPrefix: isOfPrefix), for: hash)
+            .init(tracker: tracker, name: name, endsAt: endsAt, isOfPrefix: isOfPrefix), for: hash)
         // Looked up afterwards: a change in between finds the registration, and the store calls here within its locks.
         if let expiry = replica.store.metadata(forKey: name.span, in: slot)?.expiry ?? expiry {
             table.shorten(hash, until: expiry)
@@ -184,11 +183,16 @@ final class TrackedKeys: Sendable {
         }
     }
 
-    private func tell(_ news: WriteEchoes.News) { tell(table.removeAll(for: news.hash), of: news.version) }
+    private func tell(_ news: WriteEchoes.News) {
+        let registrations = table.removeAll(for: news.hash)
+        if let name = registrations.first?.name { AnnouncedChanges(at: replica).note(news.version, ofKey: name.span) }
+        tell(registrations, of: news.version)
+    }
 
     private func tell(_ registrations: [TrackingTable.Registration], of version: Version? = nil) {
         for registration in registrations {
-            registration.tracker.tell(Tracker.Notice(key: registration.key, version: version))
+            let key = KeySpace.key(named: registration.name)
+            registration.tracker.tell(Tracker.Notice(key: key, version: version))
         }
     }
 

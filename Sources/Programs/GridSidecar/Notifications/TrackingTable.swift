@@ -6,8 +6,8 @@ import Synchronization
 final class TrackingTable: Sendable {
     struct Registration: Sendable {
         let tracker: Tracker
-        /// As the client names it.
-        let key: [UInt8]
+        /// Under which the cluster keeps the key.
+        let name: [UInt8]
         /// When the client has to forget the key, even if nothing happens.
         var endsAt: WallTime?
         /// Whether the client tracks a prefix of the key, which other nodes own.
@@ -38,7 +38,8 @@ final class TrackingTable: Sendable {
     func insert(_ registration: Registration, for hash: UInt64) -> Bool {
         withSegment(of: hash) { segment in
             let known = segment[hash] ?? []
-            if known.contains(where: { $0.tracker === registration.tracker && $0.key == registration.key }) {
+            if known.contains(where: { $0.tracker === registration.tracker && $0.name == registration.name })
+            {
                 return true
             }
             guard !known.isEmpty || freeCount > 0 else { return false }
