@@ -460,7 +460,9 @@ struct OutboxState: Sendable {
     }
 
     mutating func isAcknowledged(upTo position: OutboxPosition, at now: Instant) -> Bool {
-        if repairedOverflowCount < overflowCount, frontier != nil { repairedOverflowCount = overflowCount }
+        if repairedOverflowCount < overflowCount, missingSlots(includingHandOvers: false).isEmpty {
+            repairedOverflowCount = overflowCount
+        }
         return keyFrontier.map { position.keys <= $0 } == true
             && position.overflowCount <= repairedOverflowCount
             && news.isAcknowledged(upTo: position.news, at: now)
