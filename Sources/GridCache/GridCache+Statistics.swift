@@ -145,36 +145,10 @@ extension GridCache {
     /// - Complexity: O(shards + members).
     public var statistics: Statistics {
         let overview = host.overview
-        let store = replica.store.statistics
         let replica = replica.statistics
         var statistics = Statistics()
-        statistics.liveMemberCount = overview.liveMemberCount
-        statistics.isReady = overview.isReady
-        statistics.awaitedMemberCount = overview.awaitedMemberCount
-        statistics.viewFingerprint = overview.viewHash
-        statistics.healthScore = overview.condition.healthScore
-        statistics.isHeldDown =
-            overview.condition.isHeldDown || overview.condition.isOnTrial
-        statistics.suspectedMemberCount = overview.condition.suspicionCount
-        statistics.waitingMemberNewsCount = overview.condition.rumorCount
-        statistics.probeCount = overview.membership.probeCount
-        statistics.failedProbeCount = overview.membership.failedProbeCount
-        statistics.refutationCount = overview.membership.refutationCount
-        statistics.entryCount = store.liveEntryCount
-        statistics.tombstoneCount = store.tombstoneCount
-        statistics.memoryByteCount = store.accountedByteCount
-        statistics.memoryLimitInBytes = self.replica.store.memoryLimitInBytes
-        statistics.nearHitCount = self.replica.hotCache.hitCount
-        statistics.hitCount = store.hitCount + statistics.nearHitCount
-        statistics.nearCacheByteCount = self.replica.hotCache.byteCount
-        statistics.decodedValueByteCount = self.replica.decodedValues.byteCount
-        statistics.missCount = store.missCount
-        statistics.deletedMissCount = store.deletedMissCount
-        statistics.expiredMissCount = store.expiredMissCount
-        statistics.evictionCount = store.evictionCount
-        statistics.returnCount = store.returnCount
-        statistics.expirationCount = store.expirationCount
-        statistics.compressionSavedByteCount = store.compressionSavedByteCount
+        statistics.describeMembers(overview)
+        statistics.describeMemory(of: self.replica)
         statistics.acceptedWriteCount = replica.acceptedWriteCount
         statistics.replicatedEntryCount = replica.appliedEntryCount
         statistics.refusedEntryCount = replica.refusedEntryCount + replica.refusedStampCount
@@ -220,6 +194,40 @@ extension GridCache {
 }
 
 extension GridCache.Statistics {
+    fileprivate mutating func describeMembers(_ overview: NodeOverview) {
+        liveMemberCount = overview.liveMemberCount
+        isReady = overview.isReady
+        awaitedMemberCount = overview.awaitedMemberCount
+        viewFingerprint = overview.viewHash
+        healthScore = overview.condition.healthScore
+        isHeldDown =
+            overview.condition.isHeldDown || overview.condition.isOnTrial
+        suspectedMemberCount = overview.condition.suspicionCount
+        waitingMemberNewsCount = overview.condition.rumorCount
+        probeCount = overview.membership.probeCount
+        failedProbeCount = overview.membership.failedProbeCount
+        refutationCount = overview.membership.refutationCount
+    }
+
+    fileprivate mutating func describeMemory(of replica: Replica) {
+        let store = replica.store.statistics
+        entryCount = store.liveEntryCount
+        tombstoneCount = store.tombstoneCount
+        memoryByteCount = store.accountedByteCount
+        memoryLimitInBytes = replica.store.memoryLimitInBytes
+        nearHitCount = replica.hotCache.hitCount
+        hitCount = store.hitCount + nearHitCount
+        nearCacheByteCount = replica.hotCache.byteCount
+        decodedValueByteCount = replica.decodedValues.byteCount
+        missCount = store.missCount
+        deletedMissCount = store.deletedMissCount
+        expiredMissCount = store.expiredMissCount
+        evictionCount = store.evictionCount
+        returnCount = store.returnCount
+        expirationCount = store.expirationCount
+        compressionSavedByteCount = store.compressionSavedByteCount
+    }
+
     fileprivate mutating func describePeers(in ownership: Ownership) {
         peers = ownership.outboxes.compactMap { $0.map(GridCache.PeerReplication.init) }
         waitingReplicationCount = peers.reduce(0) { $0 + $1.waitingCount }
