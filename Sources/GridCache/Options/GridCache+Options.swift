@@ -202,9 +202,8 @@ extension GridCache {
         }
         /// Whether a key that begins with the bytes 255 and *n*, from 1 to 15, stands for the rest of it in logical database *n*.
         ///
-        /// This is for an app that shares entries with Redis clients that `SELECT` another database; its keys must then not be
-        /// arbitrary bytes. By default every key is one of database 0.
-        public var keysSpanDatabases = false
+        /// Turn it off if the app shares binary keys, such as digests, with Redis clients. Every key is then one of database 0.
+        public var keysSpanDatabases = true
         /// How long tombstones are kept while a member that may lack them is missing: 30 seconds to a year.
         ///
         /// While all members are present, tombstones are collected within a minute, or within 15 minutes of

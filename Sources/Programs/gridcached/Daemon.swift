@@ -159,7 +159,10 @@ struct Daemon {
                         .with("required", options.minimumInitialMemberCount))
             }
         }
-        cache = GridCache(host: node, options: options)
+        // The keys of HTTP clients are those of database 0, whatever their bytes are.
+        var cacheOptions = options
+        cacheOptions.keysSpanDatabases = false
+        cache = GridCache(host: node, options: cacheOptions)
         adoptKeySpaceLimits(of: configuration)
     }
 
