@@ -57,18 +57,17 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let keyComparisons = Capabilities(rawValue: 2_097_152)
     /// The receipt for entries that were dropped because of an eviction stamp.
     package static let evictionReceipts = Capabilities(rawValue: 4_194_304)
-    /// Updates with an upper bound on a counter as their condition.
-    package static let counterBounds = Capabilities(rawValue: 16_777_216)
     /// Requests to drain the outboxes, which precede a notice.
     package static let visibility = Capabilities(rawValue: 8_388_608)
+    /// Updates with an upper bound on a counter as their condition.
+    package static let counterBounds = Capabilities(rawValue: 16_777_216)
 
     /// What this code understands.
     package static let current: Capabilities = [
         .unsupportedReply, .extendedEntries, .ordering, .flushFences, .discarding, .requestBatches, .deltas,
         .labels,
         .snapshots, .collections, .itemMarks, .sharedKeyEvents, .scripts, .handoffReports, .copyLeases,
-        .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments,
-        .keyComparisons, .evictionReceipts, .counterBounds, .visibility,
-        .counterBounds, .visibility,
+        .zones, .bitFields, .shardChannels, .scatteredDeltas, .fragments, .keyComparisons, .evictionReceipts,
+        .visibility, .counterBounds,
     ]
 }
