@@ -25,8 +25,10 @@ struct OutboxDrain: ~Copyable {
     private let replica: Replica
     private let probeDelay: Duration
     private let timeout: Duration
-    /// The backlogs that have outlasted a wait. Their outboxes are skipped until they are acknowledged, so that a peer
-    /// which answers probes but takes no batches, as with a wrong clock, delays only one wait.
+    /// The backlogs that have outlasted a wait.
+    ///
+    /// Their outboxes are skipped until they are acknowledged, so that a peer which answers probes but takes no batches, as
+    /// with a wrong clock, delays only one wait.
     private var overdue: [Backlog] = []
 
     init(replica: Replica, configuration: DataPlaneConfiguration) {

@@ -185,7 +185,9 @@ final class TrackedKeys: Sendable {
 
     private func tell(_ news: WriteEchoes.News) {
         let registrations = table.removeAll(for: news.hash)
-        if let name = registrations.first?.name { AnnouncedChanges(at: replica).note(news.version, ofKey: name.span) }
+        if let name = registrations.first?.name {
+            AnnouncedChanges(at: replica).note(news.version, ofKey: name.span)
+        }
         tell(registrations, of: news.version)
     }
 
