@@ -151,20 +151,27 @@ struct Workspace: Sendable {
         return .found(entry)
     }
 
+    @inline(__always)
     private mutating func apply(_ update: EntryUpdate) -> CacheAnswer? {
+        keepsJournal ? decideAndRecord(update) : decide(update)
+    }
+
+    @inline(never)
+    private mutating func decideAndRecord(_ update: EntryUpdate) -> CacheAnswer? {
         let index = index(of: update.key)
         let existed = copies[index].current != nil
-        guard let result = decide(update, at: index) else { return nil }
-        if events != nil || reads != nil, result.isApplied, !update.isRead,
+        let answer = decide(update)
+        if case .updated(let result) = answer, result.isApplied, !update.isRead,
             existed || copies[index].current != nil
         {
             events?.note(update, result, at: now)
             reads?.noteChange(of: update.key)
         }
-        return .updated(result)
+        return answer
     }
 
-    private mutating func decide(_ update: EntryUpdate, at index: Int) -> UpdateResult? {
+    private mutating func decide(_ update: EntryUpdate) -> CacheAnswer? {
+        let index = index(of: update.key)
         let (rule, current) = (update.rule, copies[index].current)
         var (operand, label) = (update.operand, [UInt8]?.none)
         if rule.labelling != .none, let byteCount = EntryLabel.byteCount(beginning: operand.span) {
@@ -190,7 +197,7 @@ struct Workspace: Sendable {
                 guard let report = operate(head, operand, change, at: index) else { return nil }
                 decision.conclude(report)
             }
-            return decision.result
+            return .updated(decision.result)
         }
         let change = decision.decide(held: held, value: current?.value.span, operand: operand.span) {
             version
@@ -201,7 +208,7 @@ struct Workspace: Sendable {
             let isPast = copies[index].current?.expiry.map { $0 <= now } ?? false
             if isPast { copies[index].current = nil } else { copies[index].current?.label = label }
         }
-        return decision.result
+        return .updated(decision.result)
     }
 
     private mutating func operate(
