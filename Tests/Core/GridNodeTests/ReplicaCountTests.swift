@@ -86,10 +86,20 @@ struct ReplicaCountTests {
         #expect(scene.count(2) == settled(2))
     }
 
-    @Test("Nor does it count for the concern all", arguments: [true, false])
-    func concernAll(isFull: Bool) {
+    @Test("An owner that evicts does not fail a write of concern all, and WAIT leaves it out")
+    func concernAllWithEviction() {
         let scene = Scene()
-        if isFull { scene.fill(1) } else { scene.raiseEvictionStamp(at: 1) }
+        scene.raiseEvictionStamp(at: 1)
+
+        #expect(scene.cluster.write("value", scene.key, .all, at: 0) == applied)
+
+        #expect(scene.count(2) == settled(1))
+    }
+
+    @Test("A full owner does not count for the concern all")
+    func concernAll() {
+        let scene = Scene()
+        scene.fill(1)
 
         let answer = scene.cluster.write("value", scene.key, .all, at: 0)
 

@@ -68,9 +68,10 @@ package struct WriteOperation: Sendable {
         guard let index = waitingFor.firstIndex(of: node) else { return .wait }
         waitingFor.remove(at: index)
         switch receipt {
-        case .merged where concern.demandsOwners && !isOwner: strangers.append(node)
-        case .merged: confirmedCount += 1
-        case .refusedEntries, .evicted, .unreachable, .tooOld, .lacksBase: unreachable.append(node)
+        // An owner that drops the write for its eviction stamp is in the state of one that has stored and then evicted it.
+        case .merged, .evicted:
+            if concern.demandsOwners, !isOwner { strangers.append(node) } else { confirmedCount += 1 }
+        case .refusedEntries, .unreachable, .tooOld, .lacksBase: unreachable.append(node)
         case .clockTooFarAhead: refusal = .clockTooFarAhead
         }
         return decide()
