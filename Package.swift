@@ -242,8 +242,10 @@ let programs: [Target] = [
         name: "gridctl",
         dependencies: [
             "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
-            "GridFolder", "GridGzip", "GridHTTPClient", "GridIdentity", "GridNode", "GridRDB", "GridRuntime",
-            "GridS3", "GridSnapshot", "GridStore", "GridTLS", "GridTraces", "GridVersioning", "GridYAML",
+            "GridFolder", "GridGzip", "GridHTTPClient", "GridIdentity", "GridNode", "GridRDB",
+            "GridReplication",
+            "GridRuntime", "GridS3", "GridSnapshot", "GridStore", "GridTLS", "GridTraces", "GridVersioning",
+            "GridYAML",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),
 ]

@@ -53,6 +53,7 @@ struct ReplayTests {
             ("ZADD a 1 x 2 y 3 z, ZREMRANGEBYSCORE a (1 2, ZINCRBY a 5 x", ["0/a=z3.0x6.0"]),
             ("HSET a f 1 g 2, HPEXPIREAT a 7 FIELDS 2 f g, HINCRBY a f 1, HSET a g 3", ["0/a=f2:7g3:0"]),
             ("SETBIT a 1 1, BITFIELD a OVERFLOW SAT INCRBY u2 6 9", ["0/a=C"]),
+            ("BITFIELD a SET u8 0 64 OVERFLOW SAT SET i4 4 -9223372036854775808", ["0/a=G"]),
         ])
     func results(commands: String, keys: [String]) throws {
         #expect(try replay(commands) == keys)

@@ -1,58 +1,68 @@
 import GridCommandLine
+import GridReplication
+import GridStore
 
 /// The logged commands on the bits of strings; bit 0 is the highest of the first byte.
 enum BitReplay {
-    private static let maximumBitOffset = 1 << 40
+    private static let overflows: [String: BitField.Overflow] = [
+        "wrap": .wrap, "sat": .saturate, "fail": .fail,
+    ]
 
     /// Returns `false` for another command.
     static func apply(_ call: LoggedCall) throws(CommandProblem) -> Bool {
         switch call.name {
-        case "setbit":
-            let (offset, bit) = (try call.integer(2), try call.integer(3))
-            guard (0..<maximumBitOffset).contains(offset) else { throw call.invalid }
-            try call.editString(growingTo: offset / 8 + 1)?.write(Int128(bit), to: offset..<offset + 1)
-        case "bitfield": try editFields(call)
+        case "setbit": try edit([field("u1", at: 2, .set, of: call)], by: call)
+        case "bitfield": try edit(writtenFields(of: call), by: call)
         case "bitop": try combine(call)
         default: return false
         }
         return true
     }
 
-    private static func editFields(_ call: LoggedCall) throws(CommandProblem) {
-        var (index, overflow) = (2, "wrap")
+    private static func edit(_ fields: [BitField], by call: LoggedCall) throws(CommandProblem) {
+        let edit = BitEdit(fields)
+        guard let string = try call.editString(growingTo: edit.writtenEnd) else { return }
+        pieces(of: edit, in: string.bytes).splice(into: &string.bytes)
+    }
+
+    private static func pieces(of edit: BitEdit, in bytes: [UInt8]) -> [ValuePiece] {
+        edit.apply(to: bytes.span).pieces
+    }
+
+    private static func writtenFields(of call: LoggedCall) throws(CommandProblem) -> [BitField] {
+        var (index, overflow, fields) = (2, BitField.Overflow.wrap, [BitField]())
         while index < call.count {
             let action = try call.word(index)
             switch action {
-            case "overflow": (overflow, index) = (try call.word(index + 1), index + 2)
+            case "overflow":
+                guard let named = overflows[try call.word(index + 1)] else { throw call.invalid }
+                (overflow, index) = (named, index + 2)
             case "get": index += 3
             case "set", "incrby":
-                try editField(call, at: index, adds: action == "incrby", overflow: overflow)
+                var field = try field(
+                    call.word(index + 1), at: index + 2, action == "set" ? .set : .add, of: call)
+                field.overflow = overflow
+                fields.append(field)
                 index += 4
             default: throw call.invalid
             }
         }
+        return fields
     }
 
-    /// The arguments are the action, a type such as `i5` or `u8`, an offset in bits or with `#` in fields, and a number.
-    private static func editField(_ call: LoggedCall, at index: Int, adds: Bool, overflow: String)
-        throws(CommandProblem)
+    /// `type` is such as `i5` or `u8`; the arguments are an offset, in bits or with `#` in fields, and a number.
+    private static func field(
+        _ type: String, at index: Int, _ operation: BitField.Operation, of call: LoggedCall
+    )
+        throws(CommandProblem) -> BitField
     {
-        let (type, place, number) = (
-            try call.word(index + 1), try call.word(index + 2), try call.integer(index + 3)
-        )
-        guard let width = Int(type.dropFirst()), (1...64).contains(width),
-            let position = Int(place.drop { $0 == "#" }), (0..<maximumBitOffset).contains(position)
+        let place = try call.word(index)
+        guard let width = UInt8(type.dropFirst()), let position = UInt32(place.drop { $0 == "#" }),
+            let offset = UInt32(exactly: Int(position) * (place.first == "#" ? Int(width) : 1)),
+            var field = BitField(width: width, isSigned: type.first == "i", at: offset)
         else { throw call.invalid }
-        let (offset, isSigned) = (place.first == "#" ? position * width : position, type.first == "i")
-        let (bits, size) = (offset..<offset + width, Int128(1) << width)
-        guard let string = try call.editString(growingTo: (bits.upperBound + 7) / 8) else { return }
-        let range = isSigned ? (-size / 2)...(size / 2 - 1) : 0...(size - 1)
-        let old = string.read(bits)
-        // Redis takes a negative value for an unsigned field as a large one.
-        let given = isSigned ? Int128(number) : Int128(UInt(bitPattern: number))
-        let new = adds ? (old > range.upperBound ? old - size : old) + Int128(number) : given
-        guard range.contains(new) || overflow != "fail" else { return }
-        string.write(overflow == "sat" ? min(max(new, range.lowerBound), range.upperBound) : new, to: bits)
+        (field.operation, field.amount) = (operation, Int64(try call.integer(index + 1)))
+        return field
     }
 
     private static func combine(_ call: LoggedCall) throws(CommandProblem) {
@@ -90,22 +100,4 @@ enum BitReplay {
         default: return nil
         }
     }
-}
-
-extension ReplayedString {
-    fileprivate func read(_ bits: Range<Int>) -> Int128 {
-        var number: Int128 = 0
-        for bit in bits { number = 2 * number + (bytes[bit / 8] & Self.mask(of: bit) == 0 ? 0 : 1) }
-        return number
-    }
-
-    /// Writes the lowest bits of the number.
-    fileprivate func write(_ number: Int128, to bits: Range<Int>) {
-        for (shift, bit) in bits.reversed().enumerated() {
-            bytes[bit / 8] &= ~Self.mask(of: bit)
-            if !(number >> shift).isMultiple(of: 2) { bytes[bit / 8] |= Self.mask(of: bit) }
-        }
-    }
-
-    private static func mask(of bit: Int) -> UInt8 { 0x80 >> UInt8(bit % 8) }
 }
