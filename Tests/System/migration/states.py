@@ -27,6 +27,8 @@ def check_hidden_databases(stage: Stage) -> str:
         with proxy(source, lambda command, reply: b"" if command[0] == b"INFO" else reply) as url:
             require("one database", stage.run(f"{url}/9")[:14], "Imported 1 key")
             require("left out", stage.omissions(url), {"exists": ["key"]})
+            stage.refuses("already in the target", url, "--strict")
+            stage.run(url, "--strict", "--replace")
         require("values", [stage.resp(database).call("GET", "key") for database in (0, 9)], [b"0", b"9"])
         source.resp().expect("OK", "ACL", "SETUSER", "reader", "on", ">p", "~*", "+@read")
         url = source.url.replace("//", "//reader:p@")

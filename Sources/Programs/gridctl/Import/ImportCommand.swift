@@ -22,6 +22,7 @@ struct ImportCommand {
             CommandOption("--prefix", "TEXT", "Import only the keys that start with TEXT."),
             CommandOption("--rate", "COUNT", "Import at most COUNT keys per second (default: no limit)."),
             CommandOption("--replace", "", "Overwrite keys that the target already has."),
+            CommandOption("--strict", "", "Exit with 1 if anything wanted is skipped or evicted."),
             CommandOption("--without-tags", "", "Import the keys of a GridCache source without their tags."),
             CommandOption(
                 "--max-value-size", "SIZE", "Skip larger values without loading them (default: 64MiB)."),
@@ -38,13 +39,14 @@ struct ImportCommand {
     private let keysPerSecond: Int?
     private let replaces: Bool
     private let copiesTags: Bool
+    private let isStrict: Bool
     private let limits: RDBLimits
     private let wantsJSON: Bool
 
     init(_ arguments: CommandArguments) throws(CommandProblem) {
         wantsJSON = try arguments.wantsJSON
         (prefix, replaces) = (Array((arguments["--prefix"] ?? "").utf8), arguments.contains("--replace"))
-        copiesTags = !arguments.contains("--without-tags")
+        (copiesTags, isStrict) = (!arguments.contains("--without-tags"), arguments.contains("--strict"))
         keysPerSecond =
             arguments.contains("--rate")
             ? try arguments.count("--rate", in: 1...100_000_000, standard: 1) : nil
@@ -84,7 +86,7 @@ struct ImportCommand {
         if let failure = summary.failure { StandardStream.error.write("gridctl: \(failure)\n") }
         return CommandResult(
             text: wantsJSON ? summary.json(after: duration) : summary.text(after: duration),
-            isSuccess: summary.isComplete)
+            isSuccess: isStrict ? summary.isFaithful : summary.isComplete)
     }
 
     private func connect() throws(CommandProblem) -> ImportTarget {

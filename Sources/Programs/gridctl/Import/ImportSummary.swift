@@ -49,6 +49,9 @@ struct ImportSummary {
         var skipsKey: Bool {
             ![.functions, .moduleState, .trailingBytes, .truncatedTail, .fieldExpiry, .evicted].contains(self)
         }
+
+        /// Whether the target may lack something that the source has, and that was asked for.
+        var isLoss: Bool { ![.expired, .filtered, .empty, .truncatedTail].contains(self) }
     }
 
     /// A key, or something else with a name.
@@ -71,6 +74,9 @@ struct ImportSummary {
 
     /// Whether another run could import no more.
     var isComplete: Bool { failure == nil && omissions[.refused] == nil && omissions[.notReplayed] == nil }
+
+    /// Whether the target has every wanted key as the source has it, as far as the import can tell.
+    var isFaithful: Bool { isComplete && !omissions.keys.contains(where: \.isLoss) }
 
     mutating func note(_ reason: Reason, _ example: Example? = nil, count: Int = 1) {
         omissions[reason, default: (0, [])].count += count
