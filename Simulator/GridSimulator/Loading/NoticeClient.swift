@@ -159,14 +159,16 @@ final class NoticeClient {
         for case let reader? in [life, chance.runningLife(in: world)] {
             PlaneCalls.perform(.read(key: key, level: .one), at: reader, plane: number, in: world) {
                 [self] answer, world in
-                let isOld: Bool
+                let (isOld, mayBeEvicted): (Bool, Bool)
                 switch answer {
-                case .found(let entry): isOld = entry.version < change.version
+                case .found(let entry): (isOld, mayBeEvicted) = (entry.version < change.version, false)
                 case .missing where count == changeCount:
-                    isOld = !change.isDeletion && !isEvicted(change, in: world)
+                    (isOld, mayBeEvicted) = (!change.isDeletion, isEvicted(change, in: world))
                 case .missing, .updated, .decided, .failed, nil: return
                 }
-                guard world.model.windows.isHealthy(since: beganAt) else { return }
+                guard !isOld || !mayBeEvicted && world.model.windows.isHealthy(since: beganAt) else {
+                    return world.inspector.excuse(.notice, in: world)
+                }
                 let finding =
                     "announced-\(number): after \(notice) at \(life.id), \(reader.id) has read "
                     + "\(answer?.account ?? "nothing") instead of \(change.version)"
