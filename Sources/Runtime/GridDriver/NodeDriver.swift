@@ -37,6 +37,7 @@ package final class NodeDriver: Sendable {
     private let snapshotWorkers: EventLoopGroup?
     private let life = Locked(Life.idle)
     private let turn = Atomic<UInt>(0)
+    private let tracksLocalWrites = Atomic(false)
 
     private enum Life {
         case idle
@@ -169,7 +170,8 @@ package final class NodeDriver: Sendable {
         -> CacheAnswer?
     {
         var woken: [Outbox] = []
-        defer { control.wake(woken) }
+        let write = beginLocalWrite()
+        defer { endLocalWrite(write, waking: woken) }
         return Executor(replica).answer(request, part: part, at: wall, waking: &woken)
     }
 
@@ -183,11 +185,28 @@ package final class NodeDriver: Sendable {
         // A time that has passed makes it a deletion.
         guard expiry.map({ $0 > wall }) ?? true else { return nil }
         var woken: [Outbox] = []
-        defer { control.wake(woken) }
+        let write = beginLocalWrite()
+        defer { endLocalWrite(write, waking: woken) }
         return try Executor.store(
             value, forKey: key, replica.store.fingerprint(of: key), expiry: expiry, concern, in: replica,
             at: wall,
             waking: &woken)
+    }
+
+    /// Whether notices wait for the writes that other threads than the loops are making.
+    ///
+    /// That is needed while a notice can come from within the store, before its write has reached the outboxes.
+    package func trackLocalWrites(_ isNeeded: Bool) { tracksLocalWrites.store(isNeeded, ordering: .relaxed) }
+
+    @inline(__always)
+    private func beginLocalWrite() -> UInt64? {
+        tracksLocalWrites.load(ordering: .relaxed) ? replica.directWrites.begin() : nil
+    }
+
+    @inline(__always)
+    private func endLocalWrite(_ write: UInt64?, waking woken: [Outbox]) {
+        if let write { replica.directWrites.end(write) }
+        control.wake(woken)
     }
 
     /// Tells those who send the changes of these outboxes that there are some.

@@ -11,9 +11,13 @@ extension Administration {
     func observeKeys() {
         let keyEvents = facilities.keyEvents
         let directory = configuration.session.isCluster ? directory : nil
-        keyEvents.selection = configuration.keyEvents
+        let select: @Sendable (KeyEventSelection) -> Void = { [weak node = node] selection in
+            node?.trackLocalWrites(selection.contains(.added))
+            keyEvents.selection = selection
+        }
+        select(configuration.keyEvents)
         node.replica.clients.observeKeyEvents {
-            keyEvents.selection = KeyEventSelection(rawValue: UInt16(truncatingIfNeeded: $0))
+            select(KeyEventSelection(rawValue: UInt16(truncatingIfNeeded: $0)))
         }
         let publisher = KeyEventPublisher(of: keyEvents, on: node, directory: directory)
         node.replica.observeEntries { event, name, version in

@@ -47,7 +47,8 @@ final class KeyEventPublisher: Sendable {
 
     /// Holds messages back until the write that the calling loop is making has reached the outboxes.
     ///
-    /// The store reports a new key in the middle of its write, which the first loop could otherwise overtake.
+    /// The store reports a new key in the middle of its write, which the first loop could otherwise overtake. The node itself
+    /// tracks the writes of other threads.
     func awaitCurrentWrite() {
         guard let node = node(), let loop = node.planes.first(where: \.loop.isCurrent)?.loop else { return }
         let writes = node.replica.directWrites
