@@ -408,6 +408,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         let id = SurveyID(rawValue: nextNumber)
         nextNumber += 1
         do throws(OperationFailure) {
+            // It is the back-pressure of publishers and precedes a shutdown, so it must not fail. A caller has one at a time.
             if survey != .visibility { try queries.checkCapacity(for: survey) }
             switch survey {
             case .flush(let space): fences.begin(id, of: space, over: &rpc, at: now)
@@ -444,6 +445,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         defer { swap(&effects, &rpc.effects) }
         if canWait || !barrier.isFull {
             barrier.hold(.message(message, receiver: receiver), over: &rpc, at: now)
+        } else {
+            rpc.statistics.droppedNoticeCount += 1
         }
         rpc.flush()
         return barrier.heldByteCount >= VisibilityBarrier.congestionByteCount

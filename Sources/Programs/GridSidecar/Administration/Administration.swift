@@ -212,6 +212,7 @@ extension DataPlaneStatistics {
         sentMessageCount += other.sentMessageCount
         receivedMessageCount += other.receivedMessageCount
         skippedMessageCount += other.skippedMessageCount
+        droppedNoticeCount += other.droppedNoticeCount
         remoteOperationCount += other.remoteOperationCount
         failedOperationCount += other.failedOperationCount
         sentBatchCount += other.sentBatchCount
