@@ -170,12 +170,15 @@ struct ReplicaCountTests {
     }
 
     @Test(
-        "Writes of a member that is gone count only if it has left gracefully or they had a replica",
-        arguments: [(false, false, 0), (true, false, 2), (false, true, 2)])
-    func departedSource(hasLeft: Bool, isReplicated: Bool, expected: Int) {
+        "Writes of a member that is gone count only if it has left gracefully or a replica is left",
+        arguments: [
+            (false, .unconfirmed, 0), (true, .unconfirmed, 2), (false, .replicated, 2), (true, .doubtful, 0),
+        ]
+            as [(Bool, ReplicaQuestion.Survival, Int)])
+    func departedSource(hasLeft: Bool, survival: ReplicaQuestion.Survival, expected: Int) {
         var scene = Scene()
         scene.source = ReplicaQuestion.Source(origin: OriginTag(of: identity(9).node), since: .zero)
-        scene.source.isReplicated = isReplicated
+        scene.source.survival = survival
         if hasLeft { scene.cluster.replicas[3].completeness.noteLeavers([identity(9).node]) }
 
         #expect(scene.count(2) == settled(expected))

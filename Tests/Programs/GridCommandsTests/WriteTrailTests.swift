@@ -28,8 +28,7 @@ struct WriteTrailTests {
     {
         let ownership = node.replica.ownership
         let sources = trail.beginWait(asCommand: number, at: node.replica, under: ownership)
-        trail.endWait(
-            for: 1, with: ReplicaCount(count: count, isFinal: isFinal), under: ownership.ordering.fingerprint)
+        trail.endWait(for: 1, with: ReplicaCount(count: count, isFinal: isFinal), under: ownership)
         return sources
     }
 
@@ -76,14 +75,32 @@ struct WriteTrailTests {
     func audit(writesAgain: Bool) throws {
         var trail = WriteTrail(at: node.replica)
         trail.note([written(at: 10, by: gone)])
-        let audited = try #require(trail.unconfirmed.first)
+        let audited = try #require(trail.unconfirmed(atCrashCount: 0).first)
 
         if writesAgain { trail.note([written(at: 20, by: gone)]) }
-        trail.confirm(audited, count: 2, under: 1)
+        trail.confirm(audited, count: 2, under: .none)
 
         // That placement is not the present one.
         let source = try #require(wait(&trail, asCommand: 3).first)
-        #expect(source.isReplicated == !writesAgain && source.confirmedCount == 0)
+        #expect(source.survival == (writesAgain ? .unconfirmed : .replicated) && source.confirmedCount == 0)
+    }
+
+    @Test("Writes survive as many crashes as they had replicas, counted from their latest confirmation")
+    func crashes() throws {
+        func after(_ crashCount: Int) -> Ownership {
+            Ownership(table: .empty, localIndex: nil, addresses: [], outboxes: [], crashCount: crashCount)
+        }
+        var trail = WriteTrail(at: node.replica)
+        trail.note([written(at: 10, by: gone)])
+        trail.confirm(try #require(trail.unconfirmed(atCrashCount: 3).first), count: 1, under: after(3))
+        #expect(trail.unconfirmed(atCrashCount: 3).isEmpty)
+
+        let first = try #require(trail.unconfirmed(atCrashCount: 4).first)
+        trail.confirm(first, count: 1, under: after(4))
+        let second = try #require(trail.unconfirmed(atCrashCount: 5).first)
+
+        #expect([4, 5].map { first.source(under: after($0)).survival } == [.replicated, .doubtful])
+        #expect([5, 6].map { second.source(under: after($0)).survival } == [.replicated, .doubtful])
     }
 
     @Test(

@@ -64,6 +64,7 @@ CASES = {
         replicas.wait_with_paused_owner,
         replicas.wait_after_crash,
         replicas.wait_for_lost_write,
+        replicas.wait_after_two_crashes,
     )
 }
 

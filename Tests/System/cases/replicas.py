@@ -14,8 +14,8 @@ from Tests.System.rig.node import Node, wait_for
 from Tests.System.rig.resp import Reply, RESPClient
 
 CONVERGENCE_SECONDS = 60
-# A node asks the primaries about its clients' writes every 4 s.
-AUDIT_SECONDS = 6
+# A node asks the primaries about its clients' writes every 250 ms.
+AUDIT_SECONDS = 1
 
 
 def _start(stage: Stage, count: int, copies: int, flags: Sequence[str] = ()) -> Cluster:
@@ -149,3 +149,23 @@ def wait_for_lost_write(stage: Stage) -> None:
     stage.report(f"the key is {value!r}, and WAIT returned {count}", holds=(value, count) == (b"first", 0))
     count = _confirmed(client, "key", 1)
     stage.report(f"after the next write it returned {count}", holds=count == 1)
+
+
+def wait_after_two_crashes(stage: Stage) -> None:
+    """Both owners of a key crash; WAIT counts a replica if they did so in turn, and none if together."""
+    for is_together in False, True:
+        cluster = _start(stage, 5, 2)
+        owners = _owners(cluster, "key")
+        client = stage.client(next(node for node in cluster.nodes if node not in owners))
+        _confirmed(client, "key", 1)
+        cluster.kill(owners[0])
+        if not is_together:
+            cluster.settle()
+            time.sleep(3 * AUDIT_SECONDS)
+        cluster.kill(owners[1])
+        cluster.settle()
+        found = client.number("WAIT", 1, 10_000), client.call("GET", "key")
+        stage.report(
+            f"{'together' if is_together else 'in turn'}: WAIT and GET returned {found}",
+            holds=found == ((0, None) if is_together else (1, b"v")),
+        )

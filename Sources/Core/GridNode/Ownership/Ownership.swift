@@ -28,6 +28,8 @@ package final class Ownership: Sendable {
     package let localSlots: SlotSet
     /// When the slots were placed so, on the hybrid clock of this node.
     package let placedAt: HybridTimestamp
+    /// How many members that can own slots this node has seen vanish without a graceful leave.
+    package let crashCount: Int
     /// Whether the next one is about to be published, so that nothing may be decided by this one any more.
     let isReplaced = Atomic(false)
     /// Who owned the slots before; by their index in ``table``, as far as they still take part.
@@ -44,7 +46,7 @@ package final class Ownership: Sendable {
     package init(
         table: PlacementTable, localIndex: UInt16?, addresses: [NodeAddress], outboxes: [Outbox?],
         former: PlacementTable = .empty, placedAt: HybridTimestamp = .zero, ordering: PlacementTable? = nil,
-        capabilities: [Capabilities]? = nil, formerProximity: Proximity? = nil
+        capabilities: [Capabilities]? = nil, formerProximity: Proximity? = nil, crashCount: Int = 0
     ) {
         precondition(
             addresses.count == table.members.count && outboxes.count == table.members.count,
@@ -60,6 +62,7 @@ package final class Ownership: Sendable {
             members: table.members, addresses: addresses, localIndex: localIndex, former: formerProximity)
         self.former = (former, former.indexes(in: table))
         self.placedAt = placedAt
+        self.crashCount = crashCount
         localSlots = localIndex.map(table.slots(ownedBy:)) ?? SlotSet()
     }
 

@@ -68,11 +68,13 @@ struct Placer: Sendable {
             return outbox(for: live[index], formerly: formerIndexes[index].flatMap { old.outboxes[Int($0)] })
         }
         outboxes = boxes.compactMap { $0 }
+        let crashCount = old.crashCount + crashedCount(from: old, to: table)
         func ownership(placedAt: HybridTimestamp) -> Ownership {
             Ownership(
                 table: table, localIndex: localIndex, addresses: live.map(\.address), outboxes: boxes,
                 former: old.table, placedAt: placedAt, ordering: ordering,
-                capabilities: live.map(\.capabilities), formerProximity: old.proximity)
+                capabilities: live.map(\.capabilities), formerProximity: old.proximity, crashCount: crashCount
+            )
         }
         var new = ownership(placedAt: stamp)
         if new.hasSameHosts(as: old) { new = ownership(placedAt: old.placedAt) }
@@ -104,6 +106,14 @@ struct Placer: Sendable {
         precondition(
             outboxes.elementsEqual(replica.ownership.outboxes.compactMap { $0 }, by: ===),
             "outboxes are not published")
+    }
+
+    private func crashedCount(from old: Ownership, to table: PlacementTable) -> Int {
+        old.hosts.count { index in
+            let member = old.table.members[Int(index)].id
+            return index != old.localIndex && table.index(of: member) == nil
+                && !replica.completeness.hasLeft(OriginTag(of: member))
+        }
     }
 
     private mutating func outbox(for member: Member, formerly known: Outbox?) -> Outbox {

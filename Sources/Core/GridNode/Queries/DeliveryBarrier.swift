@@ -167,9 +167,7 @@ struct DeliveryBarrier: ~Copyable {
         let origins = ownership.table.members.map { OriginTag(of: $0.id) }
         for source in question.sources {
             let member = origins.firstIndex(of: source.origin)
-            guard member != nil || source.isReplicated || replica.completeness.hasLeft(source.origin) else {
-                return nil
-            }
+            guard member != nil || outlivesMember(source) else { return nil }
             let knownCount = max(source.confirmedCount, holdsCopies(of: source, in: ownership) ? 1 : 0)
             for node in member.map({ [$0] }) ?? ownership.hosts.map(Int.init) {
                 let other = questions[node]
@@ -183,6 +181,14 @@ struct DeliveryBarrier: ~Copyable {
             }
         }
         return questions.compactMap { $0 }
+    }
+
+    private func outlivesMember(_ source: ReplicaQuestion.Source) -> Bool {
+        switch source.survival {
+        case .unconfirmed: replica.completeness.hasLeft(source.origin)
+        case .replicated: true
+        case .doubtful: false
+        }
     }
 
     /// Whether this node is a replica of all those writes: as an owner, it stores a write that it forwards before it answers the client.

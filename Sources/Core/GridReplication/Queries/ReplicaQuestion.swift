@@ -4,13 +4,21 @@ package import GridVersioning
 ///
 /// The writes are not named. It is enough to know which members made them and since when, because an outbox delivers in order.
 package struct ReplicaQuestion: Hashable, Sendable {
+    /// Whether writes outlive the member that has made them.
+    package enum Survival: Hashable, Sendable {
+        /// No replica is known, so they do only if the member leaves gracefully.
+        case unconfirmed
+        case replicated
+        /// Since replicas confirmed them, enough members have crashed to take every copy along.
+        case doubtful
+    }
+
     /// A member that has made some of the writes.
     package struct Source: Hashable, Sendable {
         package let origin: OriginTag
         /// The writes have later stamps.
         package let since: HybridTimestamp
-        /// Whether a second owner is known to have got them, so that they outlive the member.
-        package var isReplicated = false
+        package var survival = Survival.unconfirmed
         /// How many replicas are known to hold them under the present placement; it counts if the member is silent.
         package var confirmedCount = 0
 

@@ -29,9 +29,8 @@ enum WaitCommand {
         let question = ReplicaQuestion(
             sources: sources, wantedCount: wanted, includesDirectWrites: client.writes.includesDirectWrites,
             timeout: timeout == 0 ? nil : .milliseconds(timeout))
-        let placement = ownership.ordering.fingerprint
         return .survey(.delivery(question)) { findings, client in
-            client.writes.endWait(for: wanted, with: findings.replicas, under: placement)
+            client.writes.endWait(for: wanted, with: findings.replicas, under: ownership)
             client.reply.writeInteger(Int64(max(guaranteed, findings.replicas.count)))
             return .replied
         }

@@ -1,5 +1,5 @@
 import GridIdentity
-import GridNode
+package import GridNode
 import GridPlacement
 package import GridReplication
 import GridVersioning
@@ -11,12 +11,25 @@ import GridVersioning
 package struct WriteTrail: Sendable {
     /// The writes that one member has made.
     package struct Writes: Hashable, Sendable {
-        package fileprivate(set) var source: ReplicaQuestion.Source
+        fileprivate var source: ReplicaQuestion.Source
         /// Tells these writes from the same with later ones.
         fileprivate var latest: HybridTimestamp
         /// The fingerprint of the placement for which the source's count holds.
         fileprivate var placement: UInt64?
+        /// The ``GridNode/Ownership/crashCount`` of that placement.
+        fileprivate var crashCount = 0
+        /// Up to which crash count a copy is certain to be left; 0 while no replica is confirmed.
+        fileprivate var toleratedCrashCount = 0
         fileprivate var report = Report.none
+
+        /// What to ask about them.
+        package func source(under ownership: Ownership) -> ReplicaQuestion.Source {
+            var source = source
+            if toleratedCrashCount > 0 {
+                source.survival = ownership.crashCount <= toleratedCrashCount ? .replicated : .doubtful
+            }
+            return source
+        }
     }
 
     /// What the last `WAIT` has told of some writes.
@@ -44,12 +57,14 @@ package struct WriteTrail: Sendable {
         previous = (replica?.clock.latest ?? .zero, replica?.statistics.acceptedWriteCount ?? 0, 0)
     }
 
-    /// The writes about which nobody has asked yet.
-    package var unconfirmed: [Writes] { writes.filter { $0.placement == nil } }
+    /// The writes about which nobody has asked, or only before the crash count had reached this one.
+    package func unconfirmed(atCrashCount crashCount: Int) -> [Writes] {
+        writes.filter { $0.placement == nil || $0.crashCount < crashCount }
+    }
 
     /// So many replicas hold those writes under that placement; it does not count if the member has made more since.
-    package mutating func confirm(_ confirmed: Writes, count: Int, under placement: UInt64) {
-        if let index = writes.firstIndex(of: confirmed) { writes[index].confirm(count, under: placement) }
+    package mutating func confirm(_ confirmed: Writes, count: Int, under ownership: Ownership) {
+        if let index = writes.firstIndex(of: confirmed) { writes[index].confirm(count, under: ownership) }
     }
 
     @inline(__always)
@@ -83,14 +98,14 @@ package struct WriteTrail: Sendable {
                 $0.report == .final || $0.report != .none && !members.contains($0.source.origin)
             }
         }
-        for index in writes.indices { writes[index].confirm(0, under: ownership.ordering.fingerprint) }
-        return writes.map(\.source)
+        for index in writes.indices { writes[index].confirm(0, under: ownership) }
+        return writes.map { $0.source(under: ownership) }
     }
 
     /// The sources have answered a `WAIT` that began under that placement.
-    mutating func endWait(for wantedCount: Int, with result: ReplicaCount, under placement: UInt64) {
+    mutating func endWait(for wantedCount: Int, with result: ReplicaCount, under ownership: Ownership) {
         for index in writes.indices {
-            writes[index].confirm(result.count, under: placement)
+            writes[index].confirm(result.count, under: ownership)
             writes[index].report =
                 result.isFinal ? .final : result.count >= wantedCount ? .reached : .timedOut
         }
@@ -125,7 +140,7 @@ package struct WriteTrail: Sendable {
     private mutating func add(_ new: Writes) {
         if writes.count == Self.maximumSourceCount {
             // The oldest source whose writes may be lost stays, since it alone decides the next count.
-            writes.remove(at: writes.firstIndex(where: \.source.isReplicated) ?? 1)
+            writes.remove(at: writes.firstIndex { $0.toleratedCrashCount > 0 } ?? 1)
         }
         writes.append(new)
     }
@@ -133,9 +148,10 @@ package struct WriteTrail: Sendable {
 
 extension WriteTrail.Writes {
     /// A count under another placement is forgotten, because the owners may have changed.
-    fileprivate mutating func confirm(_ count: Int, under placement: UInt64) {
+    fileprivate mutating func confirm(_ count: Int, under ownership: Ownership) {
+        let placement = ownership.ordering.fingerprint
         source.confirmedCount = max(count, self.placement == placement ? source.confirmedCount : 0)
-        source.isReplicated = source.isReplicated || count > 0
-        self.placement = placement
+        if count > 0 { toleratedCrashCount = max(toleratedCrashCount, ownership.crashCount + count) }
+        (self.placement, crashCount) = (placement, ownership.crashCount)
     }
 }

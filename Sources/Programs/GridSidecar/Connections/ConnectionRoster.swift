@@ -21,6 +21,7 @@ final class ConnectionRoster: @unchecked Sendable {
     private let memcachedTally = CommandTally(for: .memcached) { SystemClock().monotonic }
     private var connections: [Int64: RESPConnection] = [:]
     private var timer: LoopTimer?
+    private var audit: ReplicationAudit?
     /// Fires when connections are to look whether they still have to wait.
     private var pauseTimer: LoopTimer?
     private var resumesAt = Instant.distantFuture
@@ -59,6 +60,7 @@ final class ConnectionRoster: @unchecked Sendable {
         timer.onFire = { [unowned self] in lookAtAll() }
         timer.arm(at: SystemClock().monotonic + Self.period)
         self.timer = timer
+        audit = ReplicationAudit(on: loop) { [unowned self] in Array(connections.values) }
     }
 
     func remove(_ connection: RESPConnection) {
@@ -67,6 +69,7 @@ final class ConnectionRoster: @unchecked Sendable {
         timer?.onFire = nil
         timer?.close()
         timer = nil
+        audit.take()?.end()
         endWaiting()
     }
 
@@ -104,6 +107,5 @@ final class ConnectionRoster: @unchecked Sendable {
     private func lookAtAll() {
         timer?.arm(at: SystemClock().monotonic + Self.period)
         for connection in Array(connections.values) { connection.look() }
-        ReplicationAudit.run(for: connections.values)
     }
 }

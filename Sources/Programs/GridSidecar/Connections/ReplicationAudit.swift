@@ -1,44 +1,104 @@
 import GridCommands
+import GridDeterminism
 import GridDriver
 import GridNode
 import GridPlacement
 import GridReplication
+import GridRuntime
 import GridVersioning
 
-/// Finds out now and then how many replicas hold the forwarded writes of a loop's connections.
+/// Finds out how many replicas hold the forwarded writes of a loop's connections: soon after the writes, and again after a crash.
 ///
 /// Only a write's primary knows that. Without this, its crash would make the next `WAIT` report 0 for writes that were replicated long
 /// before. A run costs one message to each member that has made writes since the last one, however many connections there are.
-enum ReplicationAudit {
-    private typealias Item = (connection: RESPConnection, writes: WriteTrail.Writes)
-
-    private static let timeout = Duration.seconds(1)
-
-    static func run(for connections: some Sequence<RESPConnection>) {
-        var items: [OriginTag: [Item]] = [:]
-        for connection in connections where connection.auditing != nil {
-            for writes in connection.writes.unconfirmed {
-                items[writes.source.origin, default: []].append((connection, writes))
-            }
-        }
-        for (origin, items) in items { ask(origin, about: items) }
+final class ReplicationAudit {
+    private struct Item {
+        let connection: RESPConnection
+        let writes: WriteTrail.Writes
+        let source: ReplicaQuestion.Source
     }
 
-    private static func ask(_ origin: OriginTag, about items: [Item]) {
-        guard let (plane, replica) = items.first?.connection.auditing,
-            let since = items.map(\.writes.source.since).min()
-        else { return }
-        let table = replica.ownership.ordering
-        guard table.ownerCount > 1 else { return }
+    /// Which writes share a question.
+    private struct Subject: Hashable {
+        /// `nil` for all that are gone, because every member answers for those.
+        let member: OriginTag?
+        let survival: ReplicaQuestion.Survival
+    }
+
+    private static let timeout = Duration.seconds(1)
+    private static let shortestPause = Duration.milliseconds(250)
+    private static let longestPause = Duration.seconds(4)
+    /// The pause for each member, and as much again for every thousand connections: a run looks at every pair of the two.
+    private static let pausePerMember = Duration.milliseconds(25)
+
+    private let timer: LoopTimer
+    private let connections: () -> [RESPConnection]
+    private var openQuestionCount = 0
+
+    init(on loop: EventLoop, connections: @escaping () -> [RESPConnection]) {
+        (timer, self.connections) = (LoopTimer(on: loop), connections)
+        timer.onFire = { [unowned self] in timer.arm(at: SystemClock().monotonic + run()) }
+        timer.arm(at: SystemClock().monotonic + Self.shortestPause)
+    }
+
+    func end() {
+        timer.onFire = nil
+        timer.close()
+    }
+
+    /// Returns the pause before the next run.
+    private func run() -> Duration {
+        guard openQuestionCount == 0 else { return Self.shortestPause }
+        let connections = connections().filter { $0.auditing != nil }
+        guard let (plane, replica) = connections.first?.auditing else { return Self.shortestPause }
+        let ownership = replica.ownership
+        guard ownership.table.ownerCount > 1 else { return Self.longestPause }
+        for items in Self.items(of: connections, under: ownership).values {
+            ask(about: items, under: ownership, on: plane)
+        }
+        let pause = Self.pausePerMember * (ownership.table.members.count * (1 + connections.count / 1_000))
+        return min(max(pause, Self.shortestPause), Self.longestPause)
+    }
+
+    private static func items(of connections: [RESPConnection], under ownership: Ownership) -> [Subject:
+        [Item]]
+    {
+        // The copies that a crash has cost are not back before the handoffs are over.
+        let crashCount = ownership.outboxes.contains { $0?.isHandingOver == true } ? 0 : ownership.crashCount
+        let members = Set(ownership.table.members.map { OriginTag(of: $0.id) })
+        var items: [Subject: [Item]] = [:]
+        for connection in connections {
+            for writes in connection.writes.unconfirmed(atCrashCount: crashCount) {
+                let source = writes.source(under: ownership)
+                let subject =
+                    members.contains(source.origin)
+                    ? Subject(member: source.origin, survival: .unconfirmed)
+                    : Subject(member: nil, survival: source.survival)
+                items[subject, default: []].append(
+                    Item(connection: connection, writes: writes, source: source))
+            }
+        }
+        return items
+    }
+
+    private func ask(about items: [Item], under ownership: Ownership, on plane: PlaneDriver) {
+        var sources: [OriginTag: ReplicaQuestion.Source] = [:]
+        for source in items.map(\.source)
+        where sources[source.origin].map({ source.since < $0.since }) ?? true {
+            sources[source.origin] = source
+            // What is known of the writes of one connection does not hold for those of the others.
+            sources[source.origin]?.confirmedCount = 0
+        }
         let question = ReplicaQuestion(
-            sources: [ReplicaQuestion.Source(origin: origin, since: since)],
-            wantedCount: table.ownerCount - 1,
+            sources: Array(sources.values), wantedCount: ownership.table.ownerCount - 1,
             includesDirectWrites: items.contains { $0.connection.writes.includesDirectWrites },
-            timeout: timeout)
+            timeout: Self.timeout)
+        openQuestionCount += 1
         plane.perform(.delivery(question)) { result in
+            self.openQuestionCount -= 1
             guard case .success(let findings) = result, findings.replicas != .unknown else { return }
-            for (connection, writes) in items {
-                connection.writes.confirm(writes, count: findings.replicas.count, under: table.fingerprint)
+            for item in items {
+                item.connection.writes.confirm(item.writes, count: findings.replicas.count, under: ownership)
             }
         }
     }
