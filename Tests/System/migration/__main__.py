@@ -295,6 +295,7 @@ CASES: dict[str, Callable[[Stage], str]] = {
     "logs": append_only.check_logs,
     "hidden-databases": states.check_hidden_databases,
     "temporary-errors": states.check_temporary_errors,
+    "swapped-databases": states.check_swapped_databases,
     "replica": states.check_replica,
     "resharding": states.check_resharding,
     "cluster-certificate": states.check_cluster_certificate,
@@ -302,10 +303,11 @@ CASES: dict[str, Callable[[Stage], str]] = {
     "idle-times": states.check_idle_times,
     "full-target": states.check_full_target,
     "gridcache": clusters.check_gridcache,
+    "absent-members": clusters.check_absent_members,
     "old-gridcache": clusters.check_old_gridcache,
 }
 # These do not depend on the kind of server.
-SINGLE_CASES = {"logs", "gridcache", "old-gridcache", "memory", "replay-memory"}
+SINGLE_CASES = {"logs", "gridcache", "absent-members", "old-gridcache", "memory", "replay-memory"}
 
 
 def check(options: argparse.Namespace) -> list[str]:

@@ -1,11 +1,15 @@
 """Imports from another GridCache cluster, as for a change of replica_count."""
 
+import signal
+import time
+
 from Tests.System.migration import samples
 from Tests.System.migration.proxy import proxy
 from Tests.System.migration.samples import contents, require_same
 from Tests.System.migration.servers import Server
 from Tests.System.migration.stage import LIVE_SLACK_MILLISECONDS, Stage, require
 from Tests.System.rig.cluster import SMALL_MEMORY, Cluster
+from Tests.System.rig.node import wait_for
 from Tests.System.rig.resp import ErrorReply, Reply
 
 TAGGED = [f"tagged:{n}" for n in range(60)]
@@ -63,3 +67,41 @@ def check_old_gridcache(stage: Stage) -> str:
             stage.run(url, "--without-tags")
     require("the key", stage.resp(3).call("GET", "key"), b"1")
     return "a source that cannot export tags needs --without-tags"
+
+
+def check_absent_members(stage: Stage) -> str:
+    keys = [f"key:{n}" for n in range(3_000)]
+    for copies, status in (2, 0), (1, 1):
+        with Cluster(copies, SMALL_MEMORY, name="source") as cluster:
+            cluster.start(stage.binaries, 3)
+            cluster.nodes[0].resp().store(keys, b"value")
+            time.sleep(1)
+            import_with_pause(stage, cluster, status)
+            if status == 0:
+                require("keys with a second copy", stage.resp().count_present(keys), len(keys))
+            cluster.kill(cluster.nodes[2])
+            cluster.settle()
+            output = stage.run(f"redis://127.0.0.1:{cluster.nodes[0].port('resp')}", status=status)
+            require("whether a crash is reported", "were dead" in output, status == 1)
+    return "a failure if all owners of a slot may be absent"
+
+
+def import_with_pause(stage: Stage, cluster: Cluster, status: int) -> None:
+    """A member is declared dead before the first page of keys, and is back before the import ends."""
+    entry, paused = cluster.nodes[0], cluster.nodes[2]
+    steps = [(b"INFO gridcache", signal.SIGSTOP, 2), (b"SELECT 15", signal.SIGCONT, 3)]
+
+    def interfere(command: list[bytes], reply: Reply) -> Reply:
+        if steps and b" ".join(command) == steps[0][0]:
+            _, number, alive = steps.pop(0)
+            paused.process.send_signal(number)
+            wait_for(f"{alive} live members", lambda: f"live_members:{alive}" in info())
+        return reply
+
+    def info() -> str:
+        return str(entry.resp().call("INFO", "gridcache"))
+
+    with proxy(Server(entry.port("resp"), stage.folder), interfere) as url:
+        stage.run(url, status=status)
+    require("steps that are left", steps, [])
+    cluster.settle()

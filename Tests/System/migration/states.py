@@ -59,6 +59,22 @@ def check_temporary_errors(stage: Stage) -> str:
     return "BUSY and LOADING are waited out"
 
 
+def check_swapped_databases(stage: Stage) -> str:
+    with server(stage.program) as source:
+        source.resp().store(KEYS, b"value")
+        scans = itertools.count()
+
+        def swap(command: list[bytes], reply: Reply) -> Reply:
+            if command[0] == b"SCAN" and next(scans) == 0:
+                source.resp().expect("OK", "SWAPDB", 0, 1)
+            return reply
+
+        with proxy(source, swap) as url:
+            stage.refuses("swapped databases", url)
+        stage.run(source.url)
+    return "a failure for a swap during the import"
+
+
 def check_replica(stage: Stage) -> str:
     with server(stage.program, "--repl-diskless-sync-delay", "0") as primary:
         primary.resp().store(KEYS, b"value")

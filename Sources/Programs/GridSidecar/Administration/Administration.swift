@@ -201,7 +201,8 @@ final class Administration: Sendable {
             memoryLimitInBytes: node.replica.store.memoryLimitInBytes,
             evictionPolicy: node.replica.store.evictionPolicy,
             replica: node.replica.statistics, settledSlotCount: node.replica.slots.settledCount,
-            planes: planes, commands: commands, percentiles: percentiles.withLock { $0 },
+            crashCount: node.replica.ownership.crashCount, planes: planes, commands: commands,
+            percentiles: percentiles.withLock { $0 },
             overview: node.overview, snapshots: node.snapshots?.statistics ?? SnapshotStatistics())
     }
 }

@@ -224,6 +224,8 @@ struct ServerReport {
             ("view_hash", Self.hexadecimal(overview.viewHash)),
             ("live_members", overview.liveMemberCount),
             ("known_members", overview.members.count),
+            ("member_failures", snapshot.crashCount),
+            ("replica_count", snapshot.identity.settings.replicaCount),
             ("settled_slots", snapshot.settledSlotCount),
             ("health_score", overview.condition.healthScore),
             ("held_down", overview.condition.isHeldDown ? 1 : 0),

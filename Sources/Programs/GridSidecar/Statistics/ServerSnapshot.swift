@@ -38,6 +38,8 @@ struct ServerSnapshot: Sendable {
     var replica: ReplicaStatistics
     /// How many slots this node owns and knows completely.
     var settledSlotCount: Int
+    /// See ``GridNode/Ownership/crashCount``.
+    var crashCount = 0
     var planes: DataPlaneStatistics
     var commands = CommandStatistics()
     var percentiles = Percentile.standard

@@ -41,7 +41,7 @@ struct LiveSource {
         importer.progress.begin("Importing", of: keyCount > 0 ? keyCount : nil, "keys")
         for (endpoint, databases) in servers {
             var server = try SourceServer(endpoint, copiesTags: copiesTags)
-            for database in databases { try server.copy(database: database, to: &importer) }
+            try server.copy(databases, to: &importer)
         }
         guard let slots else { return }
         let servedCount = slots.reduce(0) { $0 + $1.last - $1.first + 1 }

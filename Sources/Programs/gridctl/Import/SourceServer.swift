@@ -16,6 +16,8 @@ struct SourceServer {
     private static let maximumBatchKeyCount = 256
     /// A server holds all replies to a pipeline in its memory, so a batch aims at this size.
     private static let batchByteCount = 4 << 20
+    /// The limit for replies other than values.
+    private static let maximumListByteCount = 256 << 20
     private static let maximumProbedDatabaseCount: UInt64 = 1_024
     /// How often the scan of a database begins anew because the server has reloaded its keys.
     private static let maximumRestartCount = 3
@@ -77,8 +79,15 @@ struct SourceServer {
                 + "or name one database in the URL, such as /0")
     }
 
-    /// - Precondition: the databases are copied in ascending order, on a new connection.
-    mutating func copy(database: UInt64, to importer: inout Importer) throws(CommandProblem) {
+    /// - Precondition: the databases are in ascending order, and the connection is new.
+    mutating func copy(_ databases: [UInt64], to importer: inout Importer) throws(CommandProblem) {
+        let before = try SourceUpheavals(of: connection)
+        for database in databases { try copy(database: database, to: &importer) }
+        connection.maximumReplyByteCount = Self.maximumListByteCount
+        try SourceUpheavals(of: connection).requireNone(since: before)
+    }
+
+    private mutating func copy(database: UInt64, to importer: inout Importer) throws(CommandProblem) {
         if database != 0, case let reply = try connection.call("SELECT", String(database)),
             reply.errorCode != nil
         {
@@ -100,7 +109,7 @@ struct SourceServer {
         var loadingReplyCount = 0
         repeat {
             try ImportProgress.requireNoInterruption()
-            connection.maximumReplyByteCount = 256 << 20
+            connection.maximumReplyByteCount = Self.maximumListByteCount
             if isReplica { try SourceState(connection: connection).requireLink() }
             let page = try connection.call("SCAN", cursor, "COUNT", String(Self.scanCount))
             if cursor == "0" { loadingReplyCount = connection.loadingReplyCount }

@@ -1,0 +1,52 @@
+import GridCommandLine
+
+/// What a server has counted of the events that let a scan pass over keys without an error.
+struct SourceUpheavals {
+    private let name: String
+    /// Calls of `SWAPDB`; 0 if the server does not tell.
+    private var swapCount = 0
+    /// For GridCache: members that can own slots and are dead now. The others own their slots, empty if they had no copy.
+    private var deadCount = 0
+    /// For GridCache: how often a member has failed so far.
+    private var failureCount = 0
+    /// Release 0.3.0 and earlier do not tell it, so it is taken for the least.
+    private var replicaCount = 1
+
+    init(of connection: RedisConnection) throws(CommandProblem) {
+        name = connection.name
+        guard try connection.isGridCache() else {
+            // Such as `calls=2,usec=9`.
+            let swaps = try connection.facts(of: "commandstats")?["cmdstat_swapdb"]
+            swapCount = swaps?.split { !$0.isNumber }.first.flatMap { Int($0) } ?? 0
+            return
+        }
+        guard let facts = try connection.facts(of: "gridcache") else {
+            throw CommandProblem(
+                message: "cannot tell whether all members of \(name) are up; allow the user INFO")
+        }
+        deadCount = facts.count { key, value in
+            // Such as `member0:name=a,epoch=1,address=10.0.0.1:7946,state=dead,zone=,weight=1,trial=0`.
+            let fields = value.split(separator: ",")
+            return key.hasPrefix("member") && !fields.contains("weight=0")
+                && fields.contains { $0 == "state=dead" || $0 == "state=deaf" }
+        }
+        failureCount = facts["member_failures"].flatMap { Int($0) } ?? 0
+        replicaCount = facts["replica_count"].flatMap { Int($0) } ?? 1
+    }
+
+    /// Requires that a scan which began at `earlier`, and has ended now, has met every key.
+    func requireNone(since earlier: SourceUpheavals) throws(CommandProblem) {
+        guard swapCount <= earlier.swapCount else {
+            throw CommandProblem(
+                message: "\(name) has swapped databases during the import; empty the target and import again")
+        }
+        let absentCount = max(deadCount, earlier.deadCount + failureCount - earlier.failureCount)
+        guard absentCount < replicaCount else {
+            throw CommandProblem(
+                message:
+                    "\(absentCount) of the source's members were dead during the import, so keys that only "
+                    + "they hold may be missing; import again when they are back, or ignore this if they are gone for good"
+            )
+        }
+    }
+}
