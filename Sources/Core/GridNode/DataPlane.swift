@@ -617,7 +617,8 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .news(let outbox, let number) where kind == DataKind.recallAnswer:
             outbox.acknowledgeNews(upTo: number)
         case .barrier(let wait, let node) where kind == DataKind.barrierAnswer:
-            queries.receive(try reader.readBarrierAnswer(), from: node, at: wait, over: &rpc, at: now)
+            let answer = (try reader.readBarrierAnswer(), rpc.links.peer(of: message.link))
+            queries.receive(answer, from: node, at: wait, over: &rpc, at: now)
         case .survey(let survey) where kind == DataKind.surveyAnswer:
             queries.receive(try reader.readMemberAnswer(), for: survey, over: &rpc, at: now)
         case .batch(let outbox, let isIndirect) where kind == DataKind.replicated:
@@ -665,7 +666,7 @@ package struct DataPlane: ~Copyable, LinkOwner {
         case .visibility(let node): barrier.receive(nil, from: node, over: &rpc, at: now)
         case .news(let outbox, _): outbox.acknowledgeNews(upTo: nil)
         case .barrier(let wait, let node):
-            queries.receive(.unknown, from: node, at: wait, over: &rpc, at: now)
+            queries.receive(nil, from: node, at: wait, over: &rpc, at: now)
         case .survey(let survey): queries.receive(nil, for: survey, over: &rpc, at: now)
         case .batch(let outbox, let isIndirect):
             sender.fail(key, of: outbox, isIndirect: isIndirect, over: &rpc, at: now)

@@ -64,7 +64,9 @@ CASES = {
         replicas.wait_with_paused_owner,
         replicas.wait_after_crash,
         replicas.wait_for_lost_write,
+        replicas.wait_after_replacement,
         replicas.wait_after_two_crashes,
+        replicas.wait_after_leave,
     )
 }
 

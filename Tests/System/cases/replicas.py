@@ -136,13 +136,25 @@ def wait_after_crash(stage: Stage) -> None:
 
 def wait_for_lost_write(stage: Stage) -> None:
     """A primary crashes before it has replicated a write; WAIT returns 0 for it, and 1 for later ones."""
+    _lose_write(stage, is_replaced=False)
+
+
+def wait_after_replacement(stage: Stage) -> None:
+    """The same when a node with another name takes the address of the primary at once."""
+    _lose_write(stage, is_replaced=True)
+
+
+def _lose_write(stage: Stage, *, is_replaced: bool) -> None:
     cluster = _start(stage, 3, 2, ["--batch-window", "1s", "--write-timeout", "2s"])
     owners = _owners(cluster, "key")
     client = stage.client(next(node for node in cluster.nodes if node not in owners))
     _confirmed(client, "key", 1, b"first")
     # A batch has just been sent, so this write waits for the window.
     client.expect("OK", "SET", "key", "lost")
+    address = owners[0].address
     cluster.kill(owners[0])
+    if is_replaced:
+        cluster.join("replacement", stage.binaries, address)
     cluster.settle()
     wait_for("the key", lambda: isinstance(client.call("GET", "key"), bytes))
     value, count = client.call("GET", "key"), client.number("WAIT", 1, 5000)
@@ -169,3 +181,15 @@ def wait_after_two_crashes(stage: Stage) -> None:
             f"{'together' if is_together else 'in turn'}: WAIT and GET returned {found}",
             holds=found == ((0, None) if is_together else (1, b"v")),
         )
+
+
+def wait_after_leave(stage: Stage) -> None:
+    """A primary leaves gracefully just after a write; WAIT counts the replica of its new owners."""
+    cluster = _start(stage, 3, 2, ["--batch-window", "1s", "--write-timeout", "2s"])
+    owners = _owners(cluster, "key")
+    client = stage.client(next(node for node in cluster.nodes if node not in owners))
+    client.store(["key", "key"], b"v")
+    cluster.leave(owners[0])
+    cluster.settle()
+    count = client.number("WAIT", 1, 5000)
+    stage.report(f"WAIT returned {count}", holds=count == 1)

@@ -38,7 +38,9 @@ struct Placer: Sendable {
         let admitsGuests = members.admitsGuests
         replica.completeness.absentees =
             members.filter { $0.state.isDead && !(admitsGuests && $0.wantsNoSlots) }.map(\.id) + strangers
-        replica.completeness.noteLeavers(members.filter { $0.state == .left }.map(\.id))
+        // A member that has crashed is marked as left, too, when another one takes its address. It has given no notice.
+        replica.completeness.noteLeavers(
+            members.filter { $0.state == .left && leavers.contains($0.id) }.map(\.id))
         // A node that others gave up and that stays away for a while owns nothing, and goes on asking the owners.
         let live = members.filter { $0.state.isLive || ($0.id == own && membership.isHeldDown) }
         leavers.removeAll { leaver in !live.contains { $0.id == leaver } }

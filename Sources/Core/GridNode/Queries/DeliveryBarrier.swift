@@ -14,6 +14,7 @@ import GridWire
 /// keys of all owners and not only those of the primaries, and must not name a deleted one. A list does not wait for an owner that takes long.
 struct DeliveryBarrier: ~Copyable {
     typealias Key = GenerationalTable<Wait>.Key
+    typealias Answer = (count: ReplicaCount, sender: NodeID?)
 
     /// Who waits.
     enum Waiter: Sendable {
@@ -142,11 +143,13 @@ struct DeliveryBarrier: ~Copyable {
 
     /// A member has answered, or cannot; returns the survey if it may go on.
     mutating func receive(
-        _ answer: ReplicaCount, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment
+        _ answer: Answer?, from node: UInt16, for key: Key, over rpc: inout PeerRPC, at now: Moment
     ) -> ClusterQueries.Key? {
         _ = waits.update(key) {
             $0.round.noteAnswer(from: node, over: rpc)
-            $0.note(answer, of: node)
+            // A process that has taken the address of a crashed member has empty outboxes, which prove nothing.
+            let isAsked = answer?.sender == $0.round.ownership.table.members[Int(node)].id
+            $0.note(isAsked ? answer?.count ?? .unknown : .unknown, of: node)
         }
         return advance(key, over: &rpc, at: now)
     }
