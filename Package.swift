@@ -243,9 +243,8 @@ let programs: [Target] = [
         dependencies: [
             "GridCollections", "GridCommandLine", "GridConfiguration", "GridDeterminism", "GridDocument",
             "GridFolder", "GridGzip", "GridHTTPClient", "GridIdentity", "GridNode", "GridRDB",
-            "GridReplication",
-            "GridRuntime", "GridS3", "GridSnapshot", "GridStore", "GridTLS", "GridTraces", "GridVersioning",
-            "GridYAML",
+            "GridReplication", "GridRuntime", "GridS3", "GridSnapshot", "GridStore", "GridTLS", "GridTraces",
+            "GridVersioning", "GridYAML",
         ],
         path: "Sources/Programs/gridctl", swiftSettings: memorySafe),
 ]

@@ -82,8 +82,7 @@ struct ClusterQueries: ~Copyable {
     /// A member has passed a barrier, or cannot.
     mutating func receive(
         _ answer: DeliveryBarrier.Answer?, from node: UInt16, at wait: DeliveryBarrier.Key,
-        over rpc: inout PeerRPC,
-        at now: Moment
+        over rpc: inout PeerRPC, at now: Moment
     ) {
         let survey = barrier.receive(answer, from: node, for: wait, over: &rpc, at: now)
         resume(survey, over: &rpc, at: now)

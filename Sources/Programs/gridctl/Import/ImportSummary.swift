@@ -76,7 +76,7 @@ struct ImportSummary {
     var isComplete: Bool { failure == nil && omissions[.refused] == nil && omissions[.notReplayed] == nil }
 
     /// Whether the target has every wanted key as the source has it, as far as the import can tell.
-    var isFaithful: Bool { isComplete && !omissions.keys.contains(where: \.isLoss) }
+    var isLossless: Bool { isComplete && !omissions.keys.contains(where: \.isLoss) }
 
     mutating func note(_ reason: Reason, _ example: Example? = nil, count: Int = 1) {
         omissions[reason, default: (0, [])].count += count

@@ -81,10 +81,10 @@ struct SourceServer {
 
     /// - Precondition: the databases are in ascending order, and the connection is new.
     mutating func copy(_ databases: [UInt64], to importer: inout Importer) throws(CommandProblem) {
-        let before = try SourceUpheavals(of: connection)
+        let before = try SourceDisruptions(of: connection)
         for database in databases { try copy(database: database, to: &importer) }
         connection.maximumReplyByteCount = Self.maximumListByteCount
-        try SourceUpheavals(of: connection).requireNone(since: before)
+        try SourceDisruptions(of: connection).requireNone(since: before)
     }
 
     private mutating func copy(database: UInt64, to importer: inout Importer) throws(CommandProblem) {

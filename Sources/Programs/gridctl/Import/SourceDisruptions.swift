@@ -1,7 +1,7 @@
 import GridCommandLine
 
 /// What a server has counted of the events that let a scan pass over keys without an error.
-struct SourceUpheavals {
+struct SourceDisruptions {
     private let name: String
     /// Calls of `SWAPDB`; 0 if the server does not tell.
     private var swapCount = 0
@@ -35,7 +35,7 @@ struct SourceUpheavals {
     }
 
     /// Requires that a scan which began at `earlier`, and has ended now, has met every key.
-    func requireNone(since earlier: SourceUpheavals) throws(CommandProblem) {
+    func requireNone(since earlier: SourceDisruptions) throws(CommandProblem) {
         guard swapCount <= earlier.swapCount else {
             throw CommandProblem(
                 message: "\(name) has swapped databases during the import; empty the target and import again")
