@@ -289,3 +289,6 @@ runs:
   - scenario: Simulator/regressions/random-540299.json
     seed: 540299
     cause: a read missed while the holders of its key changed; the run passes since 0.3.0, and the cause is not established
+  - scenario: Simulator/regressions/random-852456.json
+    seed: 852456
+    cause: a node took its own write of concern local for evicted when the only owner had died with it, and reported a miss

@@ -154,6 +154,13 @@ package final class Ownership: Sendable {
         }
     }
 
+    /// The members that owned a slot until the latest change, and take no part any more.
+    func departedOwners(of slot: KeySlot) -> [NodeID] {
+        former.table.owners(of: slot).filter { former.indexes[Int($0)] == nil }.map {
+            former.table.members[Int($0)].id
+        }
+    }
+
     /// The other members that owned a slot until the latest change, or before this node joined.
     func predecessors(in slot: KeySlot) -> [UInt16] {
         let owners =

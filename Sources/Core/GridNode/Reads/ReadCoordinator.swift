@@ -343,7 +343,15 @@ struct ReadCoordinator: ~Copyable {
         case .newest:
             return false
         case .nothing, .outdated:
-            return replica.ownership.member(withOrigin: write.origin) == nil
+            let ownership = replica.ownership
+            guard ownership.member(withOrigin: write.origin) != nil else { return true }
+            // Its origin need not have held it to the end, and with concern `local` may never have.
+            guard write.timestamp < ownership.placedAt, let slot = reads.read(key, { $0.slot }) else {
+                return false
+            }
+            return ownership.departedOwners(of: slot).contains {
+                !replica.completeness.hasLeft(OriginTag(of: $0))
+            }
         case .unreachable(_, _, let nodes):
             // A connection that is merely full will bring the write.
             let addresses = reads.read(key) { read in nodes.map { read.ownership.addresses[Int($0)] } } ?? []
