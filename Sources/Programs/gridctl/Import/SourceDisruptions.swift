@@ -5,7 +5,7 @@ struct SourceDisruptions {
     private let name: String
     /// Calls of `SWAPDB`; 0 if the server does not tell.
     private var swapCount = 0
-    /// For GridCache: members that can own slots and are dead now. The others own their slots, empty if they had no copy.
+    /// For GridCache: members that are dead now; the others answer for their slots, with or without the keys.
     private var deadCount = 0
     /// For GridCache: how often a member has failed so far.
     private var failureCount = 0
