@@ -345,10 +345,10 @@ struct ReadCoordinator: ~Copyable {
         case .nothing, .outdated:
             let ownership = replica.ownership
             guard ownership.member(withOrigin: write.origin) != nil else { return true }
-            // Its origin need not have held it to the end, and with concern `local` may never have.
-            guard write.timestamp < ownership.placedAt, let slot = reads.read(key, { $0.slot }) else {
-                return false
-            }
+            // This node stamps a write of concern `local` itself, but only the owners hold it.
+            guard write.origin == replica.origin, write.timestamp < ownership.placedAt,
+                let slot = reads.read(key, { $0.slot })
+            else { return false }
             return ownership.departedOwners(of: slot).contains {
                 !replica.completeness.hasLeft(OriginTag(of: $0))
             }
