@@ -15,7 +15,9 @@ struct ListeningTests {
         let loops = EventLoopGroup(count: 1, name: "deaf")
         let (occurrences, occurred) = AsyncStream.makeStream(of: NodeOccurrence.self)
         let driver = try NodeDriver(configuration) { occurred.yield($0) }
-        let control = ControlDriver(configuration, on: loops.loops[0], planes: []) { occurred.yield($0) }
+        let control = ControlDriver(configuration, on: loops.loops[0], planes: [], upkeep: driver.upkeep) {
+            occurred.yield($0)
+        }
         let listener = try TCPCarrier().listen(at: address)
         try loops.start()
 

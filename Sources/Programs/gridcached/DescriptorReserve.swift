@@ -1,9 +1,9 @@
 /// The descriptors that a node keeps from its clients, so that peers and probes can still connect.
 struct DescriptorReserve: Hashable {
     /// Standard streams, ports, files, name lookups, the loops that serve no data, and 64 HTTP connections.
-    private static let fixedCount = 120
-    /// libuv takes an epoll instance, an eventfd and a pipe.
-    private static let countPerLoop = 4
+    private static let fixedCount = 128
+    /// libuv takes an epoll instance, an eventfd and a pipe, and the loop another eventfd.
+    private static let countPerLoop = 5
     /// Room is kept for at least half this many further members, and grows in steps of this many.
     private static let memberStep = 8
 

@@ -5,19 +5,19 @@ import Testing
 
 @Suite("Descriptors for clients")
 struct ClientAllowanceTests {
-    /// 128 for the process, and 48 for peers.
+    /// 138 for the process, and 48 for peers.
     private let reserve = DescriptorReserve(threadCount: 2, memberCount: 1)
 
     @Test(
         "The reserve grows with the threads and the members",
-        arguments: [(2, 1, 176), (2, 4, 176), (2, 5, 224), (2, 25, 320), (16, 25, 1_272)])
+        arguments: [(2, 1, 186), (2, 4, 186), (2, 5, 234), (2, 25, 330), (16, 25, 1_296)])
     func reserved(threadCount: Int, memberCount: Int, expected: Int) {
         #expect(DescriptorReserve(threadCount: threadCount, memberCount: memberCount).count == expected)
     }
 
     @Test(
         "As many clients are served as the limit leaves beside what the process needs",
-        arguments: [(1_000, 1_176, 1_000), (1_000, 1_175, 999), (1_000, 168, 20), (1_000, 129, 1)])
+        arguments: [(1_000, 1_186, 1_000), (1_000, 1_185, 999), (1_000, 178, 20), (1_000, 139, 1)])
     func fitting(requested: Int, limit: Int, expected: Int) {
         let allowance = ClientAllowance(
             requestedClientCount: requested, reserve: reserve, limitAtStart: limit, limit: limit)
@@ -26,7 +26,7 @@ struct ClientAllowanceTests {
         #expect(allowance.events.map(\.name) == (expected < requested ? ["resp.max_clients_reduced"] : []))
     }
 
-    @Test("Without a descriptor for one client there is no allowance", arguments: [0, 20, 128])
+    @Test("Without a descriptor for one client there is no allowance", arguments: [0, 20, 138])
     func none(limit: Int) {
         let allowance = ClientAllowance(
             requestedClientCount: 5, reserve: reserve, limitAtStart: limit, limit: limit)

@@ -23,8 +23,7 @@ void cgrid_thread_set_name(const char *name);
 
 // Has the system give the calling thread a processor as soon as it wakes, even if all are busy.
 //
-// It gets the best nice value where the process may give it, and short turns from Linux 6.12 on. It is no real-time thread: those never
-// let others run, and libuv waits for whoever wakes a loop by calling sched_yield(2) until that one has done so.
+// It gets the best nice value where the process may give it, and short turns from Linux 6.12 on.
 //
 // A shim because Debian 12's C library lacks the function for that.
 void cgrid_thread_run_promptly(void);
@@ -33,6 +32,20 @@ void cgrid_thread_run_promptly(void);
 //
 // A shim because the state is a variable of the thread, which Swift does not have.
 void cgrid_thread_stand_back(int is_standing_back);
+
+// The descriptors with which one thread wakes another that polls `reading`.
+//
+// Shims because only Linux has eventfd(2); elsewhere they are a pipe.
+typedef struct {
+    int reading;
+    int writing;
+} cgrid_wake;
+
+// Returns 0, or an errno value made negative.
+int cgrid_wake_open(cgrid_wake *wake);
+void cgrid_wake_send(cgrid_wake wake);
+void cgrid_wake_clear(cgrid_wake wake);
+void cgrid_wake_close(cgrid_wake wake);
 
 // Blocks SIGPIPE in the calling thread, so that a write to a broken connection fails with EPIPE there.
 //

@@ -1,13 +1,12 @@
+private import CGridSystem
 private import CUV
 
 extension EventLoop {
     /// Makes the loop run through another iteration; the wake-up handle must be open.
-    func sendWakeUp() {
-        // libuv allows this call from any thread while the handle is open. It fails only for other handles.
-        _ = unsafe uv_async_send(wakeUp.memory(as: uv_async_t.self))
-    }
+    func sendWakeUp() { cgrid_wake_send(wake) }
 
     func runJobs() {
+        cgrid_wake_clear(wake)
         let mustStop = jobs.withLock { queue in
             swap(&queue.waiting, &running)
             return !queue.isAccepting
@@ -21,8 +20,7 @@ extension EventLoop {
         if !lastJobs.isEmpty { runLastJobs() }
         if !dueStreams.isEmpty { flushStreams() }
         if !lastJobs.isEmpty, !isStopping { sendWakeUp() }
-        // The wait may come next, and it takes time.
-        readClockAgain()
+        endWork()
     }
 
     private func runLastJobs() {

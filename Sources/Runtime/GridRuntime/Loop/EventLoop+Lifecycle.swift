@@ -7,12 +7,19 @@ extension EventLoop {
     func open() throws(SocketError) {
         let status = unsafe uv_loop_init(memory)
         if let code = SystemErrorCode(returned: status) { throw SocketError(code) }
-        let wakeUpStatus = unsafe uv_async_init(memory, wakeUp.memory(as: uv_async_t.self)) { handle in
-            unsafe OwnedHandle<EventLoop>.owner(of: handle)?.runJobs()
+        var wakeUpStatus = unsafe cgrid_wake_open(&wake)
+        if wakeUpStatus == 0 {
+            wakeUpStatus = unsafe uv_poll_init(memory, wakeUp.memory(as: uv_poll_t.self), wake.reading)
+            if wakeUpStatus != 0 { cgrid_wake_close(wake) }
         }
         if let code = SystemErrorCode(returned: wakeUpStatus) {
             _ = unsafe uv_loop_close(memory)
             throw SocketError(code)
+        }
+        // Fails only for a handle that is closing.
+        _ = unsafe uv_poll_start(wakeUp.memory(as: uv_poll_t.self), Int32(UV_READABLE.rawValue)) {
+            handle, _, _ in
+            unsafe OwnedHandle<EventLoop>.owner(of: handle)?.runJobs()
         }
         wakeUp.open(for: self)
         // Neither of the two can fail.
@@ -69,6 +76,7 @@ extension EventLoop {
             closeHandles()
             _ = unsafe uv_run(memory, UV_RUN_DEFAULT)
             if unsafe uv_loop_close(memory) == 0 {
+                cgrid_wake_close(wake)
                 owner.store(0, ordering: .relaxed)
                 return
             }

@@ -1,4 +1,4 @@
-private import CGridSystem
+internal import CGridSystem
 internal import CUV
 package import GridDeterminism
 internal import GridTLS
@@ -20,9 +20,9 @@ internal import Synchronization
 ///
 /// A loop runs once: `start()`, then `stop()`. A started loop must be stopped, or it lives for ever.
 @safe package final class EventLoop: @unchecked Sendable {
-    // Proof of `@unchecked Sendable`: `jobs`, `lifecycle` and `owner` are synchronised; `wakeUp` is written before
-    // the thread exists, and `uv_async_send` on it is called under the lock of `jobs`, which the thread also takes
-    // to forbid it before closing the handle. All else is confined to the thread, as `assertCurrent` checks.
+    // Proof of `@unchecked Sendable`: `jobs`, `lifecycle`, `owner` and `stalls` are synchronised; `wake` is written before
+    // the thread exists, and other threads use it under the lock of `jobs`, which the thread also takes
+    // to forbid that before closing it. All else is confined to the thread, as `assertCurrent` checks.
 
     /// A bare closure would gain a wrapper on its way into an array.
     struct LastJob {
@@ -45,7 +45,10 @@ internal import Synchronization
     let owner = Atomic<UInt>(0)
 
     let memory: UnsafeMutablePointer<uv_loop_t>
-    let wakeUp = OwnedHandle<EventLoop>(UV_ASYNC)
+    /// Not libuv's own wake-up: its loop spins until the waking thread has left `uv_async_send`, and that thread has often just been
+    /// preempted by the loop.
+    var wake = cgrid_wake()
+    let wakeUp = OwnedHandle<EventLoop>(UV_POLL)
 
     // Confined to the loop's thread from here on.
     let beforeWaiting = OwnedHandle<EventLoop>(UV_PREPARE)
@@ -53,6 +56,9 @@ internal import Synchronization
     var running: [Job] = []
     // What every iteration uses goes without checks for overlapping access: nothing is called while it is being changed.
     @safe @exclusivity(unchecked) private var cachedNow: Instant?
+    /// When the clock was first read since the last iteration end.
+    @safe @exclusivity(unchecked) private var busySince: Instant?
+    private let stalls = StallGauge()
     private let clock = SystemClock()
     var isStopping = false
     /// The streams with something to do at the end of the iteration, and those whose turn it is.
@@ -104,6 +110,9 @@ internal import Synchronization
 
     /// Whether the calling thread is the loop's.
     package var isCurrent: Bool { owner.load(ordering: .relaxed) == cgrid_thread_identity() }
+
+    /// The longest time in the last minute or two for which the thread did not return to its sockets and timers.
+    package var longestStall: Duration { stalls.longest(at: clock.monotonic) }
 
     /// Runs `job` on the loop's thread, after all jobs that were submitted before.
     ///
@@ -178,6 +187,7 @@ internal import Synchronization
         if let cachedNow { return cachedNow }
         let now = clock.monotonic
         cachedNow = now
+        if busySince == nil { busySince = now }
         return now
     }
 
@@ -194,6 +204,12 @@ internal import Synchronization
     /// Has ``now`` read the clock at its next use.
     func readClockAgain() {
         cachedNow = nil
+    }
+
+    /// The loop may wait now.
+    func endWork() {
+        readClockAgain()
+        if let start = busySince.take() { stalls.noteIteration(from: start, to: clock.monotonic) }
     }
 
     /// Lends memory that all connections of the loop receive into, for as long as `body` runs.
